@@ -18,9 +18,8 @@ use std::process::{Command, ExitCode};
 use std::time::{Duration, Instant};
 use std::{env, fs, io, thread};
 
-use provender::address::Platform;
-use provender::cli;
-use provender::settings::Environment;
+use provender_foundation::address::Platform;
+use provender_foundation::settings::Environment;
 use support::serve::MirrorServer;
 use support::{InteractiveProcess, OAuthServer, ProviderSpec, TestRegistry};
 
@@ -67,7 +66,7 @@ fn main() -> ExitCode {
     if env::var_os(AS_PROVENDER).is_some() {
         let arguments = env::args_os().skip(1);
         let arguments = std::iter::once("provender".into()).chain(arguments);
-        return cli::run(arguments, &Environment::from_process());
+        return provender_cli::run(arguments, &Environment::from_process());
     }
 
     match show() {

@@ -6,8 +6,8 @@ use std::path::Path;
 
 use divan::Bencher;
 use divan::counter::BytesCount;
-use provender::archive::{hash_directory, hash_zip, inspect, unpack};
-use provender::fs::RootedPath;
+use provender_foundation::archive::{hash_directory, hash_zip, inspect, unpack};
+use provender_foundation::fs::RootedPath;
 use tempfile::TempDir;
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;

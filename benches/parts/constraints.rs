@@ -1,7 +1,7 @@
 //! Matching the versions of a provider with a long history against constraints.
 
 use divan::Bencher;
-use provender::version::{Prereleases, Version, VersionConstraints};
+use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 
 const COUNT: u64 = 2000;
 

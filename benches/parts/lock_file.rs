@@ -2,10 +2,10 @@
 
 use divan::Bencher;
 use divan::counter::ItemsCount;
-use provender::address::{ProviderAddr, Tool};
-use provender::hash::{PackageHash, Sha256Digest};
-use provender::lockfile::{Locks, ProviderLock};
-use provender::version::Version;
+use provender_configuration::lockfile::{Locks, ProviderLock};
+use provender_foundation::address::{ProviderAddr, Tool};
+use provender_foundation::hash::{PackageHash, Sha256Digest};
+use provender_foundation::version::Version;
 use sha2::{Digest, Sha256};
 
 const PROVIDERS: u64 = 200;

@@ -2,9 +2,11 @@
 
 use divan::Bencher;
 use divan::counter::ItemsCount;
-use provender::hash::{PackageHash, Sha256Digest};
-use provender::registry::{ArchiveEntry, AvailableVersions, MirrorIndex, VersionDocument};
-use provender::version::Version;
+use provender_foundation::hash::{PackageHash, Sha256Digest};
+use provender_foundation::version::Version;
+use provender_protocols::registry::{
+    ArchiveEntry, AvailableVersions, MirrorIndex, VersionDocument,
+};
 use serde_json::json;
 use sha2::{Digest, Sha256};
 

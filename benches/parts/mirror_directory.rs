@@ -5,12 +5,12 @@ use std::fs;
 
 use divan::Bencher;
 use divan::counter::ItemsCount;
-use provender::address::{PackageId, ProviderAddr};
-use provender::hash::{PackageHash, Sha256Digest};
-use provender::mirror::catalog::{ProviderPackage, ProviderRelease};
-use provender::mirror::layout::provider_archive;
-use provender::mirror::{Catalog, CatalogId, Contents, Entry, IndexCheck, Mirror, Snapshot};
-use provender::signature::Verdict;
+use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::hash::{PackageHash, Sha256Digest};
+use provender_mirror::catalog::{ProviderPackage, ProviderRelease};
+use provender_mirror::layout::provider_archive;
+use provender_mirror::{Catalog, CatalogId, Contents, Entry, IndexCheck, Mirror, Snapshot};
+use provender_protocols::signature::Verdict;
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
 

@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use std::{env, thread};
 
 use parking_lot::Mutex;
-use provender::hash::Sha256Hasher;
+use provender_foundation::hash::Sha256Hasher;
 use sha2::Digest;
 use zip::ZipArchive;
 

@@ -6,10 +6,11 @@ use std::ffi::OsString;
 
 use clap::{Args, Command, CommandFactory};
 
-use crate::cli::args::GlobalArgs;
-use crate::cli::commands::{MirrorArgs, mirror_address_hint};
-use crate::cli::definition::Cli;
-use crate::diagnostic::Hint;
+use provender_foundation::diagnostic::Hint;
+
+use crate::args::GlobalArgs;
+use crate::commands::{MirrorArgs, mirror_address_hint};
+use crate::definition::Cli;
 
 /// Rewrites `terraform`-style arguments into ours. Other command lines keep their meaning.
 pub fn translate_args(args: Vec<OsString>) -> Vec<OsString> {

@@ -12,14 +12,15 @@ use std::process;
 
 use serde_json::Value;
 
-use crate::address::Hostname;
-use crate::cli::output::Printer;
-use crate::credentials::{
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::secret::{Secret, sanitize_server_text};
+use provender_foundation::settings::{Environment, user_data_dir};
+use provender_protocols::credentials::{
     CredentialsResponse, HELPER_PROGRAM, KeyringError, KeyringHosts, keyring, token_variable_name,
 };
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::secret::{Secret, sanitize_server_text};
-use crate::settings::{Environment, user_data_dir};
+
+use crate::output::Printer;
 
 /// Far larger than any credentials object.
 const MAX_INPUT_BYTES: u64 = 1 << 20;

@@ -4,15 +4,15 @@ use std::time::Duration;
 
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 
-use crate::cli::args::{GlobalArgs, SharedArgs, adjust_formats};
-use crate::cli::commands::{
+use crate::args::{GlobalArgs, SharedArgs, adjust_formats};
+use crate::commands::{
     AuthArgs, CacheArgs, CompletionsArgs, ExecArgs, ExplainArgs, InstallArgs, ListArgs, LockArgs,
     LoginArgs, LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, PublishArgs, ServeArgs, TreeArgs,
     UpgradeArgs, VerifyArgs, VersionsArgs,
 };
-use crate::cli::interrupt::OnHangup;
-use crate::cli::manual::ADDRESS_HELP;
-use crate::cli::session::CommandOptions;
+use crate::interrupt::OnHangup;
+use crate::manual::ADDRESS_HELP;
+use crate::session::CommandOptions;
 
 /// Vendor providers and modules for Terraform and OpenTofu
 #[derive(Debug, Parser)]

@@ -4,13 +4,14 @@ use std::future::pending;
 
 use url::Url;
 
-use crate::cli::definition::{Cli, Command};
-use crate::cli::output::Format;
-use crate::cli::runtime::plain_printer;
-use crate::cli::session::Session;
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::server::serve;
-use crate::settings::Environment;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::settings::Environment;
+use provender_server::serve;
+
+use crate::definition::{Cli, Command};
+use crate::output::Format;
+use crate::runtime::plain_printer;
+use crate::session::Session;
 
 /// Runs the command line `args` of `serve` until the future is dropped, and passes the server's URL
 /// to `on_start`. Sets neither a logger nor a panic hook.

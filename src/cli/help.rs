@@ -3,7 +3,7 @@
 
 use clap::{Arg, Command, CommandFactory as _};
 
-use crate::cli::definition::Cli;
+use crate::definition::Cli;
 
 /// The headings in the program's own help, with their commands.
 const GROUPS: [(&str, &[&str]); 3] = [

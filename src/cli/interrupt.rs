@@ -7,10 +7,11 @@ use std::{io, thread};
 use tokio::runtime::Builder;
 use tokio::sync::oneshot;
 
-use crate::cli::output::restore_terminal;
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::fs::cancel_lock_waits;
-use crate::process::{defer_interruption, has_foreground_command, kill_all};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::fs::cancel_lock_waits;
+use provender_foundation::process::{defer_interruption, has_foreground_command, kill_all};
+
+use crate::output::restore_terminal;
 
 /// How long blocking work may continue after an interruption to remove its temporary files. Any
 /// leftovers are harmless.

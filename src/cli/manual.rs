@@ -2,8 +2,8 @@
 //!
 //! The tests in `tests/it/generated` write the pages, and check that they match the code.
 
-use crate::diagnostic::ExitCode;
-use crate::report::{FindingKind, Fixability};
+use provender_foundation::diagnostic::ExitCode;
+use provender_packages::report::{FindingKind, Fixability};
 
 /// The forms of an address, for `--help` and every manual page.
 pub(super) const ADDRESS_HELP: &str = "A provider address is `TYPE`, `NAMESPACE/TYPE` or `HOST/NAMESPACE/TYPE`, optionally \

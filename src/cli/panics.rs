@@ -5,7 +5,7 @@ use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind, set_hook};
 
 use parking_lot::Mutex;
 
-use crate::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 
 /// The message of the first panic in this process, on any thread.
 static FIRST_PANIC: Mutex<Option<String>> = Mutex::new(None);
@@ -47,8 +47,9 @@ fn bug(panic: &str) -> Diagnostic {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::diagnostic::ExitCode;
+
     use super::*;
-    use crate::diagnostic::ExitCode;
 
     #[test]
     fn a_panic_on_any_thread_is_an_error() {

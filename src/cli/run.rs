@@ -7,19 +7,20 @@ use std::process;
 
 use clap::{CommandFactory as _, Parser};
 
-use crate::cli::compatibility::translate_args;
-use crate::cli::credentials_helper::{is_helper_call, run_helper};
-use crate::cli::definition::{Cli, Command};
-use crate::cli::output::{AnyReport, Format, Printer, install_logger};
-use crate::cli::panics::catch_panics;
-use crate::cli::runtime::{finish, plain_printer, printer_options, with_session};
-use crate::cli::serve_variables::add_serve_variables;
-use crate::cli::session::Session;
-use crate::cli::shim::run_shim;
-use crate::cli::usage::{report_usage, requested_format};
-use crate::diagnostic::Diagnostic;
-use crate::project::tool_named;
-use crate::settings::Environment;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::settings::Environment;
+use provender_project::tool_named;
+
+use crate::compatibility::translate_args;
+use crate::credentials_helper::{is_helper_call, run_helper};
+use crate::definition::{Cli, Command};
+use crate::output::{AnyReport, Format, Printer, install_logger};
+use crate::panics::catch_panics;
+use crate::runtime::{finish, plain_printer, printer_options, with_session};
+use crate::serve_variables::add_serve_variables;
+use crate::session::Session;
+use crate::shim::run_shim;
+use crate::usage::{report_usage, requested_format};
 
 /// Runs the program and prints all results and errors. The first argument is the program's name,
 /// which decides whether it acts as a credentials helper or as a shim. Sets the logger and the

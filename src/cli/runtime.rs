@@ -7,16 +7,15 @@ use std::time::Duration;
 
 use tokio::runtime::{Builder, Runtime};
 
-use crate::cli::args::{ColorChoice, GlobalArgs};
-use crate::cli::definition::Cli;
-use crate::cli::interrupt::{InterruptListener, SHUTDOWN_TIMEOUT, ignore_file_size_signal};
-use crate::cli::output::{
-    AnyReport, Colour, Format, Printer, PrinterOptions, Verbosity, stdout_error,
-};
-use crate::cli::session::Session;
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::process::kill_all;
-use crate::settings::{Environment, environment, find_invalid_duration_variable};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::process::kill_all;
+use provender_foundation::settings::{Environment, environment, find_invalid_duration_variable};
+
+use crate::args::{ColorChoice, GlobalArgs};
+use crate::definition::Cli;
+use crate::interrupt::{InterruptListener, SHUTDOWN_TIMEOUT, ignore_file_size_signal};
+use crate::output::{AnyReport, Colour, Format, Printer, PrinterOptions, Verbosity, stdout_error};
+use crate::session::Session;
 
 /// Prints the result of `command`, and returns the exit code of the process.
 pub(super) fn finish(

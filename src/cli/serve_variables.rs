@@ -10,12 +10,13 @@ use clap::error::ErrorKind;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command, CommandFactory as _};
 
-use crate::cli::definition::Cli;
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::settings::Environment;
-use crate::settings::environment::{
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::settings::Environment;
+use provender_foundation::settings::environment::{
     PROVENDER_SERVE_OIDC_CLIENT_SECRET, PROVENDER_SERVE_PREFIX, PROVENDER_SERVE_SIGNING_SECRET,
 };
+
+use crate::definition::Cli;
 
 /// The variables that never become arguments. The server reads them itself.
 const SECRETS: [&str; 2] = [PROVENDER_SERVE_OIDC_CLIENT_SECRET, PROVENDER_SERVE_SIGNING_SECRET];

@@ -4,16 +4,17 @@ use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::address::{DirPattern, Tool};
-use crate::cli::args::{GlobalArgs, KeyArgs, RootArgs, ToolName, VariableArgs};
-use crate::cli::output::{Abbreviations, Format, Printer, ProgressReporter, is_interactive};
-use crate::configuration::VariableArg;
-use crate::context::{Console, Recursion, RunOptions, SourceArg};
-use crate::diagnostic::{Diagnostic, ExitCode, shorten_paths_in};
-use crate::git::PromptTerminal;
-use crate::mirror::MirrorContext;
-use crate::report::Reporter;
-use crate::settings::Environment;
+use provender_configuration::VariableArg;
+use provender_foundation::address::{DirPattern, Tool};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, shorten_paths_in};
+use provender_foundation::settings::Environment;
+use provender_mirror::MirrorContext;
+use provender_packages::context::{Console, Recursion, RunOptions, SourceArg};
+use provender_packages::report::Reporter;
+use provender_protocols::git::PromptTerminal;
+
+use crate::args::{GlobalArgs, KeyArgs, RootArgs, ToolName, VariableArgs};
+use crate::output::{Abbreviations, Format, Printer, ProgressReporter, is_interactive};
 
 /// The settings and clients of a run, and its printer.
 pub(crate) struct Session<'e> {

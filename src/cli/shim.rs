@@ -8,18 +8,19 @@ use std::process;
 
 use clap::Parser as _;
 
-use crate::address::Tool;
-use crate::cli::args::{ColorChoice, ToolName};
-use crate::cli::definition::{Cli, Command};
-use crate::cli::output::{Format, Printer, Verbosity, install_logger, tool_diagnostic};
-use crate::cli::panics::catch_panics;
-use crate::cli::runtime::{plain_printer, printer_options, with_session};
-use crate::context::resolve_mirror;
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::project::{
+use provender_foundation::address::Tool;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::settings::Environment;
+use provender_packages::context::resolve_mirror;
+use provender_project::{
     Invocation, NextStep, RealTool, ShimProgress, ToolCall, WorkingDir, install_for_call,
 };
-use crate::settings::Environment;
+
+use crate::args::{ColorChoice, ToolName};
+use crate::definition::{Cli, Command};
+use crate::output::{Format, Printer, Verbosity, install_logger, tool_diagnostic};
+use crate::panics::catch_panics;
+use crate::runtime::{plain_printer, printer_options, with_session};
 
 /// Runs as the shim for `tool`, with its arguments. Returns only if the tool is not started.
 pub(super) fn run_shim(
@@ -81,7 +82,7 @@ fn prepare(
 ) -> Result<NextStep, Diagnostic> {
     let invocation = Invocation::from_environment(environment)?;
     let mut cli = parse_options(&invocation)?;
-    let Ok(dir) = crate::fs::canonicalize(Path::new(".").join(&call.dir)) else {
+    let Ok(dir) = provender_foundation::fs::canonicalize(Path::new(".").join(&call.dir)) else {
         return Ok(NextStep::run_tool(Vec::new()));
     };
 

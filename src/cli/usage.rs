@@ -6,12 +6,13 @@ use std::{io, process};
 use clap::CommandFactory as _;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 
-use crate::cli::compatibility::compat_hint;
-use crate::cli::definition::{Cli, innermost_command};
-use crate::cli::help::command_with_help;
-use crate::cli::output::{Format, is_safe_line};
-use crate::cli::runtime::{finish, plain_printer};
-use crate::diagnostic::{ExitCode, Hint, hint};
+use provender_foundation::diagnostic::{ExitCode, Hint, hint};
+
+use crate::compatibility::compat_hint;
+use crate::definition::{Cli, innermost_command};
+use crate::help::command_with_help;
+use crate::output::{Format, is_safe_line};
+use crate::runtime::{finish, plain_printer};
 
 /// Prints help, the version or a usage error. Uses clap's own output, which repeats arguments
 /// unchanged, unless that could break the layout, the format is JSON or there is a better hint.

@@ -3,9 +3,10 @@
 
 use std::path::PathBuf;
 
-use crate::address::clean_path;
-use crate::configuration::scan::DEFAULT_TEST_DIR;
-use crate::settings::{Environment, environment};
+use provender_foundation::address::clean_path;
+use provender_foundation::settings::{Environment, environment};
+
+use crate::scan::DEFAULT_TEST_DIR;
 
 /// The variables with arguments for `init`. The tools add them in this order, and later values win.
 const CLI_ARGS_VARIABLES: [&str; 2] = [environment::TF_CLI_ARGS_INIT, environment::TF_CLI_ARGS];
@@ -25,7 +26,7 @@ const FLAGS_WITH_VALUES: [&str; 9] = [
 
 /// An occurrence of `-var` or `-var-file`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum VariableArg {
+pub enum VariableArg {
     /// A value for the variable `name`. The type of the variable decides how `text` is parsed.
     Value { name: String, text: String },
     /// A file with values.
@@ -34,7 +35,7 @@ pub(crate) enum VariableArg {
 
 impl VariableArg {
     /// Parses the argument of `-var`: `NAME=VALUE`.
-    pub(crate) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let (name, text) = text.split_once('=')?;
         let name = name.trim();
         if name.is_empty() {
@@ -59,7 +60,7 @@ impl VariableArg {
 /// The directories of `-plugin-dir` in the arguments that the environment adds to `init`
 /// (facts/providers 6.10). Relative ones start from the root module. Fails with the name of a
 /// variable that cannot be split into words, if one of the variables contains `-plugin-dir`.
-pub(crate) fn plugin_dirs(environment: &Environment) -> Result<Vec<PathBuf>, &'static str> {
+pub fn plugin_dirs(environment: &Environment) -> Result<Vec<PathBuf>, &'static str> {
     let has_flag =
         |name: &&str| environment.get(name).is_some_and(|args| args.contains("-plugin-dir"));
     if !CLI_ARGS_VARIABLES.iter().any(has_flag) {
@@ -94,23 +95,23 @@ fn parse_init_flags(environment: &Environment) -> Result<Vec<(String, String)>, 
 
 /// A flag of `init`, without its dashes.
 #[derive(Debug)]
-pub(crate) struct Flag {
-    pub(crate) name: String,
-    pub(crate) value: Option<String>,
+pub struct Flag {
+    pub name: String,
+    pub value: Option<String>,
 }
 
 /// The arguments of `init`.
 #[derive(Debug, Default)]
-pub(crate) struct ParsedFlags {
-    pub(crate) flags: Vec<Flag>,
+pub struct ParsedFlags {
+    pub flags: Vec<Flag>,
     /// Whether a word is neither a flag nor a value, or a value is missing. The tools refuse both.
-    pub(crate) is_malformed: bool,
+    pub is_malformed: bool,
     /// Whether there is a `--`, after which no flag may follow.
-    pub(crate) has_terminator: bool,
+    pub has_terminator: bool,
 }
 
 /// Parses `-FLAG`, `-FLAG VALUE` and `-FLAG=VALUE`, with one or two dashes.
-pub(crate) fn parse_flags(words: impl IntoIterator<Item = String>) -> ParsedFlags {
+pub fn parse_flags(words: impl IntoIterator<Item = String>) -> ParsedFlags {
     let mut words = words.into_iter();
     let mut parsed = ParsedFlags::default();
 
@@ -141,7 +142,7 @@ pub(crate) fn parse_flags(words: impl IntoIterator<Item = String>) -> ParsedFlag
 /// Splits arguments as the tools do. Unlike in a shell, `\` escapes every character in double
 /// quotes, and `#` starts no comment. `None` for open quotes, and for operators of a shell, at
 /// which the tools stop or change their rules.
-pub(crate) fn split_words(text: &str) -> Option<Vec<String>> {
+pub fn split_words(text: &str) -> Option<Vec<String>> {
     let mut words = Vec::new();
     let mut word: Option<String> = None;
     let mut quote = None;

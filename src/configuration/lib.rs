@@ -9,9 +9,13 @@
 //! - `eval` evaluates the `source` and `version` of module calls.
 //! - `terragrunt` reads the source and the generated files of a Terragrunt unit.
 //! - `state` reads the providers in a local state file.
+//! - [`lockfile`] has the formats of `.terraform.lock.hcl` and of the module lock.
+
+#![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests are exempt"))]
 
 mod eval;
 mod init_args;
+pub mod lockfile;
 mod module_call_error;
 mod module_walk;
 mod root_kind;
@@ -25,30 +29,25 @@ mod tfvars;
 mod tool_choice;
 mod working_copy;
 
-pub use eval::ModuleInputs;
-pub(crate) use init_args::{Flag, ParsedFlags, VariableArg, parse_flags, plugin_dirs, split_words};
-pub(crate) use module_call_error::ModuleCallError;
-pub use module_call_error::ModuleCallErrorKind;
-pub(crate) use module_walk::{
-    DependencyGraph, GraphCall, GraphModule, PACKAGE_PLACEHOLDER, ParsedPackages, TreeModule,
+pub use eval::{EvalError, ModuleInputs, ValueRestriction};
+pub use init_args::{Flag, ParsedFlags, VariableArg, parse_flags, plugin_dirs, split_words};
+pub use module_call_error::{ModuleCallError, ModuleCallErrorKind};
+pub use module_walk::{
+    DependencyGraph, GraphCall, GraphModule, ModuleWalk, PACKAGE_PLACEHOLDER, ParsedPackages,
+    TreeModule, UnresolvedCall,
 };
-pub use module_walk::{ModuleWalk, UnresolvedCall};
-pub(crate) use root_kind::{has_configuration, is_working_copy};
-pub use root_module::RootModule;
-pub(crate) use root_module::{RootKind, data_dir};
-pub(crate) use root_modules::{
+pub use root_kind::{has_configuration, is_working_copy};
+pub use root_module::{RootKind, RootModule, data_dir};
+pub use root_modules::{
     ClassifiedDirectory, DirectoryRole, DiscoveredRootModule, DiscoveredRootModules,
     RootModuleSearch, RootModulesError, find_root_modules,
 };
-pub use scan::{CallSource, ModuleKind, ScanError, scan_module};
-pub(crate) use scan::{
-    DeclaredProvider, DeclaredValue, ModuleInterface, StateLocation, has_unread_tests,
-    is_configuration_file, literal_call_sources,
+pub use scan::{
+    CallSource, Declarations, DeclaredProvider, DeclaredValue, ModuleCall, ModuleInterface,
+    ModuleKind, ModuleScan, ScanError, StateLocation, has_unread_tests, is_configuration_file,
+    literal_call_sources, scan_module,
 };
-pub use state::{STATE_FILE, read_state_providers};
-pub(crate) use state::{read_workspace_providers, state_files};
-pub use terragrunt::UnitEnvironment;
-pub(crate) use terragrunt::{UnitSource, UnknownPart};
-pub(crate) use tool_choice::ChosenBy;
-pub use tool_choice::ToolChoice;
-pub(crate) use working_copy::unit_of_working_copy;
+pub use state::{STATE_FILE, read_state_providers, read_workspace_providers, state_files};
+pub use terragrunt::{Unit, UnitEnvironment, UnitSource, UnknownPart};
+pub use tool_choice::{ChosenBy, ToolChoice};
+pub use working_copy::unit_of_working_copy;

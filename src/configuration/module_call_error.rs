@@ -3,12 +3,13 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::address::{ModuleSourceError, Tool};
-use crate::configuration::eval::EvalError;
-use crate::configuration::scan::ScanError;
-use crate::diagnostic::{
+use provender_foundation::address::{ModuleSourceError, Tool};
+use provender_foundation::diagnostic::{
     Citation, Classification, Classify, Diagnostic, ExitCode, Location, UserDisplay, hint,
 };
+
+use crate::eval::EvalError;
+use crate::scan::ScanError;
 
 /// A call whose module is not part of the tree, with the reason.
 #[derive(Debug, thiserror::Error)]
@@ -16,7 +17,7 @@ use crate::diagnostic::{
 pub struct ModuleCallError {
     /// The names of the calls from the root module down, joined with `.`.
     pub key: String,
-    pub(crate) location: Location,
+    pub location: Location,
     /// Why the call cannot be followed.
     #[source]
     pub problem: ModuleCallErrorKind,
@@ -24,7 +25,6 @@ pub struct ModuleCallError {
 
 /// Why a module call cannot be followed.
 #[derive(Debug, thiserror::Error)]
-#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum ModuleCallErrorKind {
     #[error("its source or version cannot be computed")]
     Evaluation {
@@ -50,7 +50,7 @@ pub enum ModuleCallErrorKind {
 
 impl ModuleCallErrorKind {
     /// The error for a module that has to be read, but is not installed.
-    pub(crate) fn not_installed() -> Self {
+    pub fn not_installed() -> Self {
         ExitCode::Local
             .error("it is not installed, and it may require providers")
             .hint(hint!("run ", ["install", "--modules-only"], " first"))
@@ -59,14 +59,14 @@ impl ModuleCallErrorKind {
 
     /// Whether the source or version has no known value. The call could then lead to any module, so
     /// everything recorded for it is kept.
-    pub(crate) fn is_evaluation_error(&self) -> bool {
+    pub fn is_evaluation_error(&self) -> bool {
         matches!(self, Self::Evaluation { .. })
     }
 }
 
 impl ModuleCallError {
     /// Changes the paths that the message shows.
-    pub(crate) fn map_paths(&mut self, display_path: impl Fn(&Path) -> PathBuf) {
+    pub fn map_paths(&mut self, display_path: impl Fn(&Path) -> PathBuf) {
         self.location.file = display_path(&self.location.file).into();
         if let ModuleCallErrorKind::NoDirectory { dir }
         | ModuleCallErrorKind::OutsidePackage { dir } = &mut self.problem

@@ -3,12 +3,13 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::configuration::eval::EvalError;
-use crate::configuration::root_module::{RootKind, RootModule};
-use crate::configuration::scan::{ScanError, is_configuration_file, is_stack};
-use crate::configuration::terragrunt::{Unit, UnitEnvironment, UnitSource, UnknownPart, unit_file};
-use crate::fs;
-use crate::fs::RootedPath;
+use provender_foundation::fs;
+use provender_foundation::fs::RootedPath;
+
+use crate::eval::EvalError;
+use crate::root_module::{RootKind, RootModule};
+use crate::scan::{ScanError, is_configuration_file, is_stack};
+use crate::terragrunt::{Unit, UnitEnvironment, UnitSource, UnknownPart, unit_file};
 
 /// The directory in a unit below which Terragrunt makes working copies.
 pub(super) const DOWNLOAD_DIR: &str = ".terragrunt-cache";
@@ -28,17 +29,17 @@ impl RootModule {
         self
     }
 
-    pub(crate) fn is_unit(&self) -> bool {
+    pub fn is_unit(&self) -> bool {
         matches!(self.kind, RootKind::Unit(_))
     }
 
     /// Whether `install` only fills the cache for it, as for Terragrunt units and for stacks.
-    pub(crate) fn is_cache_only(&self) -> bool {
+    pub fn is_cache_only(&self) -> bool {
         self.kind != RootKind::Plain
     }
 
     /// Reads the unit; `None` if the root module is not one. Blocks.
-    pub(crate) fn read_unit(&self) -> Result<Option<Unit>, ScanError> {
+    pub fn read_unit(&self) -> Result<Option<Unit>, ScanError> {
         let RootKind::Unit(environment) = &self.kind else {
             return Ok(None);
         };
@@ -58,7 +59,7 @@ impl RootModule {
 
     /// The root module that has the installed packages: this one, or for a unit, the working copy
     /// that Terragrunt has used last. `None` if `init` has not run in any, and for a stack. Blocks.
-    pub(crate) fn working_copy(&self) -> Option<Self> {
+    pub fn working_copy(&self) -> Option<Self> {
         if !self.is_cache_only() {
             return Some(self.clone());
         }
@@ -89,14 +90,14 @@ impl RootModule {
 }
 
 /// Whether `dir` has the files of any kind of root module.
-pub(crate) fn has_configuration(dir: &Path) -> bool {
+pub fn has_configuration(dir: &Path) -> bool {
     let names = fs::file_names(dir).unwrap_or_default();
 
     unit_file(dir).is_some() || names.iter().any(|name| is_configuration_file(name))
 }
 
 /// Whether Terragrunt has made `dir` to run the tool in.
-pub(crate) fn is_working_copy(dir: &Path) -> bool {
+pub fn is_working_copy(dir: &Path) -> bool {
     dir.iter().any(|name| name == DOWNLOAD_DIR) || dir.join(SOURCE_VERSION_FILE).exists()
 }
 

@@ -3,16 +3,19 @@
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
-use crate::address::{Platform, Tool};
-use crate::configuration::eval::{FileAccess, InputValue, ModuleInputs, ValueRestriction};
-use crate::configuration::init_args::{VariableArg, test_dir};
-use crate::configuration::state_address_mode::StateAddressMode;
-use crate::configuration::terragrunt::UnitEnvironment;
-use crate::configuration::tfvars::{load_auto_tfvars, load_var_file};
-use crate::configuration::tool_choice::{ChosenBy, ToolChoice};
-use crate::fs;
-use crate::fs::{ReadRoot, RootedPath, normalize_path};
-use crate::settings::{Environment, environment, find_repository_root, home_dir, user_data_dir};
+use provender_foundation::address::{Platform, Tool};
+use provender_foundation::fs;
+use provender_foundation::fs::{ReadRoot, RootedPath, normalize_path};
+use provender_foundation::settings::{
+    Environment, environment, find_repository_root, home_dir, user_data_dir,
+};
+
+use crate::eval::{FileAccess, InputValue, ModuleInputs, ValueRestriction};
+use crate::init_args::{VariableArg, test_dir};
+use crate::state_address_mode::StateAddressMode;
+use crate::terragrunt::UnitEnvironment;
+use crate::tfvars::{load_auto_tfvars, load_var_file};
+use crate::tool_choice::{ChosenBy, ToolChoice};
 
 /// The file in the data directory with the name of the selected workspace.
 const WORKSPACE_FILE: &str = "environment";
@@ -26,26 +29,26 @@ const DATA_DIR: &str = ".terraform";
 /// A root module and the tool for which it is read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RootModule {
-    pub(crate) dir: PathBuf,
-    pub(crate) kind: RootKind,
+    pub dir: PathBuf,
+    pub kind: RootKind,
     /// The absolute path of `dir`, as a tool that runs there sees it.
     pub(super) working_dir: PathBuf,
     /// `.terraform`, or the directory in `TF_DATA_DIR`.
-    pub(crate) data_dir: RootedPath,
-    pub(crate) tool: Tool,
+    pub data_dir: RootedPath,
+    pub tool: Tool,
     chosen_by: ChosenBy,
     /// How provider addresses in its state are read.
-    pub(crate) state_addresses: StateAddressMode,
+    pub state_addresses: StateAddressMode,
     /// This user's data directory, if the home directory is known.
-    pub(crate) user_data_dir: Option<PathBuf>,
+    pub user_data_dir: Option<PathBuf>,
     /// The nearest directory with `.git`, or the root module's own directory.
-    pub(crate) repository: ReadRoot,
+    pub repository: ReadRoot,
     /// `false` if it is inside a downloaded package or a cache. Its lock files are then ignored for
     /// other root modules and for mirrors.
-    pub(crate) is_first_party: bool,
+    pub is_first_party: bool,
     is_in_repository: bool,
     /// The Terragrunt unit whose module lock applies, if this is its working directory.
-    pub(crate) module_lock_owner: Option<Box<RootModule>>,
+    pub module_lock_owner: Option<Box<RootModule>>,
     /// The directory with its test files, relative to `dir`.
     pub(super) test_dir: String,
     /// The workspace in `TF_WORKSPACE`.
@@ -65,7 +68,7 @@ pub struct RootModule {
 
 /// Where the configuration of a root module comes from.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum RootKind {
+pub enum RootKind {
     /// The files in its directory.
     Plain,
     /// A Terragrunt unit: its source, its own files and its generated files. Only lock files are
@@ -144,18 +147,18 @@ impl RootModule {
     }
 
     /// The tool for which it is read, and how it was chosen.
-    pub(crate) fn tool_choice(&self) -> ToolChoice {
+    pub fn tool_choice(&self) -> ToolChoice {
         ToolChoice { tool: self.tool, chosen_by: self.chosen_by }
     }
 
     /// Lets module sources use the environment variables with these names.
     #[must_use]
-    pub(crate) fn with_allowed_env(self, allowed_env: Vec<String>) -> Self {
+    pub fn with_allowed_env(self, allowed_env: Vec<String>) -> Self {
         Self { allowed_env, ..self }
     }
 
     /// Keeps all other environment variables out of module sources, even if the user named the tool.
-    pub(crate) fn deny_other_env(&mut self) {
+    pub fn deny_other_env(&mut self) {
         self.env_policy = EnvValuePolicy::Deny;
     }
 
@@ -178,14 +181,14 @@ impl RootModule {
     /// Forbids the configuration to read these directories of packages, even if they are in the
     /// repository.
     #[must_use]
-    pub(crate) fn with_denied_dirs(mut self, denied: &[PathBuf]) -> Self {
+    pub fn with_denied_dirs(mut self, denied: &[PathBuf]) -> Self {
         self.repository = self.repository.with_denied(denied.to_vec());
         self
     }
 
     /// Adds variable values from command-line options.
     #[must_use]
-    pub(crate) fn with_variables(self, args: Vec<VariableArg>) -> Self {
+    pub fn with_variables(self, args: Vec<VariableArg>) -> Self {
         Self { cli_variable_args: args, ..self }
     }
 
@@ -193,7 +196,7 @@ impl RootModule {
     /// that was searched for root modules. The root of the file system and directories that contain
     /// `home` are not used.
     #[must_use]
-    pub(crate) fn with_search_root(mut self, search_root: &Path, home: Option<&Path>) -> Self {
+    pub fn with_search_root(mut self, search_root: &Path, home: Option<&Path>) -> Self {
         if !self.is_in_repository {
             let read_root = ReadRoot::for_checkout(search_root);
             let has_home = home.is_some_and(|home| read_root.resolve(home).is_ok());
@@ -347,7 +350,7 @@ fn denied_data_dirs(dir: &Path, own_data_dir: &Path, environment: &Environment) 
 }
 
 /// The data directory according to `environment`, usually relative to the root module's directory.
-pub(crate) fn data_dir(environment: &Environment) -> PathBuf {
+pub fn data_dir(environment: &Environment) -> PathBuf {
     let configured = environment.non_empty(environment::TF_DATA_DIR);
     normalize_path(Path::new(configured.unwrap_or(DATA_DIR)))
 }
@@ -396,9 +399,7 @@ mod tests {
 
             let call = "module \"m\" { source = \"git::file:///srv/a\" }";
             std::fs::write(dir.join("main.tf"), call).unwrap();
-            let mut walk =
-                crate::configuration::module_walk::ModuleWalk::start(&root, &root.inputs())
-                    .unwrap();
+            let mut walk = crate::module_walk::ModuleWalk::start(&root, &root.inputs()).unwrap();
             assert_eq!(walk.advance()[0].is_first_party, expected, "{}", dir.display());
         }
     }
@@ -445,6 +446,6 @@ mod tests {
         std::fs::write(dir.path().join("secret"), "hunter2").unwrap();
         std::os::unix::fs::symlink("../secret", &file).unwrap();
         assert_eq!(root.inputs().workspace, Err(ValueRestriction::UnreadableWorkspace { file }));
-        crate::configuration::state::state_files(&root, None).unwrap_err();
+        crate::state::state_files(&root, None).unwrap_err();
     }
 }

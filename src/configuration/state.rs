@@ -23,14 +23,15 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use unicode_normalization::UnicodeNormalization as _;
 
-use crate::address::{ProviderAddr, ProviderSource, Tool, clean_path};
-use crate::configuration::root_module::{DEFAULT_WORKSPACE, RootModule};
-use crate::configuration::scan::StateLocation;
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use crate::fs;
-use crate::fs::{ReadRoot, ReadRootError, RootedPath};
-use crate::json;
-use crate::json::JsonError;
+use provender_foundation::address::{ProviderAddr, ProviderSource, Tool, clean_path};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::fs;
+use provender_foundation::fs::{ReadRoot, ReadRootError, RootedPath};
+use provender_foundation::json;
+use provender_foundation::json::JsonError;
+
+use crate::root_module::{DEFAULT_WORKSPACE, RootModule};
+use crate::scan::StateLocation;
 
 /// The maximum size of a state file in bytes.
 pub(crate) const MAX_BYTES: u64 = 512 << 20;
@@ -47,7 +48,7 @@ pub struct StateProviders {
     /// The installable providers, sorted and without duplicates.
     pub providers: Vec<ProviderAddr>,
     /// Reasons why the list may be incomplete.
-    pub(crate) warnings: Vec<String>,
+    pub warnings: Vec<String>,
 }
 
 /// The fields that decide whether a state can be read. Older formats have other `resources`.
@@ -174,9 +175,7 @@ pub fn read_state_providers(
 
 /// The providers in the states of all workspaces of a root module without a backend, each with the
 /// name of one workspace. `None` if the providers of a state are unknown. Blocks.
-pub(crate) fn read_workspace_providers(
-    root: &RootModule,
-) -> Option<BTreeMap<ProviderAddr, String>> {
+pub fn read_workspace_providers(root: &RootModule) -> Option<BTreeMap<ProviderAddr, String>> {
     let mut workspaces = vec![(DEFAULT_WORKSPACE.to_owned(), root.dir.clone())];
     let parent = path_in_repository(root, WORKSPACES_DIR)?;
     if parent.is_dir() {
@@ -205,7 +204,7 @@ pub(crate) fn read_workspace_providers(
 
 /// The state files that the tools may read with this `backend`, or with the one that `init` has
 /// saved. `None` stands for a state that is not in the repository.
-pub(crate) fn state_files(
+pub fn state_files(
     root: &RootModule,
     backend: Option<&StateLocation>,
 ) -> Result<BTreeSet<Option<PathBuf>>, Diagnostic> {
@@ -370,7 +369,7 @@ fn split_quoted(text: &str) -> Option<(&str, &str)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::configuration::tool_choice::ToolChoice;
+    use crate::tool_choice::ToolChoice;
 
     fn state_file(dir: &Path, pairs: &[(&str, &str)]) -> PathBuf {
         let pairs = pairs.iter().map(|&(name, value)| (name.to_owned(), value.to_owned()));

@@ -1,11 +1,11 @@
 //! OpenTofu's translation of provider addresses in a state that Terraform wrote.
 
-use crate::address::{ProviderAddr, Tool};
-use crate::settings::{Environment, environment};
+use provender_foundation::address::{ProviderAddr, Tool};
+use provender_foundation::settings::{Environment, environment};
 
 /// How provider addresses in a state are read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum StateAddressMode {
+pub enum StateAddressMode {
     /// As they are.
     Literal,
     /// As OpenTofu reads a state written by Terraform: a provider from Terraform's registry that
@@ -25,7 +25,7 @@ impl StateAddressMode {
 
     /// The provider that `addr` in a state stands for, if the configuration does not require `addr`
     /// itself.
-    pub(crate) fn translate(self, addr: ProviderAddr) -> ProviderAddr {
+    pub fn translate(self, addr: ProviderAddr) -> ProviderAddr {
         match self {
             Self::Literal => addr,
             Self::Translated => addr.with_default_registry(Tool::Tofu).unwrap_or(addr),

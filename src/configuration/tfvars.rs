@@ -13,13 +13,12 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::Path;
 
-use crate::configuration::eval::{
-    InputValue, ModuleInputs, ValueRestriction, is_state_file, parse_tfvars,
-};
-use crate::fs;
-use crate::fs::{LinkedFile, ReadRoot, ResolvedPath};
-use crate::hcl;
-use crate::hcl::MAX_CONFIG_BYTES;
+use provender_foundation::fs;
+use provender_foundation::fs::{LinkedFile, ReadRoot, ResolvedPath};
+use provender_foundation::hcl;
+use provender_foundation::hcl::MAX_CONFIG_BYTES;
+
+use crate::eval::{InputValue, ModuleInputs, ValueRestriction, is_state_file, parse_tfvars};
 
 /// Adds the values of the files in `dir` to `inputs`. As in the tools, later files take precedence.
 pub(crate) fn load_auto_tfvars(dir: &Path, repository: &ReadRoot, inputs: &mut ModuleInputs) {

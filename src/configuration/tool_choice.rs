@@ -11,15 +11,16 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use crate::address::{Hostname, Tool};
-use crate::configuration::scan;
-use crate::configuration::terragrunt::{Unit, unit_file};
-use crate::fs::{self, ReadRoot};
-use crate::hcl::MAX_HCL_BYTES;
-use crate::lockfile::{LOCK_FILE_NAME, parse_header_tool};
-use crate::settings::{
+use provender_foundation::address::{Hostname, Tool};
+use provender_foundation::fs::{self, ReadRoot};
+use provender_foundation::hcl::MAX_HCL_BYTES;
+use provender_foundation::settings::{
     Environment, ProjectSettings, environment, find_repository_root, tofu_only_config_file,
 };
+
+use crate::lockfile::{LOCK_FILE_NAME, parse_header_tool};
+use crate::scan;
+use crate::terragrunt::{Unit, unit_file};
 
 /// The maximum size of files that select tool versions.
 const MAX_VERSION_FILE_BYTES: u64 = 1 << 16;
@@ -27,13 +28,13 @@ const MAX_VERSION_FILE_BYTES: u64 = 1 << 16;
 /// The tool whose rules apply.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ToolChoice {
-    pub(crate) tool: Tool,
-    pub(crate) chosen_by: ChosenBy,
+    pub tool: Tool,
+    pub chosen_by: ChosenBy,
 }
 
 /// Where the choice of the tool comes from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ChosenBy {
+pub enum ChosenBy {
     /// The user, with `--tool` or `PROVENDER_TOOL`.
     User,
     /// `tool` in the project file, which may be untrusted.
@@ -51,13 +52,14 @@ impl ToolChoice {
     }
 
     /// The choice of the project file at `path`.
-    pub(crate) fn from_project_file(tool: Tool, path: &Path) -> Self {
+    pub fn from_project_file(tool: Tool, path: &Path) -> Self {
         tracing::info!("using `{tool}` because of `{}`", path.display());
         Self { tool, chosen_by: ChosenBy::ProjectFile }
     }
 
     /// The tool that the project files of a directory name, unless the user has chosen one.
-    pub(crate) fn with_project(self, project: &ProjectSettings) -> Self {
+    #[must_use]
+    pub fn with_project(self, project: &ProjectSettings) -> Self {
         match (self.chosen_by, project.tool()) {
             (ChosenBy::User, _) | (_, None) => self,
             (ChosenBy::ProjectFile, Some((tool, _))) if tool == self.tool => self,
@@ -66,7 +68,7 @@ impl ToolChoice {
     }
 
     /// Detects the tool from `TG_TF_PATH`, the CLI configuration, or else the programs in `PATH`.
-    pub(crate) fn detect_on_machine(environment: &Environment, home: Option<&Path>) -> Self {
+    pub fn detect_on_machine(environment: &Environment, home: Option<&Path>) -> Self {
         let settings = tofu_only_config_file(environment, home)
             .map(|file| ToolHints::single(Tool::Tofu, &file));
         let program = environment.non_empty(environment::TG_TF_PATH);
@@ -88,7 +90,7 @@ impl ToolChoice {
     /// The choice for the root module in `dir`. This choice is kept if the user or the project file
     /// made it, or if the repository has no hints at a tool.
     #[must_use]
-    pub(crate) fn for_root_module(self, dir: &Path) -> Self {
+    pub fn for_root_module(self, dir: &Path) -> Self {
         match self.chosen_by {
             ChosenBy::User | ChosenBy::ProjectFile => self,
             ChosenBy::Hints | ChosenBy::Default => {
@@ -105,7 +107,7 @@ impl ToolChoice {
 
     /// A note that the tool is only assumed. `None` if it was chosen or detected, or if `host` is
     /// not the tool's default registry.
-    pub(crate) fn default_tool_note(self, host: &Hostname) -> Option<String> {
+    pub fn default_tool_note(self, host: &Hostname) -> Option<String> {
         let is_default_host = host.for_comparison() == self.tool.default_host();
         if !is_default_host || self.chosen_by != ChosenBy::Default {
             return None;

@@ -6,15 +6,16 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use sha1::{Digest as _, Sha1};
 
-use crate::configuration::root_kind::DOWNLOAD_DIR;
-use crate::configuration::root_modules::GENERATED_UNITS_DIR;
-use crate::configuration::terragrunt::unit_file;
-use crate::fs::{self, WalkLimits};
-use crate::settings::find_repository_root;
+use provender_foundation::fs::{self, WalkLimits};
+use provender_foundation::settings::find_repository_root;
+
+use crate::root_kind::DOWNLOAD_DIR;
+use crate::root_modules::GENERATED_UNITS_DIR;
+use crate::terragrunt::unit_file;
 
 /// Finds the directory of the unit that owns the working copy at the canonical path `copy`. If the
 /// copy is not inside a unit, searches the repository that contains `near`. Blocks.
-pub(crate) fn unit_of_working_copy(copy: &Path, near: Option<&Path>) -> Option<PathBuf> {
+pub fn unit_of_working_copy(copy: &Path, near: Option<&Path>) -> Option<PathBuf> {
     let downloads = copy.ancestors().filter(|dir| dir.ends_with(DOWNLOAD_DIR));
     let owners = downloads.filter_map(Path::parent).filter(|dir| unit_file(dir).is_some());
     // Take the outermost unit: a nested unit would be part of a downloaded source.

@@ -2,44 +2,45 @@
 
 use std::{mem, slice};
 
-use crate::address::Tool;
-use crate::configuration::has_configuration;
-use crate::context::{Clients, RunContext};
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::http::SpecifiedBy;
-use crate::mirror::destination::{PackageSelection, ProviderWriter, reads_registries};
-use crate::mirror::modules::{MirrorModulesRequest, mirror_modules};
-use crate::mirror::policy::PolicyRun;
-use crate::mirror::providers::{mirrored_platforms, requirements_from_root};
-use crate::mirror::targets::{Requirements, TargetGroup};
-use crate::mirror::update::Update;
-use crate::mirror::{Destination, Mirror, MirrorContext, Targets, UpdateMode, UpdateReport};
-use crate::provider::{MissingPlatformPolicy, PlatformChoice, VersionLimit};
-use crate::report::Summary;
-use crate::settings::PROJECT_FILE_NAME;
-use crate::version::Prereleases;
+use provender_configuration::has_configuration;
+use provender_foundation::address::Tool;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::settings::PROJECT_FILE_NAME;
+use provender_foundation::version::Prereleases;
+use provender_packages::context::{Clients, RunContext};
+use provender_packages::provider::{MissingPlatformPolicy, PlatformChoice, VersionLimit};
+use provender_packages::report::Summary;
+use provender_protocols::http::SpecifiedBy;
+
+use crate::destination::{PackageSelection, ProviderWriter, reads_registries};
+use crate::modules::{MirrorModulesRequest, mirror_modules};
+use crate::policy::PolicyRun;
+use crate::providers::{mirrored_platforms, requirements_from_root};
+use crate::targets::{Requirements, TargetGroup};
+use crate::update::Update;
+use crate::{Destination, Mirror, MirrorContext, Targets, UpdateMode, UpdateReport};
 
 const COPY_HINT: &str =
     "to copy a whole mirror, run `provender mirror copy --from SOURCE --to DEST`";
 
 /// What to add to a mirror. The source and the platforms are settings of the run.
 #[derive(Debug)]
-pub(crate) struct AddRequest<'a> {
-    pub(crate) destination: Destination<'a>,
-    pub(crate) targets: Targets<'a>,
-    pub(crate) limit: VersionLimit,
-    pub(crate) prereleases: Prereleases,
+pub struct AddRequest<'a> {
+    pub destination: Destination<'a>,
+    pub targets: Targets<'a>,
+    pub limit: VersionLimit,
+    pub prereleases: Prereleases,
     /// Whether to take every published platform instead of those of the run.
-    pub(crate) all_platforms: bool,
+    pub all_platforms: bool,
     /// `None` to skip a platform only if the user has not named it.
-    pub(crate) missing_platform: Option<MissingPlatformPolicy>,
+    pub missing_platform: Option<MissingPlatformPolicy>,
     /// Whether to leave out the modules that root modules call.
-    pub(crate) providers_only: bool,
+    pub providers_only: bool,
 }
 
 /// Adds the targets and all that they require. A package that fails does not stop the others, and
 /// has its error in the report.
-pub(crate) async fn add(
+pub async fn add(
     context: &MirrorContext<'_>,
     request: &AddRequest<'_>,
 ) -> Result<UpdateReport, Diagnostic> {

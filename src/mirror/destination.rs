@@ -2,30 +2,31 @@
 
 use std::path::Path;
 
-use crate::context::{Clients, MirrorAccess, Purpose, RunContext};
-use crate::diagnostic::Diagnostic;
-use crate::mirror::providers::{PresentCheck, ProviderMirror, ProviderOptions};
-use crate::mirror::trust::{NewKeyPolicy, TrustPolicy};
-use crate::mirror::{Mirror, MirrorContext, Overwrite, UpdateMode, open_mirror};
-use crate::provider::{
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::version::Prereleases;
+use provender_packages::context::{Clients, MirrorAccess, Purpose, RunContext};
+use provender_packages::provider::{
     MissingPlatformPolicy, PlatformChoice, ProviderFetcher, ProviderRequirement, SignaturePolicy,
     add_for_new_providers, add_signers,
 };
-use crate::report::{Reporter, Summary};
-use crate::signature::{KnownSigners, KnownSignersFile};
-use crate::version::Prereleases;
+use provender_packages::report::{Reporter, Summary};
+use provender_protocols::signature::{KnownSigners, KnownSignersFile};
+
+use crate::providers::{PresentCheck, ProviderMirror, ProviderOptions};
+use crate::trust::{NewKeyPolicy, TrustPolicy};
+use crate::{Mirror, MirrorContext, Overwrite, UpdateMode, open_mirror};
 
 /// The mirror to add to, and what it accepts.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Destination<'a> {
+pub struct Destination<'a> {
     /// `None` for the configured mirror.
-    pub(crate) location: Option<&'a str>,
-    pub(crate) signatures: SignaturePolicy,
-    pub(crate) new_keys: NewKeyPolicy,
+    pub location: Option<&'a str>,
+    pub signatures: SignaturePolicy,
+    pub new_keys: NewKeyPolicy,
     /// The file that lists the signing keys of providers (`--keys`).
-    pub(crate) keys_file: Option<&'a Path>,
-    pub(crate) overwrite: Overwrite,
-    pub(crate) mode: UpdateMode,
+    pub keys_file: Option<&'a Path>,
+    pub overwrite: Overwrite,
+    pub mode: UpdateMode,
 }
 
 /// Which packages to take of the providers that are required.

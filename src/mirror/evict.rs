@@ -7,14 +7,15 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::diagnostic::Diagnostic;
-use crate::fs::run_cpu_bound;
-use crate::mirror::trust::{TrustPolicy, check_consistency};
-use crate::mirror::{Catalog, Entry, EntryId, IndexCheck, Mirror, PackageFile, Snapshot};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::run_cpu_bound;
+
+use crate::trust::{TrustPolicy, check_consistency};
+use crate::{Catalog, Entry, EntryId, IndexCheck, Mirror, PackageFile, Snapshot};
 
 impl Mirror {
     /// Evicts an entry, if `may_evict` agrees with its latest state. Returns the deleted files.
-    pub(crate) async fn evict(
+    pub async fn evict(
         &self,
         snapshot: &mut Snapshot,
         id: &EntryId,
@@ -40,7 +41,7 @@ impl Mirror {
     }
 
     /// Deletes a package of an evicted entry, unless the catalog has it again.
-    pub(crate) async fn delete_evicted(
+    pub async fn delete_evicted(
         &self,
         snapshot: &mut Snapshot,
         file: &PackageFile,
@@ -58,7 +59,7 @@ impl Mirror {
     }
 
     /// Treats the packages of a pulled entry that do not exist as evicted.
-    pub(crate) async fn forget_missing(
+    pub async fn forget_missing(
         &self,
         snapshot: &mut Snapshot,
         id: &EntryId,
@@ -88,7 +89,7 @@ impl Mirror {
     /// Publishes what an interrupted writer has left unpublished (promise 10), and returns the
     /// evicted packages that still exist. Fails, and writes nothing, if an entry contradicts its
     /// signature: the index files may have the only intact copy.
-    pub(crate) async fn finish_publishing(
+    pub async fn finish_publishing(
         &self,
         snapshot: &mut Snapshot,
     ) -> Result<Vec<PackageFile>, Diagnostic> {

@@ -2,14 +2,15 @@
 
 use std::path::Path;
 
-use crate::diagnostic::Diagnostic;
-use crate::fs::{self, DiskError, RootedPath, TempFile, run_blocking};
-use crate::mirror::Mirror;
-use crate::mirror::layout::CATALOGS_DIR;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::{self, DiskError, RootedPath, TempFile, run_blocking};
+
+use crate::Mirror;
+use crate::layout::CATALOGS_DIR;
 
 impl Mirror {
     /// Fails if the storage cannot be listed now, or if its directory is gone.
-    pub(crate) async fn check_readable(&self) -> Result<(), Diagnostic> {
+    pub async fn check_readable(&self) -> Result<(), Diagnostic> {
         match self.backend().local_dir().map(Path::to_owned) {
             Some(dir) => Ok(run_blocking(move || list_top_dirs(&dir)).await?),
             None => self.backend().check().await,
@@ -18,7 +19,7 @@ impl Mirror {
 
     /// Fails if this process may not write to a directory or bucket. Creates a missing directory.
     /// A full disk passes, since it still serves what is stored.
-    pub(crate) async fn check_writable(&self) -> Result<(), Diagnostic> {
+    pub async fn check_writable(&self) -> Result<(), Diagnostic> {
         let Some(dir) = self.backend().local_dir() else {
             // A bucket tests this with a write.
             return self.backend().allows_concurrent_writers().await.map(drop);

@@ -1,13 +1,14 @@
 //! Records which hosts are more than a registry. The settings for clients depend on it, and a
 //! server behind an air gap cannot ask the hosts.
 
-use crate::address::Hostname;
-use crate::diagnostic::Diagnostic;
-use crate::mirror::{Catalog, CatalogId, Mirror};
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::Diagnostic;
+
+use crate::{Catalog, CatalogId, Mirror};
 
 impl Mirror {
     /// Sets [`Catalog::host_has_other_services`] for the providers and modules of `hosts`.
-    pub(crate) async fn record_other_services(&self, hosts: &[Hostname]) -> Result<(), Diagnostic> {
+    pub async fn record_other_services(&self, hosts: &[Hostname]) -> Result<(), Diagnostic> {
         if hosts.is_empty() {
             return Ok(());
         }

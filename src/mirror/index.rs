@@ -8,19 +8,18 @@ use std::collections::BTreeMap;
 use serde_json::json;
 use url::Url;
 
-use crate::address::{PackageId, Platform, ProviderAddr};
-use crate::hash::PackageHash;
-use crate::mirror::catalog::{
-    Catalog, CatalogId, Checksums, Contents, Entry, EntryId, ModulePackage, ProviderPackage,
-    ProviderRelease, Status,
-};
-use crate::mirror::layout::{
-    ChecksumsPart, MODULE_ARCHIVE, MirrorPath, checksums_path, provider_archive,
-};
-use crate::registry::{
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
+use provender_foundation::hash::PackageHash;
+use provender_protocols::registry::{
     ArchiveEntry, GpgPublicKey, ListedPlatform, ListedVersion, MirrorIndex, PackageResponse,
     SigningKeys, VersionDocument, VersionsResponse,
 };
+
+use crate::catalog::{
+    Catalog, CatalogId, Checksums, Contents, Entry, EntryId, ModulePackage, ProviderPackage,
+    ProviderRelease, Status,
+};
+use crate::layout::{ChecksumsPart, MODULE_ARCHIVE, MirrorPath, checksums_path, provider_archive};
 
 /// A file that clients read.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -79,7 +78,7 @@ pub fn list_files(catalog: &Catalog) -> Vec<IndexFile> {
 }
 
 /// The response to `download`, relative to that request. `subdir` is the module's directory.
-pub(crate) fn module_location(subdir: Option<&str>) -> String {
+pub fn module_location(subdir: Option<&str>) -> String {
     match subdir {
         Some(subdir) => format!("./{MODULE_ARCHIVE}//{subdir}"),
         None => format!("./{MODULE_ARCHIVE}"),
@@ -87,7 +86,7 @@ pub(crate) fn module_location(subdir: Option<&str>) -> String {
 }
 
 /// The provider versions that clients see.
-pub(crate) fn listed_releases(catalog: &Catalog) -> impl Iterator<Item = &ProviderRelease> {
+pub fn listed_releases(catalog: &Catalog) -> impl Iterator<Item = &ProviderRelease> {
     catalog.entries().filter_map(|entry| match &entry.contents {
         Contents::Provider(release) if entry.status.is_listed() => Some(release),
         Contents::Provider(_)
@@ -98,7 +97,7 @@ pub(crate) fn listed_releases(catalog: &Catalog) -> impl Iterator<Item = &Provid
 }
 
 /// `index.json` of the network mirror protocol; `None` if it would be empty.
-pub(crate) fn mirror_index(catalog: &Catalog) -> Option<Vec<u8>> {
+pub fn mirror_index(catalog: &Catalog) -> Option<Vec<u8>> {
     let releases = listed_releases(catalog).filter(|release| !release.packages.is_empty());
     let mut index = MirrorIndex::default();
     index.versions.extend(releases.map(|release| release.version.clone()));
@@ -107,7 +106,7 @@ pub(crate) fn mirror_index(catalog: &Catalog) -> Option<Vec<u8>> {
 }
 
 /// `versions` of the provider or module registry protocol; `None` if it would be empty.
-pub(crate) fn version_list(catalog: &Catalog) -> Option<Vec<u8>> {
+pub fn version_list(catalog: &Catalog) -> Option<Vec<u8>> {
     match catalog.id {
         CatalogId::Provider(_) => {
             let versions: Vec<_> = listed_releases(catalog).filter_map(listed_version).collect();
@@ -139,7 +138,7 @@ fn to_json(response: &impl serde::Serialize) -> Vec<u8> {
 }
 
 /// A version in `versions`; `None` if the registry protocol can serve none of its packages.
-pub(crate) fn listed_version(release: &ProviderRelease) -> Option<ListedVersion> {
+pub fn listed_version(release: &ProviderRelease) -> Option<ListedVersion> {
     let platforms: Vec<ListedPlatform> =
         release.checksummed().map(|(platform, _)| platform.into()).collect();
     if platforms.is_empty() {
@@ -156,7 +155,7 @@ pub(crate) fn listed_version(release: &ProviderRelease) -> Option<ListedVersion>
 
 /// One sentence for each reason for which versions are denied or held back. `init` prints them
 /// (facts/serving 1.3).
-pub(crate) fn status_warnings(catalog: &Catalog) -> Vec<String> {
+pub fn status_warnings(catalog: &Catalog) -> Vec<String> {
     const MAX_NAMES: usize = 10;
 
     let mut by_status: BTreeMap<&Status, Vec<String>> = BTreeMap::new();
@@ -189,7 +188,7 @@ fn version_document(
 }
 
 /// The contents of `VERSION.json`.
-pub(crate) fn archives(
+pub fn archives(
     addr: &ProviderAddr,
     release: &ProviderRelease,
     urls: &dyn FileUrls,
@@ -226,7 +225,7 @@ fn registry_files(
 }
 
 /// The contents of SHA256SUMS or of its signature.
-pub(crate) fn checksums_file(checksums: &Checksums, part: ChecksumsPart) -> Vec<u8> {
+pub fn checksums_file(checksums: &Checksums, part: ChecksumsPart) -> Vec<u8> {
     match part {
         ChecksumsPart::Document => checksums.document.clone(),
         ChecksumsPart::Signature => checksums.signature.clone(),
@@ -234,7 +233,7 @@ pub(crate) fn checksums_file(checksums: &Checksums, part: ChecksumsPart) -> Vec<
 }
 
 /// The contents of `VERSION/download/OS/ARCH`, for a package that the release's SHA256SUMS lists.
-pub(crate) fn package_response(
+pub fn package_response(
     catalog: &Catalog,
     release: &ProviderRelease,
     id: &PackageId,
@@ -268,7 +267,7 @@ fn package_id(addr: &ProviderAddr, release: &ProviderRelease, platform: &Platfor
 }
 
 /// Makes the URLs with which a document refers to the files of a provider.
-pub(crate) trait FileUrls {
+pub trait FileUrls {
     fn file(&self, path: &MirrorPath) -> String;
 
     /// The URL of SHA256SUMS or of its signature.

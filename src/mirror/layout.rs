@@ -12,17 +12,18 @@
 use std::fmt;
 use std::path::Path;
 
-use crate::address::{Hostname, PackageId, Platform, ProviderAddr};
-use crate::hash::Sha256Digest;
-use crate::mirror::catalog::{Catalog, CatalogId, Contents, Entry, EntryId};
-use crate::version::{ModuleVersion, Version};
+use provender_foundation::address::{Hostname, PackageId, Platform, ProviderAddr};
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::version::{ModuleVersion, Version};
+
+use crate::catalog::{Catalog, CatalogId, Contents, Entry, EntryId};
 
 /// The directory of all catalogs. Web servers must not serve it.
-pub(crate) const CATALOGS_DIR: &str = "catalogs";
+pub const CATALOGS_DIR: &str = "catalogs";
 /// The directory for the packages of entries that are not listed. Web servers must not serve it.
-pub(crate) const UNLISTED_DIR: &str = "unlisted";
+pub const UNLISTED_DIR: &str = "unlisted";
 /// The name of a registry module's archive.
-pub(crate) const MODULE_ARCHIVE: &str = "module.zip";
+pub const MODULE_ARCHIVE: &str = "module.zip";
 
 /// A path below the root of a mirror, with `/` as the separator and without `..`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -31,8 +32,8 @@ pub struct MirrorPath(String);
 /// The file of a package, as its catalog describes it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PackageFile {
-    pub(crate) catalog: CatalogId,
-    pub(crate) entry: EntryId,
+    pub catalog: CatalogId,
+    pub entry: EntryId,
     /// Only for providers.
     pub(crate) platform: Option<Platform>,
     /// Where it belongs, given the status of its entry.
@@ -40,7 +41,7 @@ pub struct PackageFile {
     /// The digest that the stored bytes must have.
     pub sha256: Sha256Digest,
     /// In bytes.
-    pub(crate) size: u64,
+    pub size: u64,
 }
 
 impl MirrorPath {
@@ -118,7 +119,7 @@ impl CatalogId {
 
 impl PackageFile {
     /// The id of the provider package in this file; `None` for a module.
-    pub(crate) fn package_id(&self) -> Option<PackageId> {
+    pub fn package_id(&self) -> Option<PackageId> {
         let (CatalogId::Provider(addr), EntryId::Provider(version)) = (&self.catalog, &self.entry)
         else {
             return None;
@@ -208,7 +209,7 @@ impl Entry {
 }
 
 /// The path of a listed package of a registry module. `version` has its normal form.
-pub(crate) fn module_archive(catalog: &CatalogId, version: &ModuleVersion) -> MirrorPath {
+pub fn module_archive(catalog: &CatalogId, version: &ModuleVersion) -> MirrorPath {
     catalog.package_dir().join(version).join(MODULE_ARCHIVE)
 }
 
@@ -234,7 +235,7 @@ pub(super) fn archive_name(id: &PackageId) -> String {
 
 /// The two files with which a publisher signs a provider version.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ChecksumsPart {
+pub enum ChecksumsPart {
     /// SHA256SUMS.
     Document,
     Signature,

@@ -15,24 +15,24 @@
 //! Only `backend` knows where a mirror is stored.
 
 mod add;
-pub(crate) mod backend;
+pub mod backend;
 pub mod catalog;
 mod destination;
 mod evict;
-pub(crate) mod git;
+pub mod git;
 mod health;
 mod host_services;
 pub mod index;
 pub mod layout;
-pub(crate) mod list;
-pub(crate) mod modules;
+pub mod list;
+pub mod modules;
 mod open;
 mod overwrite;
 mod plan;
-pub(crate) mod policy;
-pub(crate) mod providers;
+pub mod policy;
+pub mod providers;
 mod prune;
-pub(crate) mod publish;
+pub mod publish;
 mod pulled;
 mod read_only;
 pub(crate) mod source;
@@ -40,33 +40,29 @@ mod staged_file;
 mod store;
 mod targets;
 pub mod transfer;
-pub(crate) mod trust;
+pub mod trust;
 mod update;
 pub mod verify;
 
-pub(crate) use crate::context::MirrorLocation;
-pub(crate) use add::{AddRequest, add};
-pub use catalog::{Catalog, CatalogId, Contents, Entry};
-pub(crate) use catalog::{EntryId, Status};
-pub(crate) use destination::Destination;
-pub use layout::MirrorPath;
-pub(crate) use layout::PackageFile;
-pub(crate) use list::{ListRequest, list};
-pub(crate) use open::{MirrorContext, OpenMirrors, existing_mirror, open_mirror};
+pub use add::{AddRequest, add};
+pub use catalog::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
+pub use destination::Destination;
+pub use layout::{MirrorPath, PackageFile};
+pub use list::{ListRequest, list};
+pub(crate) use open::OpenMirrors;
+pub use open::{MirrorContext, existing_mirror, open_mirror};
 pub use overwrite::Overwrite;
-pub use plan::IndexCheck;
-pub(crate) use plan::MirrorPlan;
-pub(crate) use prune::{Confirmation, PruneReport, PruneRequest, prune};
-pub(crate) use pulled::Quota;
-pub(crate) use read_only::ReadOnlyMirror;
-pub use read_only::Snapshot;
+pub use plan::{IndexCheck, MirrorPlan};
+pub use prune::{Confirmation, PruneReport, PruneRequest, prune};
+pub use pulled::Quota;
+pub use read_only::{ReadOnlyMirror, Snapshot};
 pub(crate) use staged_file::StagedFile;
 pub use store::Mirror;
 pub(crate) use store::today;
-pub(crate) use targets::Targets;
-pub(crate) use transfer::{
+pub use targets::Targets;
+pub use transfer::{
     CopyRequest, DigestCheck, ExportReport, ExportRequest, ImportRequest, ReceiptReport,
     ReceiptRequest, copy, export, import, receipt,
 };
-pub(crate) use update::{UpdateMode, UpdateReport};
-pub(crate) use verify::request::{VerifyRequest, VerifyScope, verify};
+pub use update::{UpdateMode, UpdateReport};
+pub use verify::request::{VerifyRequest, VerifyScope, verify};

@@ -7,55 +7,56 @@ use jiff::Timestamp;
 use jiff::civil::Date;
 use serde::Serialize;
 
-use crate::address::{PackageId, Platform};
-use crate::context::MirrorAccess;
-use crate::diagnostic::{Diagnostic, ExitCode, hint};
-use crate::mirror::{
+use provender_foundation::address::{PackageId, Platform};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_packages::context::MirrorAccess;
+use provender_packages::report::{Action, ModuleOutcome, PackageOutcome, Summary};
+use provender_protocols::signature::Verdict;
+
+use crate::{
     Catalog, CatalogId, Contents, Entry, Mirror, MirrorContext, Snapshot, Status, existing_mirror,
 };
-use crate::report::{Action, ModuleOutcome, PackageOutcome, Summary};
-use crate::signature::Verdict;
 
 /// Some entries of a mirror.
 #[derive(Debug, Default, Serialize)]
-pub(crate) struct Listing {
-    pub(crate) entries: Vec<ListedEntry>,
+pub struct Listing {
+    pub entries: Vec<ListedEntry>,
     /// The packages of the entries that clients see.
     #[serde(flatten)]
-    pub(crate) summary: Summary,
+    pub summary: Summary,
 }
 
 /// What users want to know about an entry, without its documents.
 #[derive(Debug, Serialize)]
-pub(crate) struct ListedEntry {
+pub struct ListedEntry {
     /// The address, or the source of a repository or an archive.
     #[serde(rename = "address")]
-    pub(crate) name: String,
-    pub(crate) version: Option<String>,
-    pub(crate) status: Status,
+    pub name: String,
+    pub version: Option<String>,
+    pub status: Status,
     /// Whether it came from `publish`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) published: bool,
-    pub(crate) platforms: Vec<Platform>,
+    pub platforms: Vec<Platform>,
     /// The total size of its packages, in bytes.
-    pub(crate) size: u64,
+    pub size: u64,
     #[serde(skip)]
-    pub(crate) verdict: Option<Verdict>,
-    pub(crate) signed: Option<Timestamp>,
+    pub verdict: Option<Verdict>,
+    pub signed: Option<Timestamp>,
     /// The day of the last request, in UTC.
-    pub(crate) requested: Option<Date>,
+    pub requested: Option<Date>,
     /// The root modules, files and modules that require it.
-    pub(crate) required_by: BTreeSet<String>,
+    pub required_by: BTreeSet<String>,
 }
 
 #[derive(Debug)]
-pub(crate) struct ListRequest<'a> {
+pub struct ListRequest<'a> {
     /// `None` for the configured mirror.
-    pub(crate) mirror: Option<&'a str>,
+    pub mirror: Option<&'a str>,
 }
 
 /// Lists all entries. Fails if there is no catalog.
-pub(crate) async fn list(
+pub async fn list(
     context: &MirrorContext<'_>,
     request: &ListRequest<'_>,
 ) -> Result<Listing, Diagnostic> {

@@ -5,28 +5,29 @@ use std::sync::Arc;
 
 use tokio::sync::Mutex;
 
-use crate::address::Tool;
-use crate::bucket::BucketSettings;
-use crate::context::{
+use provender_foundation::address::Tool;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::settings::Environment;
+use provender_packages::context::{
     Console, MirrorLocation, RemoteAccess, RunContext, RunOptions, not_a_directory,
 };
-use crate::credentials::Credentials;
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::http::Client;
-use crate::mirror::backend::{BucketStore, FileBackend, HttpBackend, MirrorWrite, OciBackend};
-use crate::mirror::{Mirror, ReadOnlyMirror};
-use crate::settings::Environment;
+use provender_protocols::bucket::BucketSettings;
+use provender_protocols::credentials::Credentials;
+use provender_protocols::http::Client;
+
+use crate::backend::{BucketStore, FileBackend, HttpBackend, MirrorWrite, OciBackend};
+use crate::{Mirror, ReadOnlyMirror};
 
 /// A [`RunContext`] with the mirrors that its package sources have opened. A command that opens one
 /// of them shares its connection and login.
-pub(crate) struct MirrorContext<'e> {
+pub struct MirrorContext<'e> {
     run: RunContext<'e>,
     mirrors: OpenMirrors,
 }
 
 impl<'e> MirrorContext<'e> {
     /// Fails as [`RunContext::new`] does.
-    pub(crate) fn new(
+    pub fn new(
         options: &RunOptions<'_>,
         environment: &'e Environment,
         console: Arc<dyn Console>,
@@ -48,7 +49,7 @@ impl<'e> Deref for MirrorContext<'e> {
 
 /// Opens a directory, bucket or OCI mirror, which may be new. Call it before building clients,
 /// since it decides on [`RunContext::temp_dir`].
-pub(crate) async fn open_mirror(
+pub async fn open_mirror(
     context: &MirrorContext<'_>,
     location: &MirrorLocation,
 ) -> Result<Mirror, Diagnostic> {
@@ -65,7 +66,7 @@ pub(crate) async fn open_mirror(
 }
 
 /// Like [`open_mirror`], but fails if a directory does not exist.
-pub(crate) async fn existing_mirror(
+pub async fn existing_mirror(
     context: &MirrorContext<'_>,
     location: &MirrorLocation,
 ) -> Result<Mirror, Diagnostic> {

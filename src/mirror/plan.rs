@@ -3,10 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::hash::Sha256Digest;
-use crate::mirror::catalog::{Catalog, EntryId, ReservationState};
-use crate::mirror::index::{IndexFile, entry_files, is_download_response, list_files, list_paths};
-use crate::mirror::layout::{MirrorPath, PackageFile};
+use provender_foundation::hash::Sha256Digest;
+
+use crate::catalog::{Catalog, EntryId, ReservationState};
+use crate::index::{IndexFile, entry_files, is_download_response, list_files, list_paths};
+use crate::layout::{MirrorPath, PackageFile};
 
 /// The files in the directories of a catalog.
 pub(crate) type Observation = BTreeMap<MirrorPath, ObservedFile>;
@@ -171,10 +172,11 @@ impl MirrorPlan {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::hash::PackageHash;
+    use provender_protocols::signature::Verdict;
+
     use super::*;
-    use crate::hash::PackageHash;
-    use crate::mirror::catalog::{Contents, Entry, ProviderPackage, ProviderRelease, Status};
-    use crate::signature::Verdict;
+    use crate::catalog::{Contents, Entry, ProviderPackage, ProviderRelease, Status};
 
     const DIR: &str = "example.com/acme/net/";
     const ZIP: &str = "terraform-provider-net_1.0.0_linux_amd64.zip";

@@ -9,15 +9,16 @@ use std::sync::Arc;
 use futures_util::TryStreamExt;
 use jiff::Timestamp;
 
-use crate::address::{ModuleAddr, ProviderAddr, Tool};
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::mirror::catalog::{ModuleRelease, ProviderRelease};
-use crate::mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Snapshot, Status};
-use crate::provider::{ReleasePolicy, RetainedVersions};
-use crate::report::{Action, PolicyDecision, PolicyOutcome, Summary, WriteMode};
-use crate::settings::{
+use provender_foundation::address::{ModuleAddr, ProviderAddr, Tool};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::settings::{
     AgeLimit, BlockReason, BlockedRelease, KnownProviders, ReleaseRules, Rule, RuleAction,
 };
+use provender_packages::provider::{ReleasePolicy, RetainedVersions};
+use provender_packages::report::{Action, PolicyDecision, PolicyOutcome, Summary, WriteMode};
+
+use crate::catalog::{ModuleRelease, ProviderRelease};
+use crate::{Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Snapshot, Status};
 
 /// Applies the rules before and after a run of `mirror`.
 #[derive(Debug)]
@@ -230,7 +231,7 @@ pub(crate) async fn warn_about_typos(
 }
 
 /// The last rule that matches an entry. Repositories and archives have no versions, and no rules.
-pub(crate) fn find_rule<'r>(
+pub fn find_rule<'r>(
     catalog: &CatalogId,
     id: &EntryId,
     rules: &'r ReleaseRules,
@@ -245,11 +246,7 @@ pub(crate) fn find_rule<'r>(
 }
 
 /// How old an entry has to be; `None` if it may have any age.
-pub(crate) fn age_limit(
-    catalog: &CatalogId,
-    id: &EntryId,
-    rules: &ReleaseRules,
-) -> Option<AgeLimit> {
+pub fn age_limit(catalog: &CatalogId, id: &EntryId, rules: &ReleaseRules) -> Option<AgeLimit> {
     if let (CatalogId::Provider(addr), EntryId::Provider(version)) = (catalog, id) {
         rules.provider_age_limit(addr, version)
     } else if let (CatalogId::Module(addr), EntryId::Module(version)) = (catalog, id) {
@@ -312,7 +309,7 @@ fn record_skipped(catalog: &mut Catalog, skipped: &[Entry], now: Timestamp) -> V
 }
 
 /// Whether an entry was held back until a time that has passed.
-pub(crate) fn is_old_enough(entry: &Entry, now: Timestamp) -> bool {
+pub fn is_old_enough(entry: &Entry, now: Timestamp) -> bool {
     matches!(entry.status, Status::HeldBack { until: Some(until) } if until <= now)
 }
 
@@ -364,9 +361,10 @@ pub(super) fn outcome(catalog: &Catalog, entry: &Entry) -> PolicyOutcome {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::settings::ProjectFile;
+
     use super::*;
-    use crate::mirror::catalog::ModulePackage;
-    use crate::settings::ProjectFile;
+    use crate::catalog::ModulePackage;
 
     const ADDR: &str = "example.test/acme/app/any";
 

@@ -5,11 +5,12 @@ use std::fmt;
 use futures_util::future::BoxFuture;
 use jiff::Timestamp;
 
-use crate::diagnostic::Diagnostic;
-use crate::mirror::{Catalog, Entry, EntryId, PackageFile};
+use provender_foundation::diagnostic::Diagnostic;
+
+use crate::{Catalog, Entry, EntryId, PackageFile};
 
 /// Decides whether a pulled package may be stored.
-pub(crate) trait Quota: fmt::Debug + Send + Sync {
+pub trait Quota: fmt::Debug + Send + Sync {
     /// Makes room for `file`. Fails if there is none.
     fn reserve<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<(), Diagnostic>>;
 }

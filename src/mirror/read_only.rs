@@ -2,19 +2,20 @@
 
 use std::sync::Arc;
 
-use crate::diagnostic::{Diagnostic, ExitCode, Hint, hint};
-use crate::fs::{LocalCopy, run_blocking, run_cpu_bound, sha256_file};
-use crate::hash::Sha256Digest;
-use crate::mirror::backend::{HttpBackend, MirrorRead, PullClient, Revision};
-use crate::mirror::catalog::{Catalog, CatalogId};
-use crate::mirror::layout::PackageFile;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint};
+use provender_foundation::fs::{LocalCopy, run_blocking, run_cpu_bound, sha256_file};
+use provender_foundation::hash::Sha256Digest;
+
+use crate::backend::{HttpBackend, MirrorRead, PullClient, Revision};
+use crate::catalog::{Catalog, CatalogId};
+use crate::layout::PackageFile;
 
 /// A catalog as it was read. One that does not exist is empty, and has no revision.
 #[derive(Debug, Clone)]
 pub struct Snapshot {
     /// May be outdated, if another writer has stored a newer revision.
     pub catalog: Arc<Catalog>,
-    pub(crate) revision: Option<Revision>,
+    pub revision: Option<Revision>,
 }
 
 /// A mirror that is open for reading. Clones share the backend.
@@ -77,7 +78,7 @@ impl ReadOnlyMirror {
     }
 
     /// Reads a catalog again if it has changed. Returns whether it had.
-    pub(crate) async fn refresh(&self, snapshot: &mut Snapshot) -> Result<bool, Diagnostic> {
+    pub async fn refresh(&self, snapshot: &mut Snapshot) -> Result<bool, Diagnostic> {
         let id = snapshot.catalog.id.clone();
         if self.backend.revision(&id).await? == snapshot.revision {
             return Ok(false);
@@ -108,7 +109,7 @@ impl ReadOnlyMirror {
     }
 
     /// A package on this machine's disk. Fails with exit code 10 if it differs from its catalog.
-    pub(crate) async fn fetch_verified(&self, file: &PackageFile) -> Result<LocalCopy, Diagnostic> {
+    pub async fn fetch_verified(&self, file: &PackageFile) -> Result<LocalCopy, Diagnostic> {
         let path = self.backend.display_path(&file.path);
         let error = |problem: &str| {
             ExitCode::Verification.error(format!("`{path}` {problem}")).hint(self.repair_hint())

@@ -2,10 +2,11 @@
 
 use std::path::Path;
 
-use crate::diagnostic::Diagnostic;
-use crate::fs::{DiskError, TempFile, copy_hashed_to};
-use crate::hash::Sha256Digest;
-use crate::mirror::{CatalogId, Entry, Mirror, Overwrite};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::{DiskError, TempFile, copy_hashed_to};
+use provender_foundation::hash::Sha256Digest;
+
+use crate::{CatalogId, Entry, Mirror, Overwrite};
 
 /// A temporary file that a backend can store.
 pub(crate) struct StagedFile {

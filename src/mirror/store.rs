@@ -10,15 +10,16 @@ use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::Offset;
 
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::fs::TempFile;
-use crate::mirror::backend::MirrorWrite;
-use crate::mirror::catalog::{Catalog, CatalogId, EntryId};
-use crate::mirror::layout::PackageFile;
-use crate::mirror::overwrite::Overwrite;
-use crate::mirror::plan::{IndexCheck, MirrorPlan};
-use crate::mirror::pulled::{Quota, mark_pulled};
-use crate::mirror::read_only::{ReadOnlyMirror, Snapshot};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::fs::TempFile;
+
+use crate::backend::MirrorWrite;
+use crate::catalog::{Catalog, CatalogId, EntryId};
+use crate::layout::PackageFile;
+use crate::overwrite::Overwrite;
+use crate::plan::{IndexCheck, MirrorPlan};
+use crate::pulled::{Quota, mark_pulled};
+use crate::read_only::{ReadOnlyMirror, Snapshot};
 
 /// How often a change is tried while other writers come first.
 const MAX_ATTEMPTS: u32 = 200;
@@ -52,7 +53,8 @@ impl Mirror {
 
     /// The same mirror for the pull of a server: packages need room from `quota`, and new entries
     /// are marked as pulled.
-    pub(crate) fn for_pull(&self, quota: Arc<dyn Quota>) -> Self {
+    #[must_use]
+    pub fn for_pull(&self, quota: Arc<dyn Quota>) -> Self {
         Self { quota: Some(quota), ..self.clone() }
     }
 
@@ -66,7 +68,7 @@ impl Mirror {
     }
 
     /// Reads all catalogs in order, a few at a time.
-    pub(crate) async fn read_all(
+    pub async fn read_all(
         &self,
     ) -> Result<BoxStream<'_, Result<Snapshot, Diagnostic>>, Diagnostic> {
         const READ_AHEAD: usize = 4;

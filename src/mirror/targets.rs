@@ -3,29 +3,28 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::address::{ModuleRequest, ProviderRequest};
-use crate::configuration::{RootModule, RootModulesError, ToolChoice};
-use crate::context::{RunContext, not_a_directory};
-use crate::diagnostic::Diagnostic;
-use crate::lockfile::MODULE_LOCK_NAME;
-use crate::mirror::modules::ModuleMirrorRequirement;
-use crate::mirror::providers::{
-    LockedHosts, requirements_from_lock_file, requirements_from_requests,
-};
-use crate::project::{SearchMode, find_root_modules, warn_about_unknown_parts};
-use crate::provider::{ProviderRequirement, VersionLimit};
-use crate::settings::ProjectFile;
+use provender_configuration::lockfile::MODULE_LOCK_NAME;
+use provender_configuration::{RootModule, RootModulesError, ToolChoice};
+use provender_foundation::address::{ModuleRequest, ProviderRequest};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::settings::ProjectFile;
+use provender_packages::context::{RunContext, not_a_directory};
+use provender_packages::provider::{ProviderRequirement, VersionLimit};
+use provender_project::{SearchMode, find_root_modules, warn_about_unknown_parts};
+
+use crate::modules::ModuleMirrorRequirement;
+use crate::providers::{LockedHosts, requirements_from_lock_file, requirements_from_requests};
 
 /// What a command names. Without any target, the project file and all root modules count. Paths
 /// are relative to `--chdir`.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Targets<'a> {
+pub struct Targets<'a> {
     /// Providers and modules, as `ADDRESS[@CONSTRAINT]`.
-    pub(crate) addresses: &'a [String],
-    pub(crate) roots: &'a [PathBuf],
+    pub addresses: &'a [String],
+    pub roots: &'a [PathBuf],
     /// Whether all root modules in `--chdir` and below count.
-    pub(crate) is_recursive: bool,
-    pub(crate) lock_files: &'a [PathBuf],
+    pub is_recursive: bool,
+    pub lock_files: &'a [PathBuf],
 }
 
 /// The targets with one tool, release policy and set of platforms.
@@ -48,11 +47,11 @@ pub(super) struct Requirements {
 }
 
 impl<'a> Targets<'a> {
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         !self.has_roots() && self.addresses.is_empty() && self.lock_files.is_empty()
     }
 
-    pub(crate) fn has_roots(&self) -> bool {
+    pub fn has_roots(&self) -> bool {
         self.is_recursive || !self.roots.is_empty()
     }
 

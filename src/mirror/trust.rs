@@ -7,20 +7,21 @@
 use std::collections::BTreeSet;
 use std::time::SystemTime;
 
-use crate::address::{PackageId, ProviderAddr, Tool};
-use crate::context::{PackageSources, RunContext};
-use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
-use crate::hash::Sha256Digest;
-use crate::mirror::catalog::{Catalog, CatalogId, Checksums, Contents, Entry, ProviderRelease};
-use crate::provider::ReleaseChecksums;
-use crate::signature::{
+use provender_foundation::address::{PackageId, ProviderAddr, Tool};
+use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
+use provender_foundation::hash::Sha256Digest;
+use provender_packages::context::{PackageSources, RunContext};
+use provender_packages::provider::ReleaseChecksums;
+use provender_protocols::signature::{
     ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, KnownSigners, Shasums, ShasumsError,
     SignatureError, Signer, SignerFiles, SigningKey, SigningPolicy, Verdict, VerifiedChecksums,
 };
 
+use crate::catalog::{Catalog, CatalogId, Checksums, Contents, Entry, ProviderRelease};
+
 /// What to do about a key that has not signed the provider before.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum NewKeyPolicy {
+pub enum NewKeyPolicy {
     #[default]
     Refuse,
     /// `--accept-new-keys`.
@@ -31,23 +32,23 @@ pub(crate) enum NewKeyPolicy {
 #[derive(Debug, Clone, Default)]
 pub struct TrustPolicy {
     /// The accepted names for archives in SHA256SUMS.
-    pub(crate) names: FilenamePolicy,
+    pub names: FilenamePolicy,
     /// The signers that this machine remembers.
-    pub(crate) remembered: KnownSigners,
+    pub remembered: KnownSigners,
     /// The user's list (`--keys`). Its providers must be signed, and by no other keys.
-    pub(crate) named: KnownSigners,
+    pub named: KnownSigners,
     /// Whether the providers in `remembered` must be signed as well. Mirrors that the tools made
     /// have no signatures, so this is for packages from registries.
-    pub(crate) is_strict: bool,
-    pub(crate) new_keys: NewKeyPolicy,
-    pub(crate) expired_keys: ExpiredKeyPolicy,
+    pub is_strict: bool,
+    pub new_keys: NewKeyPolicy,
+    pub expired_keys: ExpiredKeyPolicy,
     /// Whether OpenTofu's registry may omit signatures.
-    pub(crate) enforcement: GpgEnforcement,
+    pub enforcement: GpgEnforcement,
 }
 
 /// Why a release is not trusted.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum TrustError {
+pub enum TrustError {
     #[error("the package is not signed, and packages of this provider must be signed")]
     Unsigned,
     #[error(
@@ -106,7 +107,7 @@ impl Classify for TrustError {
 
 impl TrustPolicy {
     /// The rules of a run for `tool`. Fails if one of `files` cannot be read.
-    pub(crate) fn load(
+    pub fn load(
         context: &RunContext<'_>,
         tool: Tool,
         files: &SignerFiles,
@@ -149,7 +150,7 @@ impl TrustPolicy {
     }
 
     /// Decides whether `signer` may sign a provider. `None` stands for a package without signature.
-    pub(crate) fn check_signer(
+    pub fn check_signer(
         &self,
         addr: &ProviderAddr,
         signer: Option<&Signer>,
@@ -167,11 +168,7 @@ impl TrustPolicy {
     }
 
     /// Decides whether the key with this `fingerprint` may sign a provider, if it has not expired.
-    pub(crate) fn check_key(
-        &self,
-        addr: &ProviderAddr,
-        fingerprint: &str,
-    ) -> Result<(), TrustError> {
+    pub fn check_key(&self, addr: &ProviderAddr, fingerprint: &str) -> Result<(), TrustError> {
         if self
             .remembered
             .revoked()
@@ -219,7 +216,7 @@ impl TrustPolicy {
     /// The rules for verifying the contents of a trusted `catalog`: its pinned keys may sign as well.
     /// The result applies only to the catalog's provider.
     #[must_use]
-    pub(crate) fn with_pinned_keys(&self, catalog: &Catalog) -> Self {
+    pub fn with_pinned_keys(&self, catalog: &Catalog) -> Self {
         let CatalogId::Provider(addr) = &catalog.id else { return self.clone() };
 
         let mut remembered = self.remembered.for_provider(addr);
@@ -231,7 +228,7 @@ impl TrustPolicy {
     /// and the pinned keys override this machine's remembered keys, since a new machine trusts any
     /// first key.
     #[must_use]
-    pub(crate) fn for_adding_to(&self, catalog: &Catalog) -> Self {
+    pub fn for_adding_to(&self, catalog: &Catalog) -> Self {
         let mut policy = self.with_pinned_keys(catalog);
         if let CatalogId::Provider(addr) = &catalog.id
             && !catalog.keys.is_empty()
@@ -333,9 +330,10 @@ fn verify_checksums(
 
 #[cfg(test)]
 mod tests {
+    use provender_protocols::signature::KeyExpiry;
+
     use super::*;
-    use crate::mirror::catalog::PinnedKey;
-    use crate::signature::KeyExpiry;
+    use crate::catalog::PinnedKey;
 
     fn addr() -> ProviderAddr {
         ProviderAddr::parse("registry.example.test/acme/net", Tool::Terraform).unwrap()

@@ -5,13 +5,14 @@ use std::collections::BTreeSet;
 use futures_util::TryStreamExt;
 use serde::Serialize;
 
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::mirror::{CatalogId, EntryId, Mirror, Snapshot};
-use crate::report::{Action, Summary, WriteMode};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_packages::report::{Action, Summary, WriteMode};
+
+use crate::{CatalogId, EntryId, Mirror, Snapshot};
 
 /// Whether a command changes the mirror.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum UpdateMode {
+pub enum UpdateMode {
     Apply,
     DryRun,
     /// A dry run that fails if there is something to do.
@@ -29,13 +30,13 @@ impl UpdateMode {
 
 /// What `mirror`, `mirror copy` or `mirror import` did, or would do.
 #[derive(Debug, Serialize)]
-pub(crate) struct UpdateReport {
-    pub(crate) dry_run: bool,
+pub struct UpdateReport {
+    pub dry_run: bool,
     #[serde(flatten)]
-    pub(crate) summary: Summary,
+    pub summary: Summary,
     /// The error of `--check`.
     #[serde(skip)]
-    pub(crate) difference: Option<Diagnostic>,
+    pub difference: Option<Diagnostic>,
 }
 
 /// The results of a run so far.

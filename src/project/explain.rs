@@ -2,36 +2,36 @@
 
 use serde::Serialize;
 
-use crate::address::{Hostname, Platform, ProviderRequest};
-use crate::context::{NetworkMode, PackageSources, Purpose, RunContext};
-use crate::credentials::Credentials;
-use crate::diagnostic::Diagnostic;
-use crate::provider::{
+use provender_foundation::address::{Hostname, Platform, ProviderRequest};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::settings::InstallationMethodKind;
+use provender_packages::context::{NetworkMode, PackageSources, Purpose, RunContext};
+use provender_packages::provider::{
     ChainedSource, ExplainRequest, ExplainedHost, Explanation, SourceFilter, explain, explain_host,
 };
-use crate::registry::mirror_host;
-use crate::settings::InstallationMethodKind;
+use provender_protocols::credentials::Credentials;
+use provender_protocols::registry::mirror_host;
 
 /// The result of `explain`.
 #[derive(Debug, Serialize)]
-pub(crate) struct ExplainReport {
+pub struct ExplainReport {
     #[serde(flatten)]
-    pub(crate) explanation: Explanation,
+    pub explanation: Explanation,
     /// The hosts that the installation methods contact.
-    pub(crate) hosts: Vec<HostReport>,
+    pub hosts: Vec<HostReport>,
 }
 
 /// How a host is reached, and with which credentials.
 #[derive(Debug, Serialize)]
-pub(crate) struct HostReport {
-    pub(crate) host: Hostname,
+pub struct HostReport {
+    pub host: Hostname,
     /// The credentials source in words, never the token.
-    pub(crate) credentials: String,
+    pub credentials: String,
     /// File and line of the `host` block that replaces service discovery.
-    pub(crate) host_block: Option<String>,
+    pub host_block: Option<String>,
     /// How the registry was found. Empty if discovery is not used or not allowed.
     #[serde(flatten)]
-    pub(crate) discovered: ExplainedHost,
+    pub discovered: ExplainedHost,
 }
 
 /// A host that an installation method contacts.
@@ -42,7 +42,7 @@ struct QueriedHost {
 }
 
 /// Fails only if the settings are invalid. A provider that is not found is part of the report.
-pub(crate) async fn explain_provider(
+pub async fn explain_provider(
     context: &RunContext<'_>,
     request: ProviderRequest,
     platform: Platform,

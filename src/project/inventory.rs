@@ -2,49 +2,50 @@
 
 use std::collections::BTreeMap;
 
-use crate::address::{CallKey, ProviderAddr};
-use crate::context::{Purpose, RunContext};
-use crate::diagnostic::Diagnostic;
-use crate::hash::PackageHash;
-use crate::lockfile::ModuleLock;
-use crate::project::resolve::{
+use provender_configuration::lockfile::ModuleLock;
+use provender_foundation::address::{CallKey, ProviderAddr};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::hash::PackageHash;
+use provender_foundation::version::Version;
+use provender_packages::context::{Purpose, RunContext};
+use provender_packages::report::pluralize;
+
+use crate::resolve::{
     LockDiff, ModuleFiles, ResolveOptions, ResolvedRoot, Resolver, UnusedEntries,
 };
-use crate::project::roots::{DependencyScope, RootContext, RootModules, SearchMode};
-use crate::report::pluralize;
-use crate::version::Version;
+use crate::roots::{DependencyScope, RootContext, RootModules, SearchMode};
 
 /// The packages of one root module.
 #[derive(Debug)]
-pub(crate) struct Inventory {
+pub struct Inventory {
     /// `None` if the run has only one root module.
-    pub(crate) name: Option<String>,
-    pub(crate) providers: BTreeMap<ProviderAddr, UsedProvider>,
+    pub name: Option<String>,
+    pub providers: BTreeMap<ProviderAddr, UsedProvider>,
     /// The module lock as `lock` would write it.
-    pub(crate) modules: ModuleLock,
+    pub modules: ModuleLock,
     /// Whether all configuration was read. Otherwise the rest is taken from the lock files.
-    pub(crate) is_complete: bool,
+    pub is_complete: bool,
 }
 
 #[derive(Debug)]
-pub(crate) struct UsedProvider {
-    pub(crate) version: Version,
+pub struct UsedProvider {
+    pub version: Version,
     /// Empty if it is not locked.
-    pub(crate) hashes: Vec<PackageHash>,
+    pub hashes: Vec<PackageHash>,
     /// Empty if only the state or an unread part needs it.
-    pub(crate) required_by: Vec<CallKey>,
+    pub required_by: Vec<CallKey>,
 }
 
 /// The packages of all root modules. They are incomplete if there are failures, and must then not
 /// become an SBOM.
 #[derive(Debug)]
-pub(crate) struct InventoryReport {
-    pub(crate) inventories: Vec<Inventory>,
-    pub(crate) failures: Vec<Diagnostic>,
+pub struct InventoryReport {
+    pub inventories: Vec<Inventory>,
+    pub failures: Vec<Diagnostic>,
 }
 
 /// Resolves the run's root modules, and warns once if their lock files differ from the result.
-pub(crate) async fn inventory(context: &RunContext<'_>) -> Result<InventoryReport, Diagnostic> {
+pub async fn inventory(context: &RunContext<'_>) -> Result<InventoryReport, Diagnostic> {
     let found = RootModules::find(context, SearchMode::Lenient, Purpose::Resolve).await?;
     let roots = found.with_sources(context);
 

@@ -20,33 +20,35 @@ mod upgrade;
 mod verify;
 mod versions;
 
-pub(crate) use candidates::{
-    Candidates, EditedFile, Goal, HeldBack, Obstacle, Release, UpgradeGoals,
+pub use candidates::{
+    Candidates, EditedFile, Goal, HeldBack, Obstacle, Package, Release, UpgradeGoals,
 };
-pub(crate) use exec::{
+pub use exec::{
     ExecRequest, Invocation, NextStep, RealTool, ShimFiles, ShimProgress, ToolCall, WorkingDir,
     create_shims, exec, install_for_call, tool_named,
 };
-pub(crate) use explain::{ExplainReport, HostReport, explain_provider};
-pub(crate) use install::{InstallOptions, InstallReport, install, install_addresses};
-pub use install::{InstallRequest, UnusedLocks, install_roots};
-pub(crate) use inventory::{Inventory, InventoryReport, UsedProvider, inventory};
-pub(crate) use list::{ListReport, ListedDirectory, ListedPackage, list};
-pub(crate) use lock::{LockDifference, LockOptions, LockReport, LockRules, LockSelection, lock};
-pub(crate) use outdated::{OutdatedOptions, OutdatedReport, outdated};
-pub(crate) use roots::{
-    Completeness, RootRequirements, RootsSummary, SearchMode, adopt_terraform_locks,
-    discover_root_modules, find_root_modules, read_lock_file, read_locks, reject_directories,
-    root_requirements, search_directories, warn_about_unknown_parts,
+pub use explain::{ExplainReport, HostReport, explain_provider};
+pub use install::{
+    InstallOptions, InstallReport, InstallRequest, UnusedLocks, install, install_addresses,
+    install_roots,
 };
-pub use roots::{DependencyScope, RootContext, SourceId};
-pub(crate) use tree::{DependencyEdge, RootTree, TreeReport, TreeRequest, tree};
-pub(crate) use upgrade::{
+pub use inventory::{Inventory, InventoryReport, UsedProvider, inventory};
+pub use list::{ListReport, ListedDirectory, ListedPackage, list};
+pub use lock::{LockDifference, LockOptions, LockReport, LockRules, LockSelection, lock};
+pub use outdated::{OutdatedOptions, OutdatedReport, outdated};
+pub(crate) use roots::discover_root_modules;
+pub use roots::{
+    Completeness, DependencyScope, RootContext, RootRequirements, RootsSummary, SearchMode,
+    SourceId, adopt_terraform_locks, find_root_modules, read_lock_file, read_locks,
+    reject_directories, root_requirements, search_directories, warn_about_unknown_parts,
+};
+pub use tree::{DependencyEdge, RootTree, TreeReport, TreeRequest, tree};
+pub use upgrade::{
     ChangeDetails, UpgradeOptions, UpgradeReport, VersionChange, VersionChanges, upgrade,
 };
-pub(crate) use verify::{
+pub use verify::{
     LockFileLocation, LockFileSet, PackageLocks, ParsedLockFile, VerifyLocksRequest, VerifyResults,
     VerifyTarget, comparable_hashes, find_lock_files, finding_kind, format_hashes, hashing_jobs,
     locks_request, verify,
 };
-pub(crate) use versions::{VersionRow, VersionsReport, available_versions};
+pub use versions::{VersionRow, VersionsReport, available_versions};

@@ -6,58 +6,59 @@ use std::collections::BTreeSet;
 use futures_util::StreamExt;
 use serde::Serialize;
 
-use crate::address::{CallKey, ProviderAddr};
-use crate::configuration::{ClassifiedDirectory, RootModule};
-use crate::context::RunContext;
-use crate::diagnostic::Diagnostic;
-use crate::fs::read_ahead;
-use crate::hcl::share_large_stack;
-use crate::module::{ModulesDir, read_module_lock};
-use crate::project::roots::{
+use provender_configuration::{ClassifiedDirectory, RootModule};
+use provender_foundation::address::{CallKey, ProviderAddr};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::read_ahead;
+use provender_foundation::hcl::share_large_stack;
+use provender_foundation::secret::redact_url;
+use provender_foundation::version::Version;
+use provender_packages::context::RunContext;
+use provender_packages::module::{ModulesDir, read_module_lock};
+use provender_packages::provider::{AcceptedLayouts, FilesystemMirrorSource, ProvidersDir};
+
+use crate::roots::{
     SearchMode, add_named_roots, read_locks, search_directories, select_root_modules,
 };
-use crate::provider::{AcceptedLayouts, FilesystemMirrorSource, ProvidersDir};
-use crate::secret::redact_url;
-use crate::version::Version;
 
 /// What the root modules of a run have locked and installed.
 #[derive(Debug, Serialize)]
-pub(crate) struct ListReport {
-    pub(crate) listed: Vec<ListedPackage>,
+pub struct ListReport {
+    pub listed: Vec<ListedPackage>,
     /// With `--recursive`: how the search has classified each directory.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(crate) directories: Vec<ListedDirectory>,
+    pub directories: Vec<ListedDirectory>,
     /// The errors of the root modules that cannot be listed.
     #[serde(skip)]
-    pub(crate) failures: Vec<Diagnostic>,
+    pub failures: Vec<Diagnostic>,
 }
 
 /// A provider or module call of a root module.
 #[derive(Debug, Serialize)]
-pub(crate) struct ListedPackage {
+pub struct ListedPackage {
     /// `provider` or `module`.
     kind: &'static str,
     /// The address of a provider, or the source of a module.
-    pub(crate) address: String,
+    pub address: String,
     /// Only for modules: names of the module calls from the root, joined with `.`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) key: Option<String>,
+    pub key: Option<String>,
     /// Only if the run has several root modules.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) root: Option<String>,
-    pub(crate) is_locked: bool,
-    pub(crate) is_installed: bool,
+    pub root: Option<String>,
+    pub is_locked: bool,
+    pub is_installed: bool,
     /// The locked version. Modules that do not come from a registry have no version.
-    pub(crate) locked: Option<String>,
+    pub locked: Option<String>,
     /// The installed versions, usually one.
-    pub(crate) installed: Vec<String>,
+    pub installed: Vec<String>,
 }
 
 #[derive(Debug, Serialize)]
-pub(crate) struct ListedDirectory {
-    pub(crate) directory: String,
-    pub(crate) role: &'static str,
-    pub(crate) reason: String,
+pub struct ListedDirectory {
+    pub directory: String,
+    pub role: &'static str,
+    pub reason: String,
 }
 
 impl ListedDirectory {
@@ -67,7 +68,7 @@ impl ListedDirectory {
 }
 
 /// Lists the run's root modules, on all cores. Fails only if there is none.
-pub(crate) async fn list(context: &RunContext<'_>) -> Result<ListReport, Diagnostic> {
+pub async fn list(context: &RunContext<'_>) -> Result<ListReport, Diagnostic> {
     let (roots, directories) = if context.settings.is_recursive {
         let found = search_directories(context, SearchMode::Lenient).await?;
         (add_named_roots(context, found.roots)?, found.directories)

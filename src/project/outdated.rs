@@ -4,45 +4,44 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use crate::context::{Purpose, RunContext};
-use crate::diagnostic::{Diagnostic, ExitCode, Scope, hint};
-use crate::project::candidates::{
-    Candidates, Goal, Planner, RootPlan, UpgradeGoals, UpgradeRequest,
-};
-use crate::project::lock::LockOptions;
-use crate::project::resolve::ModuleFiles;
-use crate::project::roots::{RootModules, SearchMode, find_other_roots, reject_directories};
-use crate::report::{WriteMode, pluralize};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Scope, hint};
+use provender_packages::context::{Purpose, RunContext};
+use provender_packages::report::{WriteMode, pluralize};
+
+use crate::candidates::{Candidates, Goal, Planner, RootPlan, UpgradeGoals, UpgradeRequest};
+use crate::lock::LockOptions;
+use crate::resolve::ModuleFiles;
+use crate::roots::{RootModules, SearchMode, find_other_roots, reject_directories};
 
 /// The input of `outdated`.
 #[derive(Debug)]
-pub(crate) struct OutdatedOptions<'a> {
+pub struct OutdatedOptions<'a> {
     /// As the user wrote them. Everything is checked if this is empty.
-    pub(crate) addresses: &'a [String],
+    pub addresses: &'a [String],
     /// `--check`: a newer version within the constraints is an error.
-    pub(crate) is_check: bool,
+    pub is_check: bool,
     /// `--all`.
-    pub(crate) shows_all: bool,
+    pub shows_all: bool,
 }
 
 /// The candidates of all dependencies that the user asks for, whether outdated or not.
 #[derive(Debug, Serialize)]
-pub(crate) struct OutdatedReport {
+pub struct OutdatedReport {
     /// Sorted by address, root module and key.
     #[serde(rename = "outdated")]
-    pub(crate) rows: Vec<Candidates>,
+    pub rows: Vec<Candidates>,
     /// How many module calls have a source that cannot be computed, and so have no row.
-    pub(crate) unknown_sources: usize,
+    pub unknown_sources: usize,
     /// Whether the text includes what is up to date or not checked.
     #[serde(skip)]
-    pub(crate) shows_all: bool,
+    pub shows_all: bool,
     #[serde(skip)]
-    pub(crate) failures: Vec<Diagnostic>,
+    pub failures: Vec<Diagnostic>,
 }
 
 /// Plans an upgrade of the run's root modules and returns its candidates. Fails if no root module
 /// has a dependency that the user names.
-pub(crate) async fn outdated(
+pub async fn outdated(
     context: &RunContext<'_>,
     options: &OutdatedOptions<'_>,
 ) -> Result<OutdatedReport, Diagnostic> {

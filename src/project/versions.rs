@@ -2,32 +2,32 @@
 
 use serde::Serialize;
 
-use crate::address::ModuleRequest;
-use crate::context::{Purpose, RunContext};
-use crate::diagnostic::Diagnostic;
-use crate::module::list_module_versions;
-use crate::provider::list_versions;
+use provender_foundation::address::ModuleRequest;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_packages::context::{Purpose, RunContext};
+use provender_packages::module::list_module_versions;
+use provender_packages::provider::list_versions;
 
 /// The versions that match the requested constraints, newest first.
 #[derive(Debug, Serialize)]
 #[serde(tag = "kind", rename_all = "lowercase")]
-pub(crate) enum VersionsReport {
+pub enum VersionsReport {
     Provider { address: String, versions: Vec<VersionRow> },
     Module { address: String, versions: Vec<VersionRow> },
 }
 
 /// `protocols` and `platforms` are empty for a module.
 #[derive(Debug, Default, Serialize)]
-pub(crate) struct VersionRow {
-    pub(crate) version: String,
+pub struct VersionRow {
+    pub version: String,
     /// Plugin protocol versions, as written by the registry.
-    pub(crate) protocols: Vec<String>,
+    pub protocols: Vec<String>,
     /// In the form `OS_ARCH`.
-    pub(crate) platforms: Vec<String>,
+    pub platforms: Vec<String>,
 }
 
 /// `address` names a provider or a registry module, and may end with `@CONSTRAINT`.
-pub(crate) async fn available_versions(
+pub async fn available_versions(
     context: &RunContext<'_>,
     address: &str,
 ) -> Result<VersionsReport, Diagnostic> {

@@ -12,13 +12,13 @@ use jiff::Timestamp;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::json;
 
-use crate::server::access::Token;
-use crate::server::metrics::CacheResult;
-use crate::server::request::Connection;
-use crate::server::settings::BaseUrl;
+use crate::access::Token;
+use crate::metrics::CacheResult;
+use crate::request::Connection;
+use crate::settings::BaseUrl;
 
 /// The `tracing` target of the lines. They are ASCII, and safe to print as they are.
-pub(crate) const ACCESS_LOG_TARGET: &str = "provender::access_log";
+pub const ACCESS_LOG_TARGET: &str = concat!(module_path!(), "::line");
 
 const MAX_FIELD_LEN: usize = 1000;
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC
@@ -32,7 +32,7 @@ const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC
 
 /// The format of the access log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum LogFormat {
+pub enum LogFormat {
     Text,
     Json,
 }

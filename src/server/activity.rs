@@ -13,9 +13,10 @@ use jiff::{SignedDuration, Timestamp};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-use crate::diagnostic::{Diagnostic, with_causes};
-use crate::mirror::{Catalog, CatalogId, Entry, EntryId, Mirror};
-use crate::server::catalogs::CachedCatalog;
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Mirror};
+
+use crate::catalogs::CachedCatalog;
 
 /// The pause after a write, in which further events are collected.
 const WRITE_INTERVAL: Duration = Duration::from_secs(5);

@@ -10,15 +10,16 @@ use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 use url::Url;
 
-use crate::mirror::modules::archive_id;
-use crate::mirror::{CatalogId, Contents, EntryId};
-use crate::server::download::send_package;
-use crate::server::error::RequestError;
-use crate::server::files::listed_entry;
-use crate::server::reply::MODULE_LOCATION;
-use crate::server::request::requested_origin;
-use crate::server::state::ServerState;
-use crate::server::urls::Urls;
+use provender_mirror::modules::archive_id;
+use provender_mirror::{CatalogId, Contents, EntryId};
+
+use crate::download::send_package;
+use crate::error::RequestError;
+use crate::files::listed_entry;
+use crate::reply::MODULE_LOCATION;
+use crate::request::requested_origin;
+use crate::state::ServerState;
+use crate::urls::Urls;
 
 /// Responds as the origin of an archive would. `uri` is the request's target as it has arrived.
 pub(super) async fn get(

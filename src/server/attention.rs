@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 use jiff::Timestamp;
 use parking_lot::Mutex;
 
-use crate::mirror::{Catalog, CatalogId, Entry, EntryId, Status};
-use crate::secret::sanitize_server_text;
+use provender_foundation::secret::sanitize_server_text;
+use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Status};
 
 /// Clients choose the names that fail, so their number needs a limit.
 const MAX_FAILURES: usize = 100;

@@ -8,15 +8,16 @@ use std::time::Instant;
 use bytes::Bytes;
 use parking_lot::Mutex;
 
-use crate::address::Platform;
-use crate::diagnostic::{Diagnostic, with_causes};
-use crate::mirror::{Catalog, CatalogId, Entry, EntryId, Mirror, Snapshot};
-use crate::server::attention::Attention;
-use crate::server::error::RequestError;
-use crate::server::policy::{LivePolicy, PolicyView};
-use crate::server::routes::ProviderList;
-use crate::server::settings::BaseUrl;
-use crate::version::Version;
+use provender_foundation::address::Platform;
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::version::Version;
+use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Mirror, Snapshot};
+
+use crate::attention::Attention;
+use crate::error::RequestError;
+use crate::policy::{LivePolicy, PolicyView};
+use crate::routes::ProviderList;
+use crate::settings::BaseUrl;
 
 /// How many rendered documents are kept for each catalog.
 const MAX_DOCUMENTS: usize = 64;

@@ -15,16 +15,17 @@ use futures_util::future::join_all;
 use serde_json::json;
 use tokio::sync::Mutex;
 
-use crate::address::{Hostname, Tool};
-use crate::mirror::CatalogId;
-use crate::server::error::RequestError;
-use crate::server::reply::{Reply, to_json};
-use crate::server::request::requested_origin;
-use crate::server::routes::{DEFAULT_HOST, Route, Service, UnqualifiedRoute, parse_host};
-use crate::server::sign_in::login_service;
-use crate::server::state::ServerState;
-use crate::server::urls::Urls;
-use crate::server::{modules, providers};
+use provender_foundation::address::{Hostname, Tool};
+use provender_mirror::CatalogId;
+
+use crate::error::RequestError;
+use crate::reply::{Reply, to_json};
+use crate::request::requested_origin;
+use crate::routes::{DEFAULT_HOST, Route, Service, UnqualifiedRoute, parse_host};
+use crate::sign_in::login_service;
+use crate::state::ServerState;
+use crate::urls::Urls;
+use crate::{modules, providers};
 
 const NAMESPACES_TTL: Duration = Duration::from_secs(10);
 const MAX_CONCURRENT_READS: usize = 16;

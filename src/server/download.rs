@@ -13,13 +13,14 @@ use axum::http::{Method, StatusCode};
 use axum::response::{AppendHeaders, IntoResponse, Response};
 use futures_util::TryStreamExt as _;
 
-use crate::diagnostic::with_causes;
-use crate::mirror::backend::ByteStream;
-use crate::mirror::{CatalogId, Entry, PackageFile};
-use crate::server::error::RequestError;
-use crate::server::pull_through::pull_again;
-use crate::server::request::header_text;
-use crate::server::state::ServerState;
+use provender_foundation::diagnostic::with_causes;
+use provender_mirror::backend::ByteStream;
+use provender_mirror::{CatalogId, Entry, PackageFile};
+
+use crate::error::RequestError;
+use crate::pull_through::pull_again;
+use crate::request::header_text;
+use crate::state::ServerState;
 
 /// Responds with a package. Its digest is the entity tag, which is equal on all replicas.
 pub(super) async fn send_package(

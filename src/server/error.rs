@@ -5,8 +5,8 @@ use axum::http::{HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use hyper::ext::ReasonPhrase;
 
-use crate::diagnostic::{Diagnostic, with_causes};
-use crate::mirror::{Catalog, Entry, EntryId, Status, index};
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_mirror::{Catalog, Entry, EntryId, Status, index};
 
 /// An HTTP error status and its reason. The tools print either the reason phrase or the body, so
 /// the reason is sent as both.

@@ -5,13 +5,14 @@ use std::sync::Arc;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 
-use crate::mirror::backend::PULL_THROUGH_HEADER;
-use crate::mirror::{Catalog, CatalogId, Entry, EntryId, MirrorPath};
-use crate::server::catalogs::DocumentKey;
-use crate::server::download::send_package;
-use crate::server::error::RequestError;
-use crate::server::reply::Reply;
-use crate::server::state::ServerState;
+use provender_mirror::backend::PULL_THROUGH_HEADER;
+use provender_mirror::{Catalog, CatalogId, Entry, EntryId, MirrorPath};
+
+use crate::catalogs::DocumentKey;
+use crate::download::send_package;
+use crate::error::RequestError;
+use crate::reply::Reply;
+use crate::state::ServerState;
 
 /// Responds with the public form of a catalog.
 pub(super) async fn get_catalog(

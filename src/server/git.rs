@@ -13,16 +13,17 @@ use flate2::read::GzDecoder;
 use futures_util::{StreamExt as _, stream};
 use tokio::sync::Semaphore;
 
-use crate::diagnostic::Diagnostic;
-use crate::git::{GitClient, GitSource, WireProtocol};
-use crate::mirror::git::{RepositoryCopies, RepositoryCopy, repository_id};
-use crate::mirror::{Catalog, CatalogId, EntryId};
-use crate::server::error::RequestError;
-use crate::server::metrics::mark_miss;
-use crate::server::request::{decode_path, header_text};
-use crate::server::routes::GitRoute;
-use crate::server::state::ServerState;
-use crate::server::{files, pull_through};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_mirror::git::{RepositoryCopies, RepositoryCopy, repository_id};
+use provender_mirror::{Catalog, CatalogId, EntryId};
+use provender_protocols::git::{GitClient, GitSource, WireProtocol};
+
+use crate::error::RequestError;
+use crate::metrics::mark_miss;
+use crate::request::{decode_path, header_text};
+use crate::routes::GitRoute;
+use crate::state::ServerState;
+use crate::{files, pull_through};
 
 /// The largest request, in bytes: about 80,000 object ids.
 const MAX_REQUEST_LEN: usize = 4 << 20;

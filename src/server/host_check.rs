@@ -11,13 +11,14 @@ use axum::http::request::Parts;
 use axum::http::{Method, StatusCode, Uri};
 use axum::response::Response;
 
-use crate::http::is_loopback;
-use crate::server::error::RequestError;
-use crate::server::request::requested_origin;
-use crate::server::routes::Route;
-use crate::server::settings::BaseUrl;
-use crate::server::state::ServerState;
-use crate::server::{archives, files};
+use provender_protocols::http::is_loopback;
+
+use crate::error::RequestError;
+use crate::request::requested_origin;
+use crate::routes::Route;
+use crate::settings::BaseUrl;
+use crate::state::ServerState;
+use crate::{archives, files};
 
 /// The names under which a server responds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

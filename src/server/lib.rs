@@ -57,10 +57,11 @@ mod upload;
 mod urls;
 mod write_timeout;
 
-pub(crate) use access_log::{ACCESS_LOG_TARGET, LogFormat};
-pub(crate) use settings::{
-    BaseUrl, SettingsKind, SettingsReport, SettingsRequest, mirror_settings,
-};
-pub(crate) use sign_in::{RequiredClaim, SignInOptions};
-pub(crate) use startup::{AccessRequest, PullThroughRequest, ServeRequest, ServerStart, serve};
-pub(crate) use tls::TlsFiles;
+pub use access_log::{ACCESS_LOG_TARGET, LogFormat};
+pub use settings::{BaseUrl, SettingsKind, SettingsReport, SettingsRequest, mirror_settings};
+pub use sign_in::{RequiredClaim, SignInOptions};
+pub use startup::{AccessRequest, PullThroughRequest, ServeRequest, ServerStart, serve};
+pub use tls::TlsFiles;
+
+/// The start of the targets of this crate's `tracing` events.
+pub const LOG_TARGET: &str = env!("CARGO_CRATE_NAME");

@@ -21,16 +21,17 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::mirror::Mirror;
-use crate::server::capacity::maintain;
-use crate::server::options::ServerOptions;
-use crate::server::pipeline::router;
-use crate::server::reload::Reloadable;
-use crate::server::request::Connection;
-use crate::server::settings::BaseUrl;
-use crate::server::state::ServerState;
-use crate::server::write_timeout::WriteTimeout;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_mirror::Mirror;
+
+use crate::capacity::maintain;
+use crate::options::ServerOptions;
+use crate::pipeline::router;
+use crate::reload::Reloadable;
+use crate::request::Connection;
+use crate::settings::BaseUrl;
+use crate::state::ServerState;
+use crate::write_timeout::WriteTimeout;
 
 /// The pause after `accept` has failed, usually for lack of file descriptors.
 const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);

@@ -13,7 +13,7 @@ use prometheus::{
 };
 use serde::Serialize;
 
-use crate::server::capacity::Usage;
+use crate::capacity::Usage;
 
 /// In seconds: from a cached list to the download of a large provider.
 const DURATION_BUCKETS: [f64; 10] = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10.0, 30.0, 120.0, 600.0];

@@ -14,9 +14,9 @@ use bytes::Bytes;
 use futures_util::stream;
 use http_body_util::BodyExt as _;
 
-use crate::server::access_log::LogEntry;
-use crate::server::metrics::{CacheResult, Metrics};
-use crate::server::state::ServerState;
+use crate::access_log::LogEntry;
+use crate::metrics::{CacheResult, Metrics};
+use crate::state::ServerState;
 
 pub(super) async fn around_request(
     State(state): State<Arc<ServerState>>,

@@ -8,20 +8,21 @@ use axum::response::Response;
 use bytes::Bytes;
 use serde_json::json;
 
-use crate::address::ModuleAddr;
-use crate::mirror::layout::module_archive;
-use crate::mirror::modules::stored_package;
-use crate::mirror::{Catalog, CatalogId, Contents, EntryId, Status};
-use crate::server::attention::Attention;
-use crate::server::catalogs::DocumentKey;
-use crate::server::error::RequestError;
-use crate::server::files::{listed_entry, send_listed};
-use crate::server::pull_through::modules::UpstreamModule;
-use crate::server::reply::Reply;
-use crate::server::routes::ModuleRoute;
-use crate::server::state::ServerState;
-use crate::server::urls::Urls;
-use crate::version::ModuleVersion;
+use provender_foundation::address::ModuleAddr;
+use provender_foundation::version::ModuleVersion;
+use provender_mirror::layout::module_archive;
+use provender_mirror::modules::stored_package;
+use provender_mirror::{Catalog, CatalogId, Contents, EntryId, Status};
+
+use crate::attention::Attention;
+use crate::catalogs::DocumentKey;
+use crate::error::RequestError;
+use crate::files::{listed_entry, send_listed};
+use crate::pull_through::modules::UpstreamModule;
+use crate::reply::Reply;
+use crate::routes::ModuleRoute;
+use crate::state::ServerState;
+use crate::urls::Urls;
 
 /// Responds from the mirror, or from the upstream if the mirror alone cannot serve `route`.
 pub(super) async fn get(

@@ -5,16 +5,17 @@ use std::time::Duration;
 
 use rustls::ServerConfig;
 
-use crate::git::GitClient;
-use crate::server::access::Access;
-use crate::server::access_log::LogFormat;
-use crate::server::activity::Activity;
-use crate::server::host_check::HostCheck;
-use crate::server::policy::LivePolicy;
-use crate::server::pull_through::PullThroughOptions;
-use crate::server::reload::Reloadable;
-use crate::server::settings::BaseUrl;
-use crate::server::upload::PublishingOptions;
+use provender_protocols::git::GitClient;
+
+use crate::access::Access;
+use crate::access_log::LogFormat;
+use crate::activity::Activity;
+use crate::host_check::HostCheck;
+use crate::policy::LivePolicy;
+use crate::pull_through::PullThroughOptions;
+use crate::reload::Reloadable;
+use crate::settings::BaseUrl;
+use crate::upload::PublishingOptions;
 
 /// The configuration of a server.
 #[derive(Debug)]

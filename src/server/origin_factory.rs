@@ -2,15 +2,18 @@
 
 use std::sync::Arc;
 
-use crate::address::Tool;
-use crate::context::{PackageSources, Purpose, RunContext};
-use crate::diagnostic::Diagnostic;
-use crate::http::RetryPolicy;
-use crate::module::{ModuleFetcher, ModuleResolver, ModuleVersionCache};
-use crate::provider::{OriginPolicy, OriginSource};
-use crate::registry::{DiscoveryClient, ModuleRegistryClient, ProviderRegistryClient};
-use crate::server::pull_through::{OriginFactory, Origins, Upstreams};
-use crate::settings::InstallationMethodKind;
+use provender_foundation::address::Tool;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::settings::InstallationMethodKind;
+use provender_packages::context::{PackageSources, Purpose, RunContext};
+use provender_packages::module::{ModuleFetcher, ModuleResolver, ModuleVersionCache};
+use provender_packages::provider::{OriginPolicy, OriginSource};
+use provender_protocols::http::RetryPolicy;
+use provender_protocols::registry::{
+    DiscoveryClient, ModuleRegistryClient, ProviderRegistryClient,
+};
+
+use crate::pull_through::{OriginFactory, Origins, Upstreams};
 
 /// Reads the CLI configuration once. Upstreams may be on a private network, and the locations
 /// that they name may not (promise 6).

@@ -12,19 +12,17 @@ use axum::{Router, middleware};
 use tower_http::catch_panic::CatchPanicLayer;
 use tower_http::timeout::RequestBodyTimeoutLayer;
 
-use crate::server::access::Identity;
-use crate::server::error::RequestError;
-use crate::server::middleware::around_request;
-use crate::server::pull_through::pull;
-use crate::server::request::base_url;
-use crate::server::routes::Route;
-use crate::server::settings::{self, BaseUrl};
-use crate::server::sign_in::{self, browser};
-use crate::server::state::ServerState;
-use crate::server::urls::Urls;
-use crate::server::{
-    archives, discovery, files, git, host_check, modules, page, providers, upload,
-};
+use crate::access::Identity;
+use crate::error::RequestError;
+use crate::middleware::around_request;
+use crate::pull_through::pull;
+use crate::request::base_url;
+use crate::routes::Route;
+use crate::settings::{self, BaseUrl};
+use crate::sign_in::{self, browser};
+use crate::state::ServerState;
+use crate::urls::Urls;
+use crate::{archives, discovery, files, git, host_check, modules, page, providers, upload};
 
 pub(super) fn router(state: Arc<ServerState>, timeout: Duration) -> Router {
     Router::new()

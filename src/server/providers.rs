@@ -5,20 +5,21 @@ use std::sync::Arc;
 use axum::http::request::Parts;
 use bytes::Bytes;
 
-use crate::address::{PackageId, ProviderAddr};
-use crate::mirror::catalog::ProviderRelease;
-use crate::mirror::layout::provider_archive;
-use crate::mirror::{Catalog, CatalogId, Contents, EntryId, index};
-use crate::registry::PackageResponse;
-use crate::server::catalogs::{CachedCatalog, DocumentKey};
-use crate::server::error::RequestError;
-use crate::server::files::{listed_entry, send_listed};
-use crate::server::pull_through::providers::Provider;
-use crate::server::reply::{Reply, to_json};
-use crate::server::routes::{ChecksumsRoute, ProviderList, ProviderRoute};
-use crate::server::state::ServerState;
-use crate::server::urls::Urls;
-use crate::version::Version;
+use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::version::Version;
+use provender_mirror::catalog::ProviderRelease;
+use provender_mirror::layout::provider_archive;
+use provender_mirror::{Catalog, CatalogId, Contents, EntryId, index};
+use provender_protocols::registry::PackageResponse;
+
+use crate::catalogs::{CachedCatalog, DocumentKey};
+use crate::error::RequestError;
+use crate::files::{listed_entry, send_listed};
+use crate::pull_through::providers::Provider;
+use crate::reply::{Reply, to_json};
+use crate::routes::{ChecksumsRoute, ProviderList, ProviderRoute};
+use crate::state::ServerState;
+use crate::urls::Urls;
 
 /// Responds from the upstream if it may add to the stored data, and from the mirror otherwise.
 pub(super) async fn get(

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 
-use crate::diagnostic::with_causes;
-use crate::mirror::Mirror;
+use provender_foundation::diagnostic::with_causes;
+use provender_mirror::Mirror;
 
 /// Storage that takes longer counts as down.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(3);

@@ -9,8 +9,8 @@ use futures_util::stream::{self, BoxStream, StreamExt as _};
 use parking_lot::{Mutex, RwLock};
 use tokio::task::JoinSet;
 
-use crate::diagnostic::{Diagnostic, with_causes};
-use crate::fs::run_blocking;
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::fs::run_blocking;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 

@@ -7,9 +7,10 @@ use axum::http::{HeaderMap, StatusCode, header};
 use percent_encoding::percent_decode_str;
 use url::form_urlencoded;
 
-use crate::mirror::MirrorPath;
-use crate::server::error::RequestError;
-use crate::server::settings::BaseUrl;
+use provender_mirror::MirrorPath;
+
+use crate::error::RequestError;
+use crate::settings::BaseUrl;
 
 /// Leaves room for a suffix in the 255 bytes that file systems allow for a name.
 const MAX_SEGMENT_LEN: usize = 240;

@@ -6,17 +6,18 @@
 use axum::http::{Method, StatusCode, Uri};
 use url::form_urlencoded;
 
-use crate::address::{Hostname, ModuleAddr, PackageId, Platform, ProviderAddr};
-use crate::hash::Sha256Digest;
-use crate::mirror::backend::{PULL_PATH, PullTarget};
-use crate::mirror::layout::{ChecksumsPart, MODULE_ARCHIVE};
-use crate::mirror::publish::ReleaseId;
-use crate::mirror::publish::wire::{HOST_PARAMETER, UPLOAD_SEGMENT};
-use crate::mirror::{CatalogId, MirrorPath};
-use crate::server::error::RequestError;
-use crate::server::request::decode_path;
-use crate::server::settings::{BaseUrl, CLI_CONFIG_PATH, GIT_CONFIG_PATH};
-use crate::version::{ModuleVersion, Version};
+use provender_foundation::address::{Hostname, ModuleAddr, PackageId, Platform, ProviderAddr};
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::version::{ModuleVersion, Version};
+use provender_mirror::backend::{PULL_PATH, PullTarget};
+use provender_mirror::layout::{ChecksumsPart, MODULE_ARCHIVE};
+use provender_mirror::publish::ReleaseId;
+use provender_mirror::publish::wire::{HOST_PARAMETER, UPLOAD_SEGMENT};
+use provender_mirror::{CatalogId, MirrorPath};
+
+use crate::error::RequestError;
+use crate::request::decode_path;
+use crate::settings::{BaseUrl, CLI_CONFIG_PATH, GIT_CONFIG_PATH};
 
 /// Replaces `HOST` in the paths that service discovery returns. No host has this name.
 pub(super) const DEFAULT_HOST: &str = "_default";

@@ -4,26 +4,27 @@ use std::sync::Arc;
 
 use rustls::ServerConfig;
 
-use crate::mirror::{Catalog, CatalogId, Mirror};
-use crate::server::access::Access;
-use crate::server::access_log::LogFormat;
-use crate::server::activity::Activity;
-use crate::server::attention::Attention;
-use crate::server::capacity::Capacity;
-use crate::server::catalogs::CatalogCache;
-use crate::server::discovery::Namespaces;
-use crate::server::error::RequestError;
-use crate::server::git::Repositories;
-use crate::server::host_check::HostCheck;
-use crate::server::metrics::Metrics;
-use crate::server::options::ServerOptions;
-use crate::server::page::{Directory, DocumentationCache};
-use crate::server::policy::LivePolicy;
-use crate::server::pull_through::PullThrough;
-use crate::server::readiness::Readiness;
-use crate::server::reload::Reloadable;
-use crate::server::settings::BaseUrl;
-use crate::server::upload::PublishingOptions;
+use provender_mirror::{Catalog, CatalogId, Mirror};
+
+use crate::access::Access;
+use crate::access_log::LogFormat;
+use crate::activity::Activity;
+use crate::attention::Attention;
+use crate::capacity::Capacity;
+use crate::catalogs::CatalogCache;
+use crate::discovery::Namespaces;
+use crate::error::RequestError;
+use crate::git::Repositories;
+use crate::host_check::HostCheck;
+use crate::metrics::Metrics;
+use crate::options::ServerOptions;
+use crate::page::{Directory, DocumentationCache};
+use crate::policy::LivePolicy;
+use crate::pull_through::PullThrough;
+use crate::readiness::Readiness;
+use crate::reload::Reloadable;
+use crate::settings::BaseUrl;
+use crate::upload::PublishingOptions;
 
 /// The mirror, settings and caches of a running server.
 #[derive(Debug)]

@@ -5,15 +5,16 @@ use std::sync::Arc;
 
 use rustls::ServerConfig;
 
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use crate::http::{crypto_provider, read_certificates, read_private_key};
-use crate::server::reload::Reloadable;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_protocols::http::{crypto_provider, read_certificates, read_private_key};
+
+use crate::reload::Reloadable;
 
 /// PEM files with a certificate chain and its private key.
 #[derive(Debug)]
-pub(crate) struct TlsFiles {
-    pub(crate) certificate: PathBuf,
-    pub(crate) key: PathBuf,
+pub struct TlsFiles {
+    pub certificate: PathBuf,
+    pub key: PathBuf,
 }
 
 impl TlsFiles {

@@ -5,13 +5,14 @@
 use jiff::Timestamp;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
-use crate::address::Platform;
-use crate::hash::Sha256Digest;
-use crate::mirror::MirrorPath;
-use crate::mirror::index::FileUrls;
-use crate::server::access::{Identity, Signer};
-use crate::server::routes::{DIGEST_PARAMETER, PLATFORM_PARAMETER, Service};
-use crate::server::settings::BaseUrl;
+use provender_foundation::address::Platform;
+use provender_foundation::hash::Sha256Digest;
+use provender_mirror::MirrorPath;
+use provender_mirror::index::FileUrls;
+
+use crate::access::{Identity, Signer};
+use crate::routes::{DIGEST_PARAMETER, PLATFORM_PARAMETER, Service};
+use crate::settings::BaseUrl;
 
 const ESCAPED: &AsciiSet =
     &NON_ALPHANUMERIC.remove(b'/').remove(b'.').remove(b'-').remove(b'_').remove(b'+').remove(b':');

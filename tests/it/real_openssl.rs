@@ -5,7 +5,7 @@ use std::io::{BufRead, BufReader};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
-use provender::http::{Client, ClientOptions, DocumentRequest};
+use provender_protocols::http::{Client, ClientOptions, DocumentRequest};
 use tempfile::TempDir;
 
 use crate::support::programs;

@@ -3,7 +3,7 @@
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Arg, ArgAction, Command, ValueEnum as _};
 
-use crate::cli::output::Format;
+use crate::output::Format;
 
 pub(super) const FORMAT: &str = "format";
 

@@ -6,10 +6,11 @@ use clap::error::ErrorKind;
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Error, ValueEnum};
 
-use crate::address::Tool;
-use crate::cli::args::format::{FORMAT, WITHOUT_REPORT, format_parser};
-use crate::cli::args::shared::SharedArgs;
-use crate::cli::output::Format;
+use provender_foundation::address::Tool;
+
+use crate::args::format::{FORMAT, WITHOUT_REPORT, format_parser};
+use crate::args::shared::SharedArgs;
+use crate::output::Format;
 
 /// Global options
 #[derive(Debug, Clone, Args)]

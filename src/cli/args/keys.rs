@@ -2,7 +2,7 @@
 
 use clap::{Args, ValueEnum};
 
-use crate::signature::ExpiredKeyPolicy;
+use provender_protocols::signature::ExpiredKeyPolicy;
 
 #[derive(Debug, Clone, Copy, Default, Args)]
 pub(crate) struct KeyArgs {

@@ -3,7 +3,7 @@
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 
-use crate::context::SourceArg;
+use provender_packages::context::SourceArg;
 
 // For commands that read packages. A mirror replaces registries and all other sources.
 #[derive(Debug, Clone, Default, Args)]

@@ -2,7 +2,7 @@
 
 use clap::ValueEnum;
 
-use crate::provider::MissingPlatformPolicy;
+use provender_packages::provider::MissingPlatformPolicy;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum MissingPlatform {

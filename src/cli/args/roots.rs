@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use crate::address::DirPattern;
+use provender_foundation::address::DirPattern;
 
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct RootArgs {

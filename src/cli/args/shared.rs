@@ -6,10 +6,11 @@ use std::time::Duration;
 
 use clap::{ArgMatches, Args, Command};
 
-use crate::cache::LinkMode;
-use crate::cli::args::size::parse_positive;
-use crate::http::AllowedHost;
-use crate::settings::parse_duration;
+use provender_foundation::settings::parse_duration;
+use provender_packages::cache::LinkMode;
+use provender_protocols::http::AllowedHost;
+
+use crate::args::size::parse_positive;
 
 /// An option that the command lacks has its default value.
 #[derive(Debug, Clone, Default, Args)]

@@ -2,7 +2,7 @@
 
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, Error, FromArgMatches, value_parser};
 
-use crate::configuration::VariableArg;
+use provender_configuration::VariableArg;
 
 const VALUE: &str = "var";
 const FILE: &str = "var_file";

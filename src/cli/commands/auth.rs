@@ -3,13 +3,14 @@
 
 use clap::{Args, Subcommand};
 
-use crate::address::Hostname;
-use crate::cli::commands::login::{LoginArgs, parse_host};
-use crate::cli::commands::logout::LogoutArgs;
-use crate::cli::output::AnyReport;
-use crate::cli::session::Session;
-use crate::diagnostic::Diagnostic;
-use crate::login::{auth_status, auth_token, install_as_helper};
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_protocols::login::{auth_status, auth_token, install_as_helper};
+
+use crate::commands::login::{LoginArgs, parse_host};
+use crate::commands::logout::LogoutArgs;
+use crate::output::AnyReport;
+use crate::session::Session;
 
 #[derive(Debug, Args)]
 pub(crate) struct AuthArgs {

@@ -4,14 +4,15 @@ use std::time::{Duration, SystemTime};
 
 use clap::{Args, Subcommand};
 
-use crate::cache::{CacheDir, CacheGcRequest};
-use crate::cli::args::{PreviewArgs, parse_size};
-use crate::cli::output::AnyReport;
-use crate::cli::session::Session;
-use crate::context::not_a_directory;
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::report::WriteMode;
-use crate::settings::parse_duration;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::settings::parse_duration;
+use provender_packages::cache::{CacheDir, CacheGcRequest};
+use provender_packages::context::not_a_directory;
+use provender_packages::report::WriteMode;
+
+use crate::args::{PreviewArgs, parse_size};
+use crate::output::AnyReport;
+use crate::session::Session;
 
 #[derive(Debug, Args)]
 pub(crate) struct CacheArgs {

@@ -3,7 +3,7 @@
 use clap::{Args, Command};
 use clap_complete::Shell;
 
-use crate::cli::session::Session;
+use crate::session::Session;
 
 #[derive(Debug, Args)]
 pub(crate) struct CompletionsArgs {

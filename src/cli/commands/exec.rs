@@ -5,10 +5,11 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
 
-use crate::cli::args::{KeyArgs, SourceArgs};
-use crate::cli::session::{CommandOptions, Session};
-use crate::diagnostic::Diagnostic;
-use crate::project::{ExecRequest, ShimFiles, create_shims, exec};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_project::{ExecRequest, ShimFiles, create_shims, exec};
+
+use crate::args::{KeyArgs, SourceArgs};
+use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
 pub(crate) struct ExecArgs {

@@ -2,11 +2,12 @@
 
 use clap::Args;
 
-use crate::address::Platform;
-use crate::cli::args::SourceArgs;
-use crate::cli::session::{CommandOptions, Session};
-use crate::diagnostic::Diagnostic;
-use crate::project::{ExplainReport, explain_provider};
+use provender_foundation::address::Platform;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_project::{ExplainReport, explain_provider};
+
+use crate::args::SourceArgs;
+use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
 pub(crate) struct ExplainArgs {

@@ -4,16 +4,17 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 
-use crate::address::Platform;
-use crate::cli::args::{KeyArgs, RootArgs, SourceArgs, VariableArgs};
-use crate::cli::output::AnyReport;
-use crate::cli::session::{CommandOptions, Session};
-use crate::context::parse_platforms;
-use crate::diagnostic::{Diagnostic, ExitCode, hint};
-use crate::project::{
+use provender_foundation::address::Platform;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_packages::context::parse_platforms;
+use provender_packages::provider::LockMode;
+use provender_project::{
     DependencyScope, InstallOptions, install, install_addresses, reject_directories,
 };
-use crate::provider::LockMode;
+
+use crate::args::{KeyArgs, RootArgs, SourceArgs, VariableArgs};
+use crate::output::AnyReport;
+use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]

@@ -2,11 +2,12 @@
 
 use clap::Args;
 
-use crate::cli::args::{RootArgs, SourceArgs, VariableArgs};
-use crate::cli::output::{AnyReport, Format, SbomReport};
-use crate::cli::session::{CommandOptions, Session};
-use crate::diagnostic::{Diagnostic, ExitCode, hint};
-use crate::project::{inventory, list};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_project::{inventory, list};
+
+use crate::args::{RootArgs, SourceArgs, VariableArgs};
+use crate::output::{AnyReport, Format, SbomReport};
+use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
 pub(crate) struct ListArgs {

@@ -2,11 +2,12 @@
 
 use clap::Args;
 
-use crate::cli::args::{KeyArgs, MissingPlatform, PreviewArgs, RootArgs, SourceArgs, VariableArgs};
-use crate::cli::session::{CommandOptions, Session};
-use crate::diagnostic::Diagnostic;
-use crate::project::{DependencyScope, LockOptions, LockReport, LockRules, LockSelection, lock};
-use crate::report::WriteMode;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_packages::report::WriteMode;
+use provender_project::{DependencyScope, LockOptions, LockReport, LockRules, LockSelection, lock};
+
+use crate::args::{KeyArgs, MissingPlatform, PreviewArgs, RootArgs, SourceArgs, VariableArgs};
+use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
 #[command(mut_arg("check", |arg| arg.help("Write nothing, and exit with 11 if a lock file would change")))]

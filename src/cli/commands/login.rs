@@ -5,12 +5,13 @@ use std::time::Duration;
 
 use clap::Args;
 
-use crate::address::Hostname;
-use crate::cli::output::TerminalDialog;
-use crate::cli::session::Session;
-use crate::diagnostic::Diagnostic;
-use crate::login::{BrowserMode, LoginOutcome, LoginRequest, TokenSource, log_in};
-use crate::settings::parse_duration;
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::settings::parse_duration;
+use provender_protocols::login::{BrowserMode, LoginOutcome, LoginRequest, TokenSource, log_in};
+
+use crate::output::TerminalDialog;
+use crate::session::Session;
 
 #[derive(Debug, Args)]
 pub(crate) struct LoginArgs {
@@ -35,7 +36,7 @@ pub(crate) struct LoginArgs {
 }
 
 pub(crate) fn parse_host(text: &str) -> Result<Hostname, String> {
-    text.parse().map_err(|error: crate::address::HostnameError| error.to_string())
+    text.parse().map_err(|error: provender_foundation::address::HostnameError| error.to_string())
 }
 
 fn parse_timeout(text: &str) -> Result<Duration, String> {

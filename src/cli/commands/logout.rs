@@ -2,11 +2,12 @@
 
 use clap::Args;
 
-use crate::address::Hostname;
-use crate::cli::commands::login::parse_host;
-use crate::cli::session::Session;
-use crate::diagnostic::Diagnostic;
-use crate::login::{LogoutOutcome, log_out};
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_protocols::login::{LogoutOutcome, log_out};
+
+use crate::commands::login::parse_host;
+use crate::session::Session;
 
 #[derive(Debug, Args)]
 pub(crate) struct LogoutArgs {

@@ -7,12 +7,13 @@ use clap::{Args, Command};
 use clap_mangen::Man;
 use clap_mangen::roff::{Roff, bold, roman};
 
-use crate::cli::manual::{Section, sections};
-use crate::cli::output::stdout_error;
-use crate::cli::session::Session;
-use crate::diagnostic::Diagnostic;
-use crate::fs;
-use crate::fs::RootedPath;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs;
+use provender_foundation::fs::RootedPath;
+
+use crate::manual::{Section, sections};
+use crate::output::stdout_error;
+use crate::session::Session;
 
 #[derive(Debug, Args)]
 pub(crate) struct ManArgs {

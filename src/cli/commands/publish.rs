@@ -5,11 +5,12 @@ use std::path::PathBuf;
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 
-use crate::cli::session::Session;
-use crate::diagnostic::Diagnostic;
-use crate::mirror::publish::{PublishReport, PublishRequest, publish};
-use crate::mirror::trust::NewKeyPolicy;
-use crate::report::WriteMode;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_mirror::publish::{PublishReport, PublishRequest, publish};
+use provender_mirror::trust::NewKeyPolicy;
+use provender_packages::report::WriteMode;
+
+use crate::session::Session;
 
 #[derive(Debug, Args)]
 pub(crate) struct PublishArgs {

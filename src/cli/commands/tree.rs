@@ -2,10 +2,11 @@
 
 use clap::Args;
 
-use crate::cli::args::{RootArgs, SourceArgs, VariableArgs};
-use crate::cli::session::{CommandOptions, Session};
-use crate::diagnostic::Diagnostic;
-use crate::project::{TreeReport, TreeRequest, tree};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_project::{TreeReport, TreeRequest, tree};
+
+use crate::args::{RootArgs, SourceArgs, VariableArgs};
+use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
 pub(crate) struct TreeArgs {

@@ -2,14 +2,15 @@
 
 use clap::Args;
 
-use crate::cli::args::{KeyArgs, MissingPlatform, PreviewArgs, RootArgs, SourceArgs, VariableArgs};
-use crate::cli::commands::lock::lock_options;
-use crate::cli::output::Format;
-use crate::cli::session::{CommandOptions, Session};
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::project::{
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_project::{
     Goal, UpgradeGoals, UpgradeOptions, UpgradeReport, reject_directories, upgrade,
 };
+
+use crate::args::{KeyArgs, MissingPlatform, PreviewArgs, RootArgs, SourceArgs, VariableArgs};
+use crate::commands::lock::lock_options;
+use crate::output::Format;
+use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
 #[command(mut_arg("dry_run", |arg| arg.help("Write nothing, and print a diff of the configuration")))]

@@ -4,12 +4,13 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use crate::cli::args::{KeyArgs, RootArgs, SourceArgs, VariableArgs};
-use crate::cli::session::{CommandOptions, Session};
-use crate::context::parse_platforms;
-use crate::diagnostic::{Diagnostic, ExitCode, hint};
-use crate::project::{VerifyTarget, verify};
-use crate::report::VerifyReport;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_packages::context::parse_platforms;
+use provender_packages::report::VerifyReport;
+use provender_project::{VerifyTarget, verify};
+
+use crate::args::{KeyArgs, RootArgs, SourceArgs, VariableArgs};
+use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
 pub(crate) struct VerifyArgs {

@@ -2,10 +2,11 @@
 
 use clap::Args;
 
-use crate::cli::args::SourceArgs;
-use crate::cli::session::{CommandOptions, Session};
-use crate::diagnostic::Diagnostic;
-use crate::project::{VersionsReport, available_versions};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_project::{VersionsReport, available_versions};
+
+use crate::args::SourceArgs;
+use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
 pub(crate) struct VersionsArgs {

@@ -2,14 +2,14 @@
 //!
 //! Messages are written with full addresses, because their code does not know the tools of the
 //! other root modules. JSON and the details of `-v` keep that form. For paths, see
-//! [`UserDisplay`](crate::diagnostic::UserDisplay).
+//! [`UserDisplay`](provender_foundation::diagnostic::UserDisplay).
 
 use std::path::PathBuf;
 
 use parking_lot::RwLock;
 
-use crate::address::{Tool, short_source};
-use crate::report::pluralize;
+use provender_foundation::address::{Tool, short_source};
+use provender_packages::report::pluralize;
 
 /// How many names a list shows without `-v`.
 const MAX_LIST_ITEMS: usize = 3;

@@ -6,10 +6,11 @@ use std::io::{self, BufRead, IsTerminal};
 use tokio::sync::mpsc;
 use url::Url;
 
-use crate::cli::output::printer::Printer;
-use crate::cli::output::prompt;
-use crate::login::LoginDialog;
-use crate::secret::Secret;
+use provender_foundation::secret::Secret;
+use provender_protocols::login::LoginDialog;
+
+use crate::output::printer::Printer;
+use crate::output::prompt;
 
 /// Far longer than any real answer.
 const MAX_LINE_BYTES: u64 = 64 << 10;

@@ -3,11 +3,12 @@
 use std::collections::HashMap;
 use std::path::{MAIN_SEPARATOR, PathBuf};
 
-use crate::cli::output::abbreviation::{format_list, root_module_dir};
-use crate::diagnostic::{
+use provender_foundation::diagnostic::{
     Diagnostic, ExitCode, Hint, Problem, RootOption, Scope, Snippet, UserDisplay,
 };
-use crate::report::pluralize;
+use provender_packages::report::pluralize;
+
+use crate::output::abbreviation::{format_list, root_module_dir};
 
 pub(super) struct ErrorReport {
     pub(super) message: String,
@@ -228,8 +229,9 @@ impl ErrorReport {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::diagnostic::{Citation, Location, Problems, hint};
+
     use super::*;
-    use crate::diagnostic::{Citation, Location, Problems, hint};
 
     #[test]
     fn repeated_causes_are_omitted_and_problems_are_listed_separately() {

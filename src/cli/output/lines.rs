@@ -13,7 +13,7 @@
 
 use std::fmt;
 
-use crate::secret::redact;
+use provender_foundation::secret::redact;
 
 /// The maximum number of characters in a line.
 const MAX_LINE_CHARS: usize = 16 << 10;

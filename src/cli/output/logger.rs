@@ -1,4 +1,4 @@
-//! Sends the `tracing` events of this crate to the printer.
+//! Sends the `tracing` events of our crates to the printer.
 //!
 //! `warn!` is a warning. `info!` needs `-v` and `debug!` needs `-vv`; their lines start with the
 //! label of the innermost span, which names the package that is being worked on. The server's
@@ -13,10 +13,12 @@ use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
 use tracing_subscriber::registry::{LookupSpan, Registry};
 
-use crate::cli::output::printer::{Printer, Verbosity};
-use crate::server::ACCESS_LOG_TARGET;
+use provender_server::{ACCESS_LOG_TARGET, LOG_TARGET as SERVER_TARGET};
 
-const SERVER_TARGET: &str = concat!(env!("CARGO_CRATE_NAME"), "::server");
+use crate::output::printer::{Printer, Verbosity};
+
+/// The start of the names of our crates, and so of the targets of their events.
+const OWN_TARGETS: &str = "provender_";
 
 struct PrinterLayer {
     printer: Printer,
@@ -62,7 +64,7 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for PrinterLayer {
     }
 }
 
-/// Sends the events of this crate to `printer`. A second call in the same process has no effect.
+/// Sends the events of our crates to `printer`. A second call in the same process has no effect.
 pub(crate) fn install_logger(printer: &Printer) {
     let level = match printer.verbosity() {
         Verbosity::Quiet | Verbosity::Normal => Level::WARN,
@@ -72,7 +74,7 @@ pub(crate) fn install_logger(printer: &Printer) {
 
     // The HTTP crates log headers, which may contain secrets (promise 5).
     let own_events = Targets::new()
-        .with_target(env!("CARGO_CRATE_NAME"), level)
+        .with_target(OWN_TARGETS, level)
         .with_target(ACCESS_LOG_TARGET, Level::INFO)
         .with_target(SERVER_TARGET, level.max(Level::INFO));
 

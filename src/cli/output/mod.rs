@@ -23,7 +23,6 @@ mod text;
 mod tool_json;
 mod wrap;
 
-pub(crate) use crate::report::{format_bytes, pluralize};
 pub(crate) use abbreviation::{Abbreviations, format_list, format_roots};
 pub(crate) use dialog::TerminalDialog;
 pub(crate) use json::SbomReport;

@@ -11,16 +11,17 @@ use jiff::Timestamp;
 use parking_lot::Mutex;
 use serde::Serialize;
 
-use crate::cli::output::abbreviation::shorten_sources;
-use crate::cli::output::error_report::ErrorReport;
-use crate::cli::output::lines::{Lines, sanitize_json, sanitize_line, sanitize_url};
-use crate::cli::output::snippet;
-use crate::cli::output::table::Table;
-use crate::cli::output::terminal::{stderr_width, stdout_width};
-use crate::cli::output::wrap::message_lines;
-use crate::diagnostic::Diagnostic;
-use crate::report::{PackageOutcome, PackageRow};
-use crate::secret::Secret;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::secret::Secret;
+use provender_packages::report::{PackageOutcome, PackageRow};
+
+use crate::output::abbreviation::shorten_sources;
+use crate::output::error_report::ErrorReport;
+use crate::output::lines::{Lines, sanitize_json, sanitize_line, sanitize_url};
+use crate::output::snippet;
+use crate::output::table::Table;
+use crate::output::terminal::{stderr_width, stdout_width};
+use crate::output::wrap::message_lines;
 
 /// How long a repeated warning is suppressed. A server runs for months, so it must warn again.
 const WARNING_INTERVAL: Duration = Duration::from_secs(10 * 60);
@@ -393,8 +394,9 @@ impl Printer {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::diagnostic::{ExitCode, Problems};
+
     use super::*;
-    use crate::diagnostic::{ExitCode, Problems};
 
     fn capture(options: PrinterOptions, act: impl Fn(&Printer)) -> (String, String) {
         let out = Arc::new(Mutex::new(Vec::new()));

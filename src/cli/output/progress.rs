@@ -9,11 +9,11 @@ use std::time::Duration;
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 use parking_lot::Mutex;
 
-use crate::address::{PackageId, Tool};
-use crate::cli::output::format_bytes;
-use crate::cli::output::printer::{Printer, Verbosity};
-use crate::report::{Action, PackageOutcome, Reporter, Stage};
-use crate::signature::Verdict;
+use provender_foundation::address::{PackageId, Tool};
+use provender_packages::report::{Action, PackageOutcome, Reporter, Stage, format_bytes};
+use provender_protocols::signature::Verdict;
+
+use crate::output::printer::{Printer, Verbosity};
 
 /// Draws bars if the printer supports them, and prints a line for each finished package.
 pub(crate) struct ProgressReporter {
@@ -360,8 +360,10 @@ mod tests {
     #[test]
     fn outcome_line_shows_action_verdict_and_size() {
         let id = PackageId {
-            addr: crate::address::ProviderAddr::parse_canonical("registry.terraform.io/acme/net")
-                .unwrap(),
+            addr: provender_foundation::address::ProviderAddr::parse_canonical(
+                "registry.terraform.io/acme/net",
+            )
+            .unwrap(),
             version: "1.0.0".parse().unwrap(),
             platform: "linux_amd64".parse().unwrap(),
         };

@@ -5,7 +5,7 @@ use std::io;
 
 use parking_lot::{Mutex, MutexGuard};
 
-use crate::secret::Secret;
+use provender_foundation::secret::Secret;
 
 type Restore = Box<dyn FnOnce() + Send>;
 

@@ -4,10 +4,11 @@ use std::io;
 
 use serde::Serialize;
 
-use crate::cli::output::json::Envelope;
-use crate::cli::output::printer::{Format, Printer};
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::report::SummaryDocument;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_packages::report::SummaryDocument;
+
+use crate::output::json::Envelope;
+use crate::output::printer::{Format, Printer};
 
 /// What a command returns. It serializes as the `result` of the JSON document.
 pub(crate) trait Report: Serialize {

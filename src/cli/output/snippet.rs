@@ -6,9 +6,10 @@
 
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer};
 
-use crate::cli::output::lines::sanitize_line;
-use crate::diagnostic::Snippet;
-use crate::secret::redact_url;
+use provender_foundation::diagnostic::Snippet;
+use provender_foundation::secret::redact_url;
+
+use crate::output::lines::sanitize_line;
 
 /// How many characters of a line are read. The renderer cuts it further, around the marker.
 const MAX_LINE_LEN: usize = 2000;
@@ -205,8 +206,9 @@ fn is_assignment(rest: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::diagnostic::SourceText;
+
     use super::*;
-    use crate::diagnostic::SourceText;
 
     fn rendered(line: &str, offset: usize) -> Vec<String> {
         let source = SourceText::new(line);

@@ -4,10 +4,11 @@
 use comfy_table::presets::NOTHING;
 use comfy_table::{ColumnConstraint, ContentArrangement, Width};
 
-use crate::address::short_source;
-use crate::cli::output::abbreviation::{abbreviate, is_verbose};
-use crate::cli::output::lines::{Lines, sanitize_line};
-use crate::cli::output::terminal::stdout_width;
+use provender_foundation::address::short_source;
+
+use crate::output::abbreviation::{abbreviate, is_verbose};
+use crate::output::lines::{Lines, sanitize_line};
+use crate::output::terminal::stdout_width;
 
 /// Longer cells are cut, except with `-v`; the JSON report has the full text.
 const MAX_CELL_CHARS: usize = 400;

@@ -3,9 +3,10 @@
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use crate::address::Tool;
-use crate::cli::output::error_report::ErrorReport;
-use crate::diagnostic::Diagnostic;
+use provender_foundation::address::Tool;
+use provender_foundation::diagnostic::Diagnostic;
+
+use crate::output::error_report::ErrorReport;
 
 /// A message of the type `diagnostic`. Its `detail` has a line for each cause, problem and hint.
 pub(crate) fn tool_diagnostic(tool: Tool, error: &Diagnostic) -> Value {

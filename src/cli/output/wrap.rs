@@ -1,7 +1,7 @@
 //! Wraps messages to the width of the terminal.
 
-use crate::cli::output::abbreviation::abbreviate;
-use crate::cli::output::lines::sanitize_line;
+use crate::output::abbreviation::abbreviate;
+use crate::output::lines::sanitize_line;
 
 /// The extra indentation of all lines after the first.
 const HANGING_INDENT: usize = 2;

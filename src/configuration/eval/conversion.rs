@@ -2,13 +2,12 @@
 
 use std::sync::Arc;
 
-use crate::configuration::eval::cost_limit::CostLimit;
-use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::types::{AttributeType, Type};
-use crate::configuration::eval::value::{
-    MAX_VALUE_BYTES, MappingKind, ObjectMap, SequenceKind, Value,
-};
-use crate::hcl::{Number, may_be_number};
+use provender_foundation::hcl::{Number, may_be_number};
+
+use crate::eval::cost_limit::CostLimit;
+use crate::eval::error::EvalError;
+use crate::eval::types::{AttributeType, Type};
+use crate::eval::value::{MAX_VALUE_BYTES, MappingKind, ObjectMap, SequenceKind, Value};
 
 pub(crate) fn type_mismatch(value: &Value, expected: &str) -> EvalError {
     EvalError::invalid(format!("{} is not {expected}", value.type_name()))

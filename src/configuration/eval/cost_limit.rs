@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-use crate::configuration::eval::error::EvalError;
+use crate::eval::error::EvalError;
 
 /// The approximate total size of all values that may be computed for one module.
 const MAX_COST: usize = 16 << 20;

@@ -3,8 +3,8 @@
 use std::fmt;
 use std::path::PathBuf;
 
-use crate::address::Tool;
-use crate::diagnostic::UserDisplay;
+use provender_foundation::address::Tool;
+use provender_foundation::diagnostic::UserDisplay;
 
 /// The maximum length of each text in an error.
 const MAX_QUOTED_CHARS: usize = 500;

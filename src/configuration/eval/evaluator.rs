@@ -9,19 +9,18 @@
 
 use std::sync::Arc;
 
-use crate::configuration::eval::conversion::type_mismatch;
-use crate::configuration::eval::cost_limit::{CostLimit, STEP_COST};
-use crate::configuration::eval::error::{EvalError, INEXACT_RESULT};
-use crate::configuration::eval::file_access::FileAccess;
-use crate::configuration::eval::functions;
-use crate::configuration::eval::types::Type;
-use crate::configuration::eval::value::{
-    EvalResult, MAX_VALUE_BYTES, ObjectMap, SequenceKind, Value,
-};
-use crate::hcl::{
+use provender_foundation::hcl::{
     BinaryOperator, Conditional, Expression, ForExpression, FunctionCall, Number, Splat,
     TemplatePart, UnaryOperator, parse_template,
 };
+
+use crate::eval::conversion::type_mismatch;
+use crate::eval::cost_limit::{CostLimit, STEP_COST};
+use crate::eval::error::{EvalError, INEXACT_RESULT};
+use crate::eval::file_access::FileAccess;
+use crate::eval::functions;
+use crate::eval::types::Type;
+use crate::eval::value::{EvalResult, MAX_VALUE_BYTES, ObjectMap, SequenceKind, Value};
 
 /// The maximum depth of expressions and chains of locals.
 const MAX_DEPTH: usize = 200;

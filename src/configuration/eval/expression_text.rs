@@ -3,10 +3,11 @@
 
 use std::sync::Arc;
 
-use crate::configuration::eval::cost_limit::CostLimit;
-use crate::configuration::eval::error::{EvalError, ValueRestriction};
-use crate::hcl::{Expression, TemplatePart, parse_expression, parse_template};
-use crate::json::JsonTree;
+use provender_foundation::hcl::{Expression, TemplatePart, parse_expression, parse_template};
+use provender_foundation::json::JsonTree;
+
+use crate::eval::cost_limit::CostLimit;
+use crate::eval::error::{EvalError, ValueRestriction};
 
 /// The factor by which a parsed expression exceeds its text in memory and time.
 const PARSE_COST_FACTOR: usize = 4;

@@ -13,10 +13,11 @@
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use crate::address::clean_path;
-use crate::configuration::eval::error::EvalError;
-use crate::fs::ReadRoot;
-use crate::hcl::MAX_HCL_BYTES;
+use provender_foundation::address::clean_path;
+use provender_foundation::fs::ReadRoot;
+use provender_foundation::hcl::MAX_HCL_BYTES;
+
+use crate::eval::error::EvalError;
 
 const MAY_CONTAIN_SECRETS: &str = "it may contain secrets";
 /// Part of the names of all state files.
@@ -37,7 +38,7 @@ impl FileAccess {
         if !self.base.is_absolute() {
             return Err(EvalError::Unsupported("the current directory"));
         }
-        Ok(clean_path(&crate::fs::to_slash_string(&self.base.join(path))))
+        Ok(clean_path(&provender_foundation::fs::to_slash_string(&self.base.join(path))))
     }
 
     /// The file at `path` with links resolved, or `None` if it does not exist.
@@ -93,11 +94,12 @@ impl FileAccess {
             return Err(EvalError::Invalid(message));
         };
 
-        let unreadable = |error: crate::fs::DiskError| EvalError::FileDenied {
+        let unreadable = |error: provender_foundation::fs::DiskError| EvalError::FileDenied {
             path: path.to_owned(),
             reason: error.source.to_string(),
         };
-        let bytes = crate::fs::read_capped(&file, MAX_HCL_BYTES).map_err(unreadable)?;
+        let bytes =
+            provender_foundation::fs::read_capped(&file, MAX_HCL_BYTES).map_err(unreadable)?;
         if is_state_file(&bytes) {
             return Err(EvalError::FileDenied {
                 path: path.to_owned(),

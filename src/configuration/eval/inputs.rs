@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::configuration::eval::error::{EvalError, ValueRestriction};
-use crate::configuration::eval::file_access::FileAccess;
-use crate::configuration::eval::value::EvalResult;
+use crate::eval::error::{EvalError, ValueRestriction};
+use crate::eval::file_access::FileAccess;
+use crate::eval::value::EvalResult;
 
 /// A value for a variable.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -23,7 +23,7 @@ mod value;
 mod variable;
 
 pub(crate) use cost_limit::CostLimit;
-pub(crate) use error::{EvalError, ValueRestriction};
+pub use error::{EvalError, ValueRestriction};
 pub(crate) use evaluator::{Evaluator, ReferenceResolver, expect_string, select};
 pub(crate) use expression_text::{ExpressionText, JsonStringMode};
 pub(crate) use file_access::{FileAccess, is_state_file};

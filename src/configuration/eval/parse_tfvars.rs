@@ -5,15 +5,16 @@ use std::sync::Arc;
 
 use serde_json::value::RawValue;
 
-use crate::configuration::eval::cost_limit::CostLimit;
-use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::evaluator::evaluate_constant;
-use crate::configuration::eval::expression_text::ExpressionText;
-use crate::configuration::eval::functions::decode_json;
-use crate::configuration::eval::inputs::InputValue;
-use crate::diagnostic::SourceText;
-use crate::hcl;
-use crate::hcl::with_large_stack;
+use provender_foundation::diagnostic::SourceText;
+use provender_foundation::hcl;
+use provender_foundation::hcl::with_large_stack;
+
+use crate::eval::cost_limit::CostLimit;
+use crate::eval::error::EvalError;
+use crate::eval::evaluator::evaluate_constant;
+use crate::eval::expression_text::ExpressionText;
+use crate::eval::functions::decode_json;
+use crate::eval::inputs::InputValue;
 
 /// The values in a file such as `terraform.tfvars`, or the reason why it cannot be parsed. The
 /// reason never quotes the file, because it may contain secrets.

@@ -7,14 +7,15 @@
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 
-use crate::address::Tool;
-use crate::configuration::eval::cost_limit::CostLimit;
-use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::evaluator::{Evaluator, ReferenceResolver, select};
-use crate::configuration::eval::expression_text::ExpressionText;
-use crate::configuration::eval::inputs::{InputValue, ModuleInputs};
-use crate::configuration::eval::value::{EvalResult, Value};
-use crate::configuration::eval::variable::Variable;
+use provender_foundation::address::Tool;
+
+use crate::eval::cost_limit::CostLimit;
+use crate::eval::error::EvalError;
+use crate::eval::evaluator::{Evaluator, ReferenceResolver, select};
+use crate::eval::expression_text::ExpressionText;
+use crate::eval::inputs::{InputValue, ModuleInputs};
+use crate::eval::value::{EvalResult, Value};
+use crate::eval::variable::Variable;
 
 /// The names in a module and their values.
 pub(crate) struct EvalScope<'s> {
@@ -200,8 +201,9 @@ fn undeclared(root: &str, name: &str) -> EvalError {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::hcl::with_large_stack;
+
     use super::*;
-    use crate::hcl::with_large_stack;
 
     fn text(text: &str) -> ExpressionText {
         ExpressionText::Native(text.into())

@@ -2,19 +2,20 @@
 
 use std::path::Path;
 
-use crate::configuration::eval::cost_limit::CostLimit;
-use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::evaluator::{Evaluator, NoReferences};
-use crate::configuration::eval::expression_text::ExpressionText;
-use crate::configuration::eval::file_access::FileAccess;
-use crate::configuration::eval::functions;
-use crate::configuration::eval::value::{EvalResult, Value};
-use crate::configuration::eval::variable::Variable;
-use crate::fs::ReadRoot;
-use crate::hcl::{parse_expression, with_large_stack};
+use provender_foundation::fs::ReadRoot;
+use provender_foundation::hcl::{parse_expression, with_large_stack};
+
+use crate::eval::cost_limit::CostLimit;
+use crate::eval::error::EvalError;
+use crate::eval::evaluator::{Evaluator, NoReferences};
+use crate::eval::expression_text::ExpressionText;
+use crate::eval::file_access::FileAccess;
+use crate::eval::functions;
+use crate::eval::value::{EvalResult, Value};
+use crate::eval::variable::Variable;
 
 fn evaluate(expression: &str) -> EvalResult {
-    let vectors = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/vectors");
+    let vectors = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/vectors");
     let files = FileAccess {
         base: vectors.join("files/expressions"),
         read_root: Some(ReadRoot::new(&vectors)),
@@ -27,7 +28,7 @@ fn evaluate(expression: &str) -> EvalResult {
 
 /// The cases in a file of test vectors.
 fn cases(name: &str) -> Vec<serde_json::Value> {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/vectors");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/vectors");
     let text = std::fs::read_to_string(path.join(name)).unwrap();
     let mut file: serde_json::Value = serde_json::from_str(&text).unwrap();
     serde_json::from_value(file["vectors"].take()).unwrap()

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use crate::configuration::eval::cost_limit::CostLimit;
-use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::evaluator::evaluate_constant;
-use crate::configuration::eval::types::{AttributeType, Type};
-use crate::configuration::eval::value::Value;
-use crate::hcl::{Expression, FunctionCall, TemplatePart};
+use provender_foundation::hcl::{Expression, FunctionCall, TemplatePart};
+
+use crate::eval::cost_limit::CostLimit;
+use crate::eval::error::EvalError;
+use crate::eval::evaluator::evaluate_constant;
+use crate::eval::types::{AttributeType, Type};
+use crate::eval::value::Value;
 
 /// The maximum nesting of types.
 const MAX_DEPTH: usize = 50;

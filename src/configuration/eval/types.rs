@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::value::{MappingKind, SequenceKind, Value};
+use crate::eval::error::EvalError;
+use crate::eval::value::{MappingKind, SequenceKind, Value};
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub(crate) enum Type {

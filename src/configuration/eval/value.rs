@@ -9,9 +9,10 @@ use std::sync::Arc;
 
 use unicode_normalization::UnicodeNormalization as _;
 
-use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::types::Type;
-use crate::hcl::Number;
+use provender_foundation::hcl::Number;
+
+use crate::eval::error::EvalError;
+use crate::eval::types::Type;
 
 /// The maximum size of a value in bytes, as if none of it were shared.
 pub(super) const MAX_VALUE_BYTES: usize = 8 << 20;

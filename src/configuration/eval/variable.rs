@@ -1,13 +1,14 @@
 //! Input variables, as far as sources can depend on them.
 
-use crate::configuration::eval::cost_limit::CostLimit;
-use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::evaluator::evaluate_constant;
-use crate::configuration::eval::expression_text::ExpressionText;
-use crate::configuration::eval::type_parser::parse_type;
-use crate::configuration::eval::types::Type;
-use crate::configuration::eval::value::{EvalResult, Value};
-use crate::hcl::parse_expression;
+use provender_foundation::hcl::parse_expression;
+
+use crate::eval::cost_limit::CostLimit;
+use crate::eval::error::EvalError;
+use crate::eval::evaluator::evaluate_constant;
+use crate::eval::expression_text::ExpressionText;
+use crate::eval::type_parser::parse_type;
+use crate::eval::types::Type;
+use crate::eval::value::{EvalResult, Value};
 
 /// A `variable` block, with override files applied.
 #[derive(Debug, Clone, Default)]

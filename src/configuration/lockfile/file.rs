@@ -3,15 +3,16 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint};
-use crate::fs;
-use crate::fs::{DiskError, LinkedFile, ReadRoot, ReadRootError};
-use crate::hcl::{HclFileError, MAX_HCL_BYTES};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint};
+use provender_foundation::fs;
+use provender_foundation::fs::{DiskError, LinkedFile, ReadRoot, ReadRootError};
+use provender_foundation::hcl::{HclFileError, MAX_HCL_BYTES};
+
 use crate::lockfile::providers::LOCK_FILE_NAME;
 
 /// Why a lock file of either kind cannot be used.
 #[derive(Debug)]
-pub(crate) enum LockFileError {
+pub enum LockFileError {
     /// It cannot be parsed. `name` is the kind of lock file, for messages.
     Invalid {
         name: &'static str,
@@ -38,7 +39,7 @@ impl From<LockFileError> for Diagnostic {
 }
 
 /// The error for a lock file that has to exist.
-pub(crate) fn no_lock_file(path: &Path) -> Diagnostic {
+pub fn no_lock_file(path: &Path) -> Diagnostic {
     let hint = if path.ends_with(LOCK_FILE_NAME) {
         hint!("create it with ", ["lock"])
             .or("use `--chdir DIR` to choose the root module's directory")
@@ -51,19 +52,16 @@ pub(crate) fn no_lock_file(path: &Path) -> Diagnostic {
 }
 
 /// The text of a lock file of either kind.
-pub(crate) struct LockFileText {
+pub struct LockFileText {
     /// The text, with `\r\n` replaced by `\n`.
-    pub(crate) text: String,
+    pub text: String,
     /// Set if a symlink leads to a file that is not part of the repository.
-    pub(crate) outside_error: Option<ReadRootError>,
+    pub outside_error: Option<ReadRootError>,
 }
 
 impl LockFileText {
     /// Reads the file, if it exists. `read_root` is its repository, unless the user named the file.
-    pub(crate) fn read(
-        path: &Path,
-        read_root: Option<&ReadRoot>,
-    ) -> Result<Option<Self>, DiskError> {
+    pub fn read(path: &Path, read_root: Option<&ReadRoot>) -> Result<Option<Self>, DiskError> {
         // A link through `/proc` does not count as a missing file, because it may lead to a file in
         // another process (promise 3).
         if !path.exists() && fs::ResolvedPath::resolve(path).is_ok() {
@@ -86,7 +84,7 @@ impl LockFileText {
 
     /// The error for the file at `path`, which cannot be parsed. It does not quote a file outside
     /// the repository (promise 5).
-    pub(crate) fn redact_error(
+    pub fn redact_error(
         self,
         name: &'static str,
         path: &Path,

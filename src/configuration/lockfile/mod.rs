@@ -7,8 +7,8 @@ mod file;
 mod modules;
 mod providers;
 
-pub(crate) use file::{LockFileError, LockFileText, no_lock_file};
-pub use modules::ModuleLock;
-pub(crate) use modules::{LockedModule, MODULE_LOCK_NAME};
-pub(crate) use providers::{LOCK_FILE_NAME, NonCanonicalConstraints, OtherBlocks};
-pub use providers::{Locks, ProviderLock, parse_header_tool};
+pub use file::{LockFileError, LockFileText, no_lock_file};
+pub use modules::{LockedModule, MODULE_LOCK_NAME, ModuleLock};
+pub use providers::{
+    LOCK_FILE_NAME, Locks, NonCanonicalConstraints, OtherBlocks, ProviderLock, parse_header_tool,
+};

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
-use crate::address::{ModuleSource, Organisation};
-use crate::configuration::module_call_error::ModuleCallErrorKind;
-use crate::fs::ReadRoot;
-use crate::secret::redact_url;
+use provender_foundation::address::{ModuleSource, Organisation};
+use provender_foundation::fs::ReadRoot;
+use provender_foundation::secret::redact_url;
+
+use crate::module_call_error::ModuleCallErrorKind;
 
 /// A module on the path from the root module to another one.
 #[derive(Debug, Clone)]

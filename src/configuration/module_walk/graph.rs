@@ -4,55 +4,56 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::address::{CallKey, ModuleSource, ProviderAddr};
-use crate::configuration::module_walk::{ModuleWalk, parse_call};
-use crate::configuration::scan::{Declarations, DeclaredProvider, ModuleCall};
-use crate::diagnostic::Location;
-use crate::version::{ModuleConstraints, ModuleVersion, VersionConstraints};
+use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr};
+use provender_foundation::diagnostic::Location;
+use provender_foundation::version::{ModuleConstraints, ModuleVersion, VersionConstraints};
+
+use crate::module_walk::{ModuleWalk, parse_call};
+use crate::scan::{Declarations, DeclaredProvider, ModuleCall};
 
 /// Stands for the directory of a downloaded package in paths that users see.
-pub(crate) const PACKAGE_PLACEHOLDER: &str = "<package>";
+pub const PACKAGE_PLACEHOLDER: &str = "<package>";
 
 /// The modules of a root module, with the providers that each requires.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct DependencyGraph {
+pub struct DependencyGraph {
     /// Includes the root module, local modules, and called modules that were not read.
-    pub(crate) modules: BTreeMap<CallKey, GraphModule>,
+    pub modules: BTreeMap<CallKey, GraphModule>,
 }
 
 /// The root module, or one call of a module.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct GraphModule {
+pub struct GraphModule {
     /// `None` for the root module.
-    pub(crate) call: Option<GraphCall>,
+    pub call: Option<GraphCall>,
     /// The selected version of a registry module that was read.
-    pub(crate) version: Option<ModuleVersion>,
+    pub version: Option<ModuleVersion>,
     /// Whether its files were available. If not, its providers and calls are unknown.
-    pub(crate) is_read: bool,
+    pub is_read: bool,
     /// By address: one entry for each constraint, or one with empty constraints.
-    pub(crate) providers: Arc<[DeclaredProvider]>,
+    pub providers: Arc<[DeclaredProvider]>,
     /// Its `required_version` arguments.
-    pub(crate) required_versions: Vec<ModuleConstraints>,
+    pub required_versions: Vec<ModuleConstraints>,
     /// The modules that it calls.
-    pub(crate) calls: Vec<CallKey>,
+    pub calls: Vec<CallKey>,
 }
 
 /// A `module` block, or the source of a Terragrunt unit.
 #[derive(Debug, Clone)]
-pub(crate) struct GraphCall {
-    pub(crate) caller: CallKey,
-    pub(crate) name: String,
+pub struct GraphCall {
+    pub caller: CallKey,
+    pub name: String,
     /// May contain secrets.
-    pub(crate) source: ModuleSource,
-    pub(crate) constraints: Option<ModuleConstraints>,
+    pub source: ModuleSource,
+    pub constraints: Option<ModuleConstraints>,
     /// The `version` argument, or else the `source` argument.
-    pub(crate) location: Location,
+    pub location: Location,
 }
 
 impl ModuleWalk {
     /// The graph of the modules read so far. It lacks the calls whose source is invalid or unknown,
     /// which are among the failures.
-    pub(crate) fn graph(&self) -> DependencyGraph {
+    pub fn graph(&self) -> DependencyGraph {
         let mut modules: BTreeMap<CallKey, GraphModule> = BTreeMap::new();
         let mut providers = BTreeMap::new();
 
@@ -130,14 +131,14 @@ impl ModuleWalk {
 
 impl DependencyGraph {
     /// Every requirement of a provider, with the module that has it.
-    pub(crate) fn providers(&self) -> impl Iterator<Item = (&CallKey, &DeclaredProvider)> {
+    pub fn providers(&self) -> impl Iterator<Item = (&CallKey, &DeclaredProvider)> {
         let modules = self.modules.iter();
         modules
             .flat_map(|(key, module)| module.providers.iter().map(move |provider| (key, provider)))
     }
 
     /// Every requirement of the provider `addr`.
-    pub(crate) fn dependents<'g>(
+    pub fn dependents<'g>(
         &'g self,
         addr: &'g ProviderAddr,
     ) -> impl Iterator<Item = (&'g CallKey, &'g DeclaredProvider)> {
@@ -145,20 +146,17 @@ impl DependencyGraph {
     }
 
     /// Every module but the root module, callers first.
-    pub(crate) fn calls(&self) -> impl Iterator<Item = (&CallKey, &GraphModule, &GraphCall)> {
+    pub fn calls(&self) -> impl Iterator<Item = (&CallKey, &GraphModule, &GraphCall)> {
         self.modules.iter().filter_map(|(key, module)| Some((key, module, module.call.as_ref()?)))
     }
 
     /// Whether a location of the graph is in a downloaded package.
-    pub(crate) fn is_downloaded(location: &Location) -> bool {
+    pub fn is_downloaded(location: &Location) -> bool {
         location.file.starts_with(PACKAGE_PLACEHOLDER)
     }
 
     /// The chain of calls from the module `key` up to the root module, innermost first.
-    pub(crate) fn calls_leading_to(
-        &self,
-        key: &CallKey,
-    ) -> Vec<(&CallKey, &GraphModule, &GraphCall)> {
+    pub fn calls_leading_to(&self, key: &CallKey) -> Vec<(&CallKey, &GraphModule, &GraphCall)> {
         let mut calls = Vec::new();
         let mut next = self.modules.get_key_value(key);
         while let Some((key, module)) = next
@@ -172,13 +170,13 @@ impl DependencyGraph {
     }
 
     /// Like [`Self::describe_requirement`], with the file and line of `location`.
-    pub(crate) fn explain(&self, key: &str, constraints: &str, location: &Location) -> String {
+    pub fn explain(&self, key: &str, constraints: &str, location: &Location) -> String {
         let line = Location::new(&location.file, location.line);
         format!("{} ({line})", self.describe_requirement(key, constraints))
     }
 
     /// Says that the module `key` requires a package with `constraints`, which may be empty.
-    pub(crate) fn describe_requirement(&self, key: &str, constraints: &str) -> String {
+    pub fn describe_requirement(&self, key: &str, constraints: &str) -> String {
         let required =
             if constraints.is_empty() { "it".to_owned() } else { format!("`{constraints}`") };
         format!("{} requires {required}", self.module_label(key))

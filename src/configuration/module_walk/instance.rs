@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
-use crate::configuration::eval::{InputValue, ModuleInputs};
-use crate::configuration::scan::{ModuleScan, ParsedModule, ScanError};
+use crate::eval::{InputValue, ModuleInputs};
+use crate::scan::{ModuleScan, ParsedModule, ScanError};
 
 /// Values by the name of their variable.
 type Values = BTreeMap<String, InputValue>;

@@ -39,30 +39,31 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::address::{
+use provender_foundation::address::{
     CallKey, Hostname, ModuleSource, ProviderAddr, Tool, clean_path, contains_git_dir,
 };
-use crate::configuration::eval::{FileAccess, ModuleInputs, ValueRestriction};
-use crate::configuration::module_call_error::{ModuleCallError, ModuleCallErrorKind};
-use crate::configuration::root_module::RootModule;
-use crate::configuration::scan::{
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Location, UserDisplay};
+use provender_foundation::fs;
+use provender_foundation::fs::{ReadRoot, ReadRootError, SafePath};
+use provender_foundation::hcl::share_large_stack;
+use provender_foundation::version::{ModuleConstraints, ModuleVersion, VersionConstraints};
+
+use crate::eval::{FileAccess, ModuleInputs, ValueRestriction};
+use crate::module_call_error::{ModuleCallError, ModuleCallErrorKind};
+use crate::root_module::RootModule;
+use crate::scan::{
     CallSource, Declarations, ModuleCall, ModuleKind, ModuleScan, ParsedModule, ScanError,
     VALIDATE_HINT, is_stack_file,
 };
-use crate::diagnostic::{Diagnostic, ExitCode, Location, UserDisplay};
-use crate::fs;
-use crate::fs::{ReadRoot, ReadRootError, SafePath};
-use crate::hcl::share_large_stack;
-use crate::version::{ModuleConstraints, ModuleVersion, VersionConstraints};
 
-use crate::configuration::module_walk::ancestor::Ancestor;
-use crate::configuration::module_walk::instance::{CallArguments, ModuleInstance};
-use crate::configuration::module_walk::reader::{ModuleReader, ReadRequest};
-use crate::configuration::module_walk::ready_module::ReadyModule;
-use crate::configuration::module_walk::unit::WalkedUnit;
+use crate::module_walk::ancestor::Ancestor;
+use crate::module_walk::instance::{CallArguments, ModuleInstance};
+use crate::module_walk::reader::{ModuleReader, ReadRequest};
+use crate::module_walk::ready_module::ReadyModule;
+use crate::module_walk::unit::WalkedUnit;
 
-pub(crate) use graph::{DependencyGraph, GraphCall, GraphModule, PACKAGE_PLACEHOLDER};
-pub(crate) use reader::ParsedPackages;
+pub use graph::{DependencyGraph, GraphCall, GraphModule, PACKAGE_PLACEHOLDER};
+pub use reader::ParsedPackages;
 
 /// The maximum number of modules in a tree.
 pub(crate) const MAX_MODULES: usize = 20_000;
@@ -79,12 +80,12 @@ pub struct UnresolvedCall {
     pub source: ModuleSource,
     /// `None` if the call has no `version`.
     pub constraints: Option<ModuleConstraints>,
-    pub(crate) location: Location,
+    pub location: Location,
     /// Whether the calling module is on the user's disk and was not downloaded.
-    pub(crate) is_first_party: bool,
+    pub is_first_party: bool,
     /// Whether the source counts as named by the user: the caller is one of the user's own modules,
     /// or a user-named package of the same organisation.
-    pub(crate) is_user_named: bool,
+    pub is_user_named: bool,
 }
 
 /// A module in the tree that has been read.
@@ -192,7 +193,7 @@ impl ModuleWalk {
 
     /// A walk without a root module, which starts from the calls added with
     /// [`Self::add_unresolved`].
-    pub(crate) fn without_root(tool: Tool) -> Self {
+    pub fn without_root(tool: Tool) -> Self {
         Self {
             root_dir: PathBuf::new(),
             working_dir: PathBuf::new(),
@@ -214,19 +215,19 @@ impl ModuleWalk {
 
     /// Shares the modules in packages outside the root module with other walks. These packages must
     /// not change while `packages` exists.
-    pub(crate) fn share_packages(&mut self, packages: &ParsedPackages) {
+    pub fn share_packages(&mut self, packages: &ParsedPackages) {
         self.reader.packages = Some(packages.clone());
     }
 
     /// Adds a call that is not in any module. Its module gets no arguments.
-    pub(crate) fn add_unresolved(&mut self, call: UnresolvedCall) {
+    pub fn add_unresolved(&mut self, call: UnresolvedCall) {
         let waiting = WaitingCall { call, arguments: None, parent: Arc::new(Ancestor::root(None)) };
         self.waiting.insert(waiting.call.key.clone(), waiting);
     }
 
     /// Reads every module whose directory is known, including the local modules that they call.
     /// Returns the calls whose directories are unknown, ordered by key. Blocks.
-    pub(crate) fn advance(&mut self) -> Vec<UnresolvedCall> {
+    pub fn advance(&mut self) -> Vec<UnresolvedCall> {
         if !self.ready.is_empty() {
             share_large_stack(|| self.read_ready_modules());
         }
@@ -246,7 +247,7 @@ impl ModuleWalk {
     /// The directory is in the package that was downloaded to `package`, or in the repository if
     /// something else put it there. Nothing outside of these is read, whatever local calls and
     /// links say.
-    pub(crate) fn resolve_call(
+    pub fn resolve_call(
         &mut self,
         key: &str,
         package: Option<PathBuf>,
@@ -276,7 +277,7 @@ impl ModuleWalk {
     }
 
     /// Drops an unresolved call whose module cannot be obtained. The caller reports the reason.
-    pub(crate) fn skip_call(&mut self, key: &str) {
+    pub fn skip_call(&mut self, key: &str) {
         self.waiting.remove(key);
     }
 
@@ -324,7 +325,7 @@ impl ModuleWalk {
     }
 
     /// The first location that requires each provider.
-    pub(crate) fn locations(&self) -> BTreeMap<ProviderAddr, Location> {
+    pub fn locations(&self) -> BTreeMap<ProviderAddr, Location> {
         let mut locations = BTreeMap::new();
         for (addr, declared_at) in
             self.declarations(|_| true).flat_map(|declared| &declared.locations)
@@ -337,14 +338,14 @@ impl ModuleWalk {
     }
 
     /// The registry hosts of the providers that the user's own modules require.
-    pub(crate) fn first_party_hosts(&self) -> BTreeSet<&Hostname> {
+    pub fn first_party_hosts(&self) -> BTreeSet<&Hostname> {
         let first_party = self.declarations(|module| module.is_first_party);
         let required = first_party.flat_map(|declared| declared.requirements.keys());
         required.map(ProviderAddr::hostname).chain(self.unit_hosts()).collect()
     }
 
     /// The registry hosts of the providers that only third-party modules require.
-    pub(crate) fn third_party_hosts(&self) -> BTreeSet<Hostname> {
+    pub fn third_party_hosts(&self) -> BTreeSet<Hostname> {
         let first_party = self.first_party_hosts();
         let third_party = self.declarations(|module| !module.is_first_party);
         let required = third_party.flat_map(|declared| declared.requirements.keys());
@@ -632,7 +633,7 @@ impl ModuleWalk {
 
 impl UnresolvedCall {
     /// A call for a module that the user names on the command line. `number` makes its key unique.
-    pub(crate) fn from_command_line(
+    pub fn from_command_line(
         number: usize,
         source: ModuleSource,
         constraints: Option<ModuleConstraints>,
@@ -649,7 +650,7 @@ impl UnresolvedCall {
 
     /// Whether the call belongs in the module lock. A unit's source in a local git repository does
     /// not, because its path differs between checkouts.
-    pub(crate) fn needs_lock_entry(&self) -> bool {
+    pub fn needs_lock_entry(&self) -> bool {
         let is_on_disk =
             matches!(&self.source, ModuleSource::Remote(remote) if remote.is_local_path());
         !(self.key.is_unit_source() && is_on_disk)

@@ -7,12 +7,13 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use crate::address::{CallKey, Tool};
-use crate::configuration::module_call_error::ModuleCallErrorKind;
-use crate::configuration::scan::{ModuleKind, ParsedModule, ScanError};
-use crate::diagnostic::ExitCode;
-use crate::fs::ReadRoot;
-use crate::hcl::parallel_map;
+use provender_foundation::address::{CallKey, Tool};
+use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::fs::ReadRoot;
+use provender_foundation::hcl::parallel_map;
+
+use crate::module_call_error::ModuleCallErrorKind;
+use crate::scan::{ModuleKind, ParsedModule, ScanError};
 
 #[derive(Debug)]
 pub(super) struct ReadRequest {
@@ -34,7 +35,7 @@ impl ReadRequest {
 
 /// The modules that several walks read in the same packages. Clones share them.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct ParsedPackages(Arc<Mutex<BTreeMap<CacheKey, Arc<ParsedModule>>>>);
+pub struct ParsedPackages(Arc<Mutex<BTreeMap<CacheKey, Arc<ParsedModule>>>>);
 
 #[derive(Debug, Default)]
 pub(super) struct ModuleReader {

@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use crate::address::{CallKey, ModuleSource, Organisation};
-use crate::configuration::module_call_error::ModuleCallErrorKind;
-use crate::configuration::module_walk::ancestor::Ancestor;
-use crate::configuration::module_walk::instance::CallArguments;
-use crate::diagnostic::{ExitCode, Location};
-use crate::fs::ReadRoot;
-use crate::version::ModuleVersion;
+use provender_foundation::address::{CallKey, ModuleSource, Organisation};
+use provender_foundation::diagnostic::{ExitCode, Location};
+use provender_foundation::fs::ReadRoot;
+use provender_foundation::version::ModuleVersion;
+
+use crate::module_call_error::ModuleCallErrorKind;
+use crate::module_walk::ancestor::Ancestor;
+use crate::module_walk::instance::CallArguments;
 
 /// The maximum number of callers above a module.
 pub(super) const MAX_DEPTH: usize = 64;

@@ -1,7 +1,7 @@
 //! Module trees, including hostile ones.
 
-use crate::configuration::module_walk::ready_module::MAX_DEPTH;
-use crate::configuration::module_walk::*;
+use crate::module_walk::ready_module::MAX_DEPTH;
+use crate::module_walk::*;
 
 fn write(dir: &std::path::Path, files: &[(&str, &str)]) {
     for (name, text) in files {
@@ -18,8 +18,8 @@ fn call(name: &str, source: &str) -> String {
 fn start(dir: &std::path::Path, tool: Tool) -> Result<ModuleWalk, ScanError> {
     let root = RootModule::new(
         dir,
-        &crate::settings::Environment::default(),
-        crate::configuration::tool_choice::ToolChoice::explicit(tool),
+        &provender_foundation::settings::Environment::default(),
+        crate::tool_choice::ToolChoice::explicit(tool),
     );
     ModuleWalk::start(&root, &ModuleInputs::for_root())
 }

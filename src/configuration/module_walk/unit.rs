@@ -10,20 +10,19 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::address::{CallKey, Hostname, ModuleSource, clean_path};
-use crate::configuration::eval::{ModuleInputs, ValueRestriction};
-use crate::configuration::module_call_error::ModuleCallErrorKind;
-use crate::configuration::module_walk::ancestor::Ancestor;
-use crate::configuration::module_walk::instance::ModuleInstance;
-use crate::configuration::module_walk::ready_module::ReadyModule;
-use crate::configuration::module_walk::{GraphCall, ModuleWalk, UnresolvedCall, WaitingCall};
-use crate::configuration::scan::{
-    DEFAULT_TEST_DIR, ModuleCall, ModuleKind, Overlay, ParsedModule, ScanError,
-};
-use crate::configuration::terragrunt::{Unit, UnitSource, UnknownPart};
-use crate::diagnostic::Diagnostic;
-use crate::fs;
-use crate::fs::ReadRoot;
+use provender_foundation::address::{CallKey, Hostname, ModuleSource, clean_path};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs;
+use provender_foundation::fs::ReadRoot;
+
+use crate::eval::{ModuleInputs, ValueRestriction};
+use crate::module_call_error::ModuleCallErrorKind;
+use crate::module_walk::ancestor::Ancestor;
+use crate::module_walk::instance::ModuleInstance;
+use crate::module_walk::ready_module::ReadyModule;
+use crate::module_walk::{GraphCall, ModuleWalk, UnresolvedCall, WaitingCall};
+use crate::scan::{DEFAULT_TEST_DIR, ModuleCall, ModuleKind, Overlay, ParsedModule, ScanError};
+use crate::terragrunt::{Unit, UnitSource, UnknownPart};
 
 /// The unit that a walk starts from.
 #[derive(Debug)]
@@ -53,17 +52,17 @@ impl WalkedUnit {
 impl ModuleWalk {
     /// Whether the walk starts from a unit with parts that cannot be computed. The root module may
     /// then have more calls and requirements than the walk finds.
-    pub(crate) fn has_unknown_parts(&self) -> bool {
+    pub fn has_unknown_parts(&self) -> bool {
         !self.unknown_parts().is_empty()
     }
 
     /// The parts of the unit that cannot be computed; none for other root modules.
-    pub(crate) fn unknown_parts(&self) -> &[UnknownPart] {
+    pub fn unknown_parts(&self) -> &[UnknownPart] {
         self.unit.as_ref().map_or(&[], |walked| &walked.unit.unknown)
     }
 
     /// Queues `source` as if the unit named it, if the unit's own source cannot be computed.
-    pub(crate) fn assume_unit_source(&mut self, source: &ModuleSource, version: Option<&str>) {
+    pub fn assume_unit_source(&mut self, source: &ModuleSource, version: Option<&str>) {
         let walked = self.unit.clone().filter(|walked| walked.unit.source == UnitSource::Unknown);
         if let Some(walked) = walked
             && let Err(problem) = self.queue_source(&walked, source, version)

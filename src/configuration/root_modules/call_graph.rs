@@ -9,11 +9,12 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use crate::address::clean_path;
-use crate::configuration::root_modules::candidate::Candidate;
-use crate::configuration::root_modules::classification::{DirectoryRole, RootReason};
-use crate::configuration::root_modules::snippets::snippet_dirs;
-use crate::configuration::scan::LocalCalls;
+use provender_foundation::address::clean_path;
+
+use crate::root_modules::candidate::Candidate;
+use crate::root_modules::classification::{DirectoryRole, RootReason};
+use crate::root_modules::snippets::snippet_dirs;
+use crate::scan::LocalCalls;
 
 /// Whose tests are followed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -44,7 +45,9 @@ impl<'c> CallGraph<'c> {
         let indices = candidates.iter().enumerate();
         let indices: BTreeMap<&Path, usize> =
             indices.map(|(index, candidate)| (&*candidate.real, index)).collect();
-        let find = |dir: &PathBuf| indices.get(&*crate::fs::canonicalize(dir).ok()?).copied();
+        let find = |dir: &PathBuf| {
+            indices.get(&*provender_foundation::fs::canonicalize(dir).ok()?).copied()
+        };
 
         let node = |(index, candidate): (usize, &&'c Candidate)| {
             let called = |sources: &BTreeSet<String>, unit_source: Option<&PathBuf>| {

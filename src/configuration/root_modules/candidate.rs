@@ -2,24 +2,25 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::configuration::root_modules::classification::RootReason;
-use crate::configuration::scan::LocalCalls;
-use crate::configuration::terragrunt::{Unit, unit_file};
-use crate::configuration::tool_choice::ToolChoice;
-use crate::fs;
+use provender_foundation::fs;
+
+use crate::root_modules::classification::RootReason;
+use crate::scan::LocalCalls;
+use crate::terragrunt::{Unit, unit_file};
+use crate::tool_choice::ToolChoice;
 
 /// A root module that `find_root_modules` found.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct DiscoveredRootModule {
+pub struct DiscoveredRootModule {
     /// The path from the top, separated by `/` on every system. `.` is the top itself.
-    pub(crate) name: String,
+    pub name: String,
     /// The directory, below the top as given.
-    pub(crate) dir: PathBuf,
+    pub dir: PathBuf,
     /// The tool for which it is read.
-    pub(crate) tool: ToolChoice,
+    pub tool: ToolChoice,
     /// Whether nothing in its files marks it as a root module. Once other directories have lock
     /// files, it counts as a library unless it has a data directory.
-    pub(crate) is_assumed: bool,
+    pub is_assumed: bool,
 }
 
 /// A symlink to a directory.

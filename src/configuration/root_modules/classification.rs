@@ -4,16 +4,16 @@ use std::fmt;
 
 /// A directory with configuration, a lock file or a file of Terragrunt.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct ClassifiedDirectory {
+pub struct ClassifiedDirectory {
     /// The path from the top, separated by `/` on every system. `.` is the top itself.
-    pub(crate) name: String,
-    pub(crate) role: DirectoryRole,
+    pub name: String,
+    pub role: DirectoryRole,
 }
 
 /// The role of a directory, with the name of the first directory that gives it this role. `Display`
 /// prints the reason.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum DirectoryRole {
+pub enum DirectoryRole {
     Root(RootReason),
     /// A Terragrunt unit with no source and no configuration, e.g. one that only runs hooks.
     EmptyUnit,
@@ -33,7 +33,7 @@ pub(crate) enum DirectoryRole {
 
 /// Why a directory is a root module, from the strongest reason to the weakest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum RootReason {
+pub enum RootReason {
     Unit,
     Stack,
     Backend,
@@ -55,7 +55,7 @@ impl RootReason {
 
 impl DirectoryRole {
     /// Its name in reports.
-    pub(crate) fn name(&self) -> &'static str {
+    pub fn name(&self) -> &'static str {
         match self {
             Self::Root(RootReason::Unit) | Self::EmptyUnit => "unit",
             Self::Root(RootReason::Stack) => "stack",

@@ -2,12 +2,14 @@
 
 use std::path::PathBuf;
 
-use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode, UserDisplay};
-use crate::fs::DiskError;
+use provender_foundation::diagnostic::{
+    Classification, Classify, Diagnostic, ExitCode, UserDisplay,
+};
+use provender_foundation::fs::DiskError;
 
 /// A directory that the tools would read but this program skips.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum SkippedDirectory {
+pub enum SkippedDirectory {
     #[error("{}: {}", .0, .0.source)]
     Unreadable(DiskError),
     /// Configuration that is only reachable through a link. Nothing is written there (promise 2).
@@ -21,7 +23,7 @@ pub(crate) enum SkippedDirectory {
 
 /// Why the search failed: it found nothing, cannot read the top directory, or exceeded a limit.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum RootModulesError {
+pub enum RootModulesError {
     #[error("there is no root module in or below `{}`", top.user_display())]
     NotFound { top: PathBuf },
     #[error(transparent)]

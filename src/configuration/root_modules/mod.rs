@@ -25,9 +25,9 @@ mod snippets;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use candidate::DiscoveredRootModule;
-pub(crate) use classification::{ClassifiedDirectory, DirectoryRole};
-pub(crate) use error::RootModulesError;
+pub use candidate::DiscoveredRootModule;
+pub use classification::{ClassifiedDirectory, DirectoryRole};
+pub use error::RootModulesError;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
@@ -35,23 +35,22 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::{Component, Path, PathBuf};
 
-use crate::address::{DirPattern, Tool};
-use crate::configuration::root_module::RootModule;
-use crate::configuration::root_modules::error::SkippedDirectory;
-use crate::configuration::scan::{LocalCalls, is_stack_file};
-use crate::configuration::terragrunt::{Unit, UnitEnvironment, unit_file};
-use crate::configuration::tool_choice::{ChosenBy, ToolChoice};
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use crate::fs::DiskError;
-use crate::hcl::parallel_map;
-use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
-use crate::settings::{Environment, ProjectFiles, home_dir};
+use provender_foundation::address::{DirPattern, Tool};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::fs::DiskError;
+use provender_foundation::hcl::parallel_map;
+use provender_foundation::settings::{Environment, ProjectFiles, home_dir};
 
-use crate::configuration::root_modules::call_graph::CallGraph;
-use crate::configuration::root_modules::candidate::{
-    Candidate, Link, UnitReferences, is_config_file,
-};
-use crate::configuration::root_modules::classification::RootReason;
+use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
+use crate::root_module::RootModule;
+use crate::root_modules::error::SkippedDirectory;
+use crate::scan::{LocalCalls, is_stack_file};
+use crate::terragrunt::{Unit, UnitEnvironment, unit_file};
+use crate::tool_choice::{ChosenBy, ToolChoice};
+
+use crate::root_modules::call_graph::CallGraph;
+use crate::root_modules::candidate::{Candidate, Link, UnitReferences, is_config_file};
+use crate::root_modules::classification::RootReason;
 
 /// The maximum depth of directories.
 const MAX_DEPTH: usize = 128;
@@ -64,43 +63,43 @@ pub(super) const GENERATED_UNITS_DIR: &str = ".terragrunt-stack";
 
 /// Where and how to search for root modules.
 #[derive(Debug, Clone)]
-pub(crate) struct RootModuleSearch {
+pub struct RootModuleSearch {
     /// The directory to search, which may be a root module itself.
-    pub(crate) top: PathBuf,
+    pub top: PathBuf,
     /// The tool for all root modules if the user chose it, otherwise the default for those without
     /// tool hints.
-    pub(crate) tool: ToolChoice,
+    pub tool: ToolChoice,
     /// The data directory: one for all root modules, or relative to each. It is not searched.
-    pub(crate) data_dir: PathBuf,
+    pub data_dir: PathBuf,
     /// Directories that are not searched.
-    pub(crate) excluded: Vec<DirPattern>,
-    pub(crate) environment: Environment,
+    pub excluded: Vec<DirPattern>,
+    pub environment: Environment,
     /// The variables that the sources of Terragrunt units may use.
-    pub(crate) unit_environment: UnitEnvironment,
+    pub unit_environment: UnitEnvironment,
     /// A nested file may name the tool of the directories below it.
-    pub(crate) project_files: ProjectFiles,
+    pub project_files: ProjectFiles,
 }
 
 /// The result of the search, with at least one root module.
 #[derive(Debug)]
-pub(crate) struct DiscoveredRootModules {
+pub struct DiscoveredRootModules {
     /// The root modules, ordered by path.
-    pub(crate) roots: Vec<DiscoveredRootModule>,
+    pub roots: Vec<DiscoveredRootModule>,
     /// Directories that are not among `roots`, although the tools may use a lock file in them: the
     /// root modules that only a link leads to, empty units, the sources of units and the components
     /// of stacks.
-    pub(crate) indirect: Vec<DiscoveredRootModule>,
+    pub indirect: Vec<DiscoveredRootModule>,
     /// The role of each directory, ordered by path.
-    pub(crate) directories: Vec<ClassifiedDirectory>,
+    pub directories: Vec<ClassifiedDirectory>,
     /// Directories that the tools would read, but that are neither root modules nor called by one.
-    pub(crate) skipped: Vec<SkippedDirectory>,
+    pub skipped: Vec<SkippedDirectory>,
     /// The patterns for excluded directories that match none.
-    pub(crate) unmatched: Vec<DirPattern>,
+    pub unmatched: Vec<DirPattern>,
 }
 
 impl DiscoveredRootModules {
     /// Fails if a directory cannot be read. For checks, which must cover everything.
-    pub(crate) fn require_complete(mut self) -> Result<Self, Diagnostic> {
+    pub fn require_complete(mut self) -> Result<Self, Diagnostic> {
         let skipped: Vec<_> = self
             .skipped
             .extract_if(.., |dir| matches!(dir, SkippedDirectory::Unreadable(_)))
@@ -119,7 +118,7 @@ impl DiscoveredRootModules {
 /// Finds the root modules at and below the top. Hidden directories (whose names begin with a dot)
 /// and links to directories are left out. Configuration that is only reachable through a link and
 /// directories that cannot be read are reported. Blocks.
-pub(crate) fn find_root_modules(
+pub fn find_root_modules(
     search: &RootModuleSearch,
 ) -> Result<DiscoveredRootModules, RootModulesError> {
     find_with_limit(search, MAX_DIRECTORIES)
@@ -174,7 +173,7 @@ struct Walk<'s> {
 
 impl<'s> Walk<'s> {
     fn new(search: &'s RootModuleSearch, limit: usize) -> Self {
-        let real = crate::fs::canonicalize(&search.top);
+        let real = provender_foundation::fs::canonicalize(&search.top);
         let real_top = real.unwrap_or_else(|_| search.top.clone());
         let top = QueuedDir { relative: PathBuf::new(), real: real_top.clone(), link: None };
         Self {
@@ -423,7 +422,7 @@ fn choose_tools(roots: &mut [DiscoveredRootModule]) {
 /// The directory behind `link`; `None` if it leads to a file or to nothing. Fails if the target is
 /// unknown, as for a link through `/proc`, which the tools may still follow (promise 3).
 fn resolve_symlink(link: &Path, relative: PathBuf) -> Result<Option<QueuedDir>, DiskError> {
-    let real = match crate::fs::real_path(link) {
+    let real = match provender_foundation::fs::real_path(link) {
         Ok(real) if real.is_dir() => real,
         Err(error) if !matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
             return Err(DiskError::wrap("follow the link", link)(error));

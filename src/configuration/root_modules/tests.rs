@@ -1,6 +1,6 @@
 //! Directory trees and the root modules in them.
 
-use crate::configuration::root_modules::*;
+use crate::root_modules::*;
 
 const DEFAULT_CHOICE: ToolChoice =
     ToolChoice { tool: Tool::Terraform, chosen_by: ChosenBy::Default };

@@ -1,11 +1,12 @@
 //! Decodes `provider`, `resource`, `data` and `import` blocks, as far as they require providers.
 
-use crate::address::Tool;
-use crate::configuration::scan::problem::{ConfigProblem, ConfigProblems};
-use crate::configuration::scan::required_providers::validate_local_name;
-use crate::configuration::scan::syntax::{Attribute, Block};
-use crate::diagnostic::Location;
-use crate::hcl::Constant;
+use provender_foundation::address::Tool;
+use provender_foundation::diagnostic::Location;
+use provender_foundation::hcl::Constant;
+
+use crate::scan::problem::{ConfigProblem, ConfigProblems};
+use crate::scan::required_providers::validate_local_name;
+use crate::scan::syntax::{Attribute, Block};
 
 #[derive(Debug, Clone)]
 pub(super) struct ProviderBlock {

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::address::Tool;
-use crate::fs;
+use provender_foundation::address::Tool;
+use provender_foundation::fs;
 
 /// Where a root module has its tests, unless `-test-directory` is given.
 pub(crate) const DEFAULT_TEST_DIR: &str = "tests";
@@ -122,7 +122,7 @@ pub(crate) fn is_stack_file(name: &str) -> bool {
 }
 
 /// Whether any tool can read a file with this name as part of a called module.
-pub(crate) fn is_configuration_file(name: &str) -> bool {
+pub fn is_configuration_file(name: &str) -> bool {
     strip_any_suffix(name, configuration_suffixes(Tool::Tofu)).is_some() || is_stack_file(name)
 }
 
@@ -142,7 +142,7 @@ fn test_suffixes(tool: Tool) -> &'static [&'static str] {
 
 /// Whether the root module in `directory` has tests that the tools only read with
 /// `-test-directory`. A `tests` directory inside another module does not count. Blocks.
-pub(crate) fn has_unread_tests(directory: &Path, tool: Tool) -> bool {
+pub fn has_unread_tests(directory: &Path, tool: Tool) -> bool {
     let has_files = |dir: &Path, suffixes| {
         let files = regular_files(dir).unwrap_or_default();
         files.iter().any(|(name, _)| strip_any_suffix(name, suffixes).is_some())
@@ -367,7 +367,7 @@ mod tests {
     #[cfg(unix)]
     #[test]
     fn a_device_under_a_configuration_name_is_not_opened() {
-        use crate::configuration::scan::source_file::SourceFile;
+        use crate::scan::source_file::SourceFile;
 
         let directory = tempfile::tempdir().unwrap();
         std::os::unix::fs::symlink("/dev/zero", directory.path().join("zero.tf")).unwrap();

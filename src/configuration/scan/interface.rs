@@ -4,50 +4,51 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::address::{ProviderAddr, Tool};
-use crate::configuration::eval::ExpressionText;
-use crate::configuration::scan::declaration::DeclarationDecoder;
-use crate::configuration::scan::file_set::{ConfigFile, FileSet, ModuleKind, Syntax, is_ignored};
-use crate::configuration::scan::module::Module;
-use crate::configuration::scan::problem::ConfigProblems;
-use crate::configuration::scan::requirements::RequirementCollector;
-use crate::configuration::scan::schema::BodySchema;
-use crate::configuration::scan::source_file::SourceFile;
-use crate::configuration::scan::syntax::Content;
-use crate::configuration::scan::{json, native, schema};
-use crate::hcl::with_large_stack;
-use crate::version::VersionConstraints;
+use provender_foundation::address::{ProviderAddr, Tool};
+use provender_foundation::hcl::with_large_stack;
+use provender_foundation::version::VersionConstraints;
+
+use crate::eval::ExpressionText;
+use crate::scan::declaration::DeclarationDecoder;
+use crate::scan::file_set::{ConfigFile, FileSet, ModuleKind, Syntax, is_ignored};
+use crate::scan::module::Module;
+use crate::scan::problem::ConfigProblems;
+use crate::scan::requirements::RequirementCollector;
+use crate::scan::schema::BodySchema;
+use crate::scan::source_file::SourceFile;
+use crate::scan::syntax::Content;
+use crate::scan::{json, native, schema};
 
 /// The declarations of one module, with override files applied. Nothing is evaluated.
 #[derive(Debug, Default)]
-pub(crate) struct ModuleInterface {
-    pub(crate) inputs: BTreeMap<String, DeclaredValue>,
-    pub(crate) outputs: BTreeMap<String, DeclaredValue>,
+pub struct ModuleInterface {
+    pub inputs: BTreeMap<String, DeclaredValue>,
+    pub outputs: BTreeMap<String, DeclaredValue>,
     /// The required providers, including those that resources only imply. Addresses have the
     /// default host of [`Self::TOOL`].
-    pub(crate) providers: BTreeMap<ProviderAddr, VersionConstraints>,
+    pub providers: BTreeMap<ProviderAddr, VersionConstraints>,
     /// The first error in the files, with its location. The other fields may then be incomplete.
-    pub(crate) problem: Option<String>,
+    pub problem: Option<String>,
 }
 
 /// A `variable` or `output` block.
 #[derive(Debug, Default)]
-pub(crate) struct DeclaredValue {
-    pub(crate) description: Option<String>,
+pub struct DeclaredValue {
+    pub description: Option<String>,
     /// The expression as written.
-    pub(crate) ty: Option<String>,
+    pub ty: Option<String>,
     /// The expression as written. An input without one is required.
-    pub(crate) default: Option<String>,
-    pub(crate) is_sensitive: bool,
+    pub default: Option<String>,
+    pub is_sensitive: bool,
 }
 
 impl ModuleInterface {
     /// The tool whose rules apply. OpenTofu reads the files of both tools.
-    pub(crate) const TOOL: Tool = Tool::Tofu;
+    pub const TOOL: Tool = Tool::Tofu;
 
     /// Reads the contents of one directory's files, by name. Blocks. Fails only if no thread can
     /// be started.
-    pub(crate) fn parse(files: BTreeMap<String, Vec<u8>>) -> io::Result<Self> {
+    pub fn parse(files: BTreeMap<String, Vec<u8>>) -> io::Result<Self> {
         with_large_stack(move || Self::parse_files(files))
     }
 

@@ -10,14 +10,15 @@ use std::sync::Arc;
 
 use serde_json::value::RawValue;
 
-use crate::configuration::eval::{ExpressionText, JsonStringMode};
-use crate::configuration::scan::problem::{ConfigProblem, ConfigProblems, escape_for_message};
-use crate::configuration::scan::schema::{BlockSchema, BodySchema};
-use crate::configuration::scan::source_file::SourceFile;
-use crate::configuration::scan::syntax::{Attribute, Block, Content};
-use crate::diagnostic::{Location, Position};
-use crate::hcl::{Constant, Expression, MAX_VALUE_DEPTH};
-use crate::json::json_members;
+use provender_foundation::diagnostic::{Location, Position};
+use provender_foundation::hcl::{Constant, Expression, MAX_VALUE_DEPTH};
+use provender_foundation::json::json_members;
+
+use crate::eval::{ExpressionText, JsonStringMode};
+use crate::scan::problem::{ConfigProblem, ConfigProblems, escape_for_message};
+use crate::scan::schema::{BlockSchema, BodySchema};
+use crate::scan::source_file::SourceFile;
+use crate::scan::syntax::{Attribute, Block, Content};
 
 const COMMENT: &str = "//";
 

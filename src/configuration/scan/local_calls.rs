@@ -4,11 +4,12 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use crate::address::{ModuleSource, Tool};
-use crate::configuration::scan::file_set::{ConfigFile, FileSet, ModuleKind};
-use crate::configuration::scan::problem::ScanError;
-use crate::configuration::scan::scanner::ParsedModule;
-use crate::configuration::scan::source_file::SourceFile;
+use provender_foundation::address::{ModuleSource, Tool};
+
+use crate::scan::file_set::{ConfigFile, FileSet, ModuleKind};
+use crate::scan::problem::ScanError;
+use crate::scan::scanner::ParsedModule;
+use crate::scan::source_file::SourceFile;
 
 /// The module calls in a directory's configuration and its tests. Sources look like `./net`.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -106,9 +107,7 @@ impl LocalCalls {
 
 /// The sources that the module in `directory` calls with either tool, except computed ones. `None`
 /// if it has no configuration. Evaluates nothing, and fails only if no tool can use the module.
-pub(crate) fn literal_call_sources(
-    directory: &Path,
-) -> Result<Option<BTreeSet<String>>, ScanError> {
+pub fn literal_call_sources(directory: &Path) -> Result<Option<BTreeSet<String>>, ScanError> {
     let mut sources: Option<BTreeSet<String>> = None;
     let mut failure = None;
 

@@ -10,11 +10,11 @@
 //!
 //! Untrusted modules are read as well. Attacks and their defences:
 //! - *A configuration file too large to parse*: more than
-//!   [`MAX_CONFIG_BYTES`](crate::hcl::MAX_CONFIG_BYTES) are refused, and expressions are kept only
+//!   [`MAX_CONFIG_BYTES`](provender_foundation::hcl::MAX_CONFIG_BYTES) are refused, and expressions are kept only
 //!   as text.
 //! - *Nesting deep enough to exhaust the stack*: the HCL reader has its own limit and runs on a
 //!   stack that is large enough for it. JSON is parsed level by level, only as deep as the known
-//!   blocks, and values at most [`MAX_VALUE_DEPTH`](crate::hcl::MAX_VALUE_DEPTH) levels deep.
+//!   blocks, and values at most [`MAX_VALUE_DEPTH`](provender_foundation::hcl::MAX_VALUE_DEPTH) levels deep.
 //! - *A pipe or device with the name of a configuration file*: only regular files are opened, also
 //!   through links.
 //! - *A link to a file outside the package*, to have it read: refused.
@@ -45,20 +45,18 @@ mod terragrunt_file;
 mod test_file;
 mod tool_hints;
 
-pub use file_set::ModuleKind;
-pub(crate) use file_set::{
-    DEFAULT_TEST_DIR, has_unread_tests, is_configuration_file, is_stack, is_stack_file,
-};
-pub(crate) use interface::{DeclaredValue, ModuleInterface};
-pub(crate) use local_calls::{LocalCalls, literal_call_sources};
-pub(crate) use module::StateLocation;
-pub use module_call::CallSource;
-pub(crate) use module_call::ModuleCall;
+pub(crate) use file_set::{DEFAULT_TEST_DIR, is_stack, is_stack_file};
+pub use file_set::{ModuleKind, has_unread_tests, is_configuration_file};
+pub use interface::{DeclaredValue, ModuleInterface};
+pub(crate) use local_calls::LocalCalls;
+pub use local_calls::literal_call_sources;
+pub use module::StateLocation;
+pub use module_call::{CallSource, ModuleCall};
 pub(crate) use overlay::Overlay;
 pub use problem::ScanError;
 pub(crate) use problem::VALIDATE_HINT;
-pub(crate) use requirements::DeclaredProvider;
-pub use scanner::scan_module;
-pub(crate) use scanner::{Declarations, ModuleScan, ParsedModule};
+pub use requirements::DeclaredProvider;
+pub(crate) use scanner::ParsedModule;
+pub use scanner::{Declarations, ModuleScan, scan_module};
 pub(crate) use terragrunt_file::{Expressions, TerragruntFile};
 pub(crate) use tool_hints::find_tool_hints;

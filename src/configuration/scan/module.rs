@@ -2,19 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use crate::address::Tool;
-use crate::configuration::eval::{ExpressionText, Variable};
-use crate::configuration::scan::declaration::{
-    DeclarationDecoder, Import, ProviderBlock, Resource,
-};
-use crate::configuration::scan::module_call::ModuleBlock;
-use crate::configuration::scan::problem::escape_for_message;
-use crate::configuration::scan::required_providers;
-use crate::configuration::scan::required_providers::RequiredProvider;
-use crate::configuration::scan::syntax::{Block, Content};
-use crate::diagnostic::Location;
-use crate::hcl::Constant;
-use crate::version::ModuleConstraints;
+use provender_foundation::address::Tool;
+use provender_foundation::diagnostic::Location;
+use provender_foundation::hcl::Constant;
+use provender_foundation::version::ModuleConstraints;
+
+use crate::eval::{ExpressionText, Variable};
+use crate::scan::declaration::{DeclarationDecoder, Import, ProviderBlock, Resource};
+use crate::scan::module_call::ModuleBlock;
+use crate::scan::problem::escape_for_message;
+use crate::scan::required_providers;
+use crate::scan::required_providers::RequiredProvider;
+use crate::scan::syntax::{Block, Content};
 
 const RESOURCES: [&str; 4] = ["resource", "data", "ephemeral", "action"];
 
@@ -211,7 +210,7 @@ fn merge_variable_block(variable: &mut Variable, block: &Content) {
 
 /// The location of a root module's state.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum StateLocation {
+pub enum StateLocation {
     /// On this disk, in files that a `backend "local"` block may specify.
     Local { path: Option<String>, workspace_dir: Option<String> },
     /// On this disk, at a path that the tools have to compute.

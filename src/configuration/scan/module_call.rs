@@ -3,16 +3,17 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use crate::address::{ModuleSource, is_identifier};
-use crate::configuration::eval::{EvalError, EvalScope, ExpressionText, InputValue, Value};
-use crate::configuration::scan::problem::{
+use provender_foundation::address::{ModuleSource, is_identifier};
+use provender_foundation::diagnostic::{Location, Snippet};
+use provender_foundation::hcl::Constant;
+use provender_foundation::version::ModuleConstraints;
+
+use crate::eval::{EvalError, EvalScope, ExpressionText, InputValue, Value};
+use crate::scan::problem::{
     CONSTRAINT_NOT_STRING, ConfigProblem, ConfigProblems, escape_for_message,
     invalid_constraint_message,
 };
-use crate::configuration::scan::syntax::{Attribute, Block};
-use crate::diagnostic::{Location, Snippet};
-use crate::hcl::Constant;
-use crate::version::ModuleConstraints;
+use crate::scan::syntax::{Attribute, Block};
 
 /// The `source` of a module call after static evaluation.
 #[derive(Debug, Clone, PartialEq, Eq)]

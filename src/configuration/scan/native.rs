@@ -2,15 +2,16 @@
 
 use std::sync::Arc;
 
-use crate::configuration::eval::ExpressionText;
-use crate::configuration::scan::parse_cache::ParseCacheEntry;
-use crate::configuration::scan::problem::{ConfigProblem, ConfigProblems};
-use crate::configuration::scan::schema::{BlockSchema, BodySchema};
-use crate::configuration::scan::source_file::SourceFile;
-use crate::configuration::scan::syntax::{Attribute, Block, Content};
-use crate::hcl;
-use crate::hcl::structure::Body;
-use crate::hcl::{Constant, SyntaxError};
+use provender_foundation::hcl;
+use provender_foundation::hcl::structure::Body;
+use provender_foundation::hcl::{Constant, SyntaxError};
+
+use crate::eval::ExpressionText;
+use crate::scan::parse_cache::ParseCacheEntry;
+use crate::scan::problem::{ConfigProblem, ConfigProblems};
+use crate::scan::schema::{BlockSchema, BodySchema};
+use crate::scan::source_file::SourceFile;
+use crate::scan::syntax::{Attribute, Block, Content};
 
 /// Reads a file. Problems are added to `problems`, and the valid rest is returned.
 pub(super) fn read(

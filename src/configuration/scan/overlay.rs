@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::configuration::scan::file_set::{ConfigFile, NamedPath, regular_files};
-use crate::configuration::scan::problem::ConfigProblem;
-use crate::configuration::scan::source_file::SourceFile;
-use crate::configuration::terragrunt::{IfExists, Unit};
-use crate::fs::ReadRoot;
+use provender_foundation::fs::ReadRoot;
+
+use crate::scan::file_set::{ConfigFile, NamedPath, regular_files};
+use crate::scan::problem::ConfigProblem;
+use crate::scan::source_file::SourceFile;
+use crate::terragrunt::{IfExists, Unit};
 
 /// A unit's own files and its generated files. They replace the source's files of the same name.
 #[derive(Debug)]

@@ -9,11 +9,12 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use crate::configuration::scan::schema::BodySchema;
-use crate::configuration::scan::source_file::SourceFile;
-use crate::configuration::scan::syntax::Content;
-use crate::diagnostic::{Location, Position};
-use crate::hash::Sha256Digest;
+use provender_foundation::diagnostic::{Location, Position};
+use provender_foundation::hash::Sha256Digest;
+
+use crate::scan::schema::BodySchema;
+use crate::scan::source_file::SourceFile;
+use crate::scan::syntax::Content;
 
 /// The total size of the texts that have entries. An entry takes about twice as much memory.
 const MAX_TOTAL_BYTES: usize = 16 << 20;

@@ -3,7 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::{fmt, io};
 
-use crate::diagnostic::{Classification, Classify, ExitCode, Location, Problems, UserDisplay};
+use provender_foundation::diagnostic::{
+    Classification, Classify, ExitCode, Location, Problems, UserDisplay,
+};
 
 /// One error in a configuration file.
 #[derive(Debug)]
@@ -82,7 +84,6 @@ pub(crate) const VALIDATE_HINT: &str = "files outside the repository are not quo
 
 /// Why a module cannot be read.
 #[derive(Debug, thiserror::Error)]
-#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum ScanError {
     #[error("cannot read the module directory `{}`", directory.user_display())]
     Directory { directory: PathBuf, source: io::Error },
@@ -97,7 +98,7 @@ pub enum ScanError {
 
 impl ScanError {
     /// Changes the paths that the message shows.
-    pub(crate) fn map_paths(&mut self, display_path: impl Fn(&Path) -> PathBuf) {
+    pub fn map_paths(&mut self, display_path: impl Fn(&Path) -> PathBuf) {
         let (Self::Directory { directory, .. } | Self::Invalid { directory, .. }) = self;
         *directory = display_path(directory);
 
@@ -110,7 +111,7 @@ impl ScanError {
     }
 
     /// All problems, or none if the directory itself cannot be read.
-    pub(crate) fn problems(&self) -> &[ConfigProblem] {
+    pub fn problems(&self) -> &[ConfigProblem] {
         match self {
             Self::Directory { .. } => &[],
             Self::Invalid { problems, .. } => problems,

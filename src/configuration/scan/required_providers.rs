@@ -3,15 +3,16 @@
 
 use std::collections::BTreeMap;
 
-use crate::address::{ProviderAddr, ProviderSource, Tool};
-use crate::configuration::scan::problem::{
+use provender_foundation::address::{ProviderAddr, ProviderSource, Tool};
+use provender_foundation::diagnostic::{Location, with_causes};
+use provender_foundation::hcl::Constant;
+use provender_foundation::version::{ConstraintsError, ModuleConstraints, VersionConstraints};
+
+use crate::scan::problem::{
     CONSTRAINT_NOT_STRING, ConfigProblem, ConfigProblems, escape_for_message,
     invalid_constraint_message,
 };
-use crate::configuration::scan::syntax::{Attribute, Block};
-use crate::diagnostic::{Location, with_causes};
-use crate::hcl::Constant;
-use crate::version::{ConstraintsError, ModuleConstraints, VersionConstraints};
+use crate::scan::syntax::{Attribute, Block};
 
 /// The maximum length of a provider source in bytes. Each resource copies and compares the address
 /// of its provider, and no file system could store a longer address.

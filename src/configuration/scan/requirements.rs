@@ -2,26 +2,25 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::address::{ProviderAddr, ProviderSource, Tool};
-use crate::configuration::scan::declaration::{Import, ProviderBlock, TargetModule};
-use crate::configuration::scan::module::Module;
-use crate::configuration::scan::problem::{ConfigProblem, ConfigProblems};
-use crate::configuration::scan::required_providers::{
-    implied_provider, parse_provider_constraints,
-};
-use crate::configuration::scan::syntax::Attribute;
-use crate::diagnostic::Location;
-use crate::hcl::Constant;
-use crate::version::VersionConstraints;
+use provender_foundation::address::{ProviderAddr, ProviderSource, Tool};
+use provender_foundation::diagnostic::Location;
+use provender_foundation::hcl::Constant;
+use provender_foundation::version::VersionConstraints;
+
+use crate::scan::declaration::{Import, ProviderBlock, TargetModule};
+use crate::scan::module::Module;
+use crate::scan::problem::{ConfigProblem, ConfigProblems};
+use crate::scan::required_providers::{implied_provider, parse_provider_constraints};
+use crate::scan::syntax::Attribute;
 
 /// One declaration in which a module requires a provider.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct DeclaredProvider {
-    pub(crate) addr: ProviderAddr,
-    pub(crate) constraints: VersionConstraints,
+pub struct DeclaredProvider {
+    pub addr: ProviderAddr,
+    pub constraints: VersionConstraints,
     /// The entry of `required_providers`, or the `version` of a provider block. Without
     /// constraints, the first use.
-    pub(crate) location: Location,
+    pub location: Location,
 }
 
 pub(super) struct RequirementCollector<'c> {

@@ -8,27 +8,26 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::address::{ProviderAddr, Tool};
-use crate::configuration::eval::{EvalScope, ExpressionText, InputValue, ModuleInputs, Variable};
-use crate::configuration::scan::declaration::DeclarationDecoder;
-use crate::configuration::scan::file_set::{
-    ConfigFile, DEFAULT_TEST_DIR, FileSet, ModuleKind, Syntax,
-};
-use crate::configuration::scan::module::{Module, StateLocation};
-use crate::configuration::scan::module_call::{ModuleBlock, ModuleCall};
-use crate::configuration::scan::overlay::Overlay;
-use crate::configuration::scan::problem::{ConfigProblem, ConfigProblems, ScanError};
-use crate::configuration::scan::requirements::{DeclaredProvider, RequirementCollector};
-use crate::configuration::scan::schema::BodySchema;
-use crate::configuration::scan::source_file::SourceFile;
-use crate::configuration::scan::stack::Stack;
-use crate::configuration::scan::syntax::Content;
-use crate::configuration::scan::test_file::TestFile;
-use crate::configuration::scan::{json, native, schema};
-use crate::diagnostic::Location;
-use crate::fs::ReadRoot;
-use crate::hcl::with_large_stack;
-use crate::version::{ModuleConstraints, VersionConstraints};
+use provender_foundation::address::{ProviderAddr, Tool};
+use provender_foundation::diagnostic::Location;
+use provender_foundation::fs::ReadRoot;
+use provender_foundation::hcl::with_large_stack;
+use provender_foundation::version::{ModuleConstraints, VersionConstraints};
+
+use crate::eval::{EvalScope, ExpressionText, InputValue, ModuleInputs, Variable};
+use crate::scan::declaration::DeclarationDecoder;
+use crate::scan::file_set::{ConfigFile, DEFAULT_TEST_DIR, FileSet, ModuleKind, Syntax};
+use crate::scan::module::{Module, StateLocation};
+use crate::scan::module_call::{ModuleBlock, ModuleCall};
+use crate::scan::overlay::Overlay;
+use crate::scan::problem::{ConfigProblem, ConfigProblems, ScanError};
+use crate::scan::requirements::{DeclaredProvider, RequirementCollector};
+use crate::scan::schema::BodySchema;
+use crate::scan::source_file::SourceFile;
+use crate::scan::stack::Stack;
+use crate::scan::syntax::Content;
+use crate::scan::test_file::TestFile;
+use crate::scan::{json, native, schema};
 
 /// The maximum size of the files of one module. Links can make one file count thousands of times.
 const MAX_MODULE_BYTES: usize = 64 << 20;
@@ -57,11 +56,11 @@ pub struct Declarations {
     /// The required providers that are built into the tool, by full address.
     pub built_in: BTreeSet<String>,
     /// Where the state is, if there is a `backend` or `cloud` block.
-    pub(crate) state: Option<StateLocation>,
+    pub state: Option<StateLocation>,
     /// Whether the configuration has a `provider` block.
     pub(crate) has_provider_block: bool,
     /// The configuration files without test files. Empty for a root module without configuration.
-    pub(crate) files: Vec<PathBuf>,
+    pub files: Vec<PathBuf>,
 }
 
 /// Scans the module in `directory`, including the test files of a root module, but not the modules
@@ -346,9 +345,10 @@ impl Scanner<'_> {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::hcl::MAX_CONFIG_BYTES;
+
     use super::*;
-    use crate::configuration::scan::module_call::CallSource;
-    use crate::hcl::MAX_CONFIG_BYTES;
+    use crate::scan::module_call::CallSource;
 
     fn scan(files: &[(&str, &str)], tool: Tool) -> Result<ModuleScan, ScanError> {
         let directory = tempfile::tempdir().unwrap();

@@ -1,7 +1,8 @@
 //! The blocks and arguments of the language that this program needs, with their labels.
 
-use crate::configuration::eval::JsonStringMode;
-use crate::diagnostic::Location;
+use provender_foundation::diagnostic::Location;
+
+use crate::eval::JsonStringMode;
 
 /// The parts of a body to read. Everything else is skipped, because this program does not need it
 /// or a newer release of the tools has added it.

@@ -3,13 +3,14 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::configuration::scan::file_set::{ConfigFile, Syntax};
-use crate::configuration::scan::problem::ConfigProblem;
-use crate::diagnostic::{Location, Position, SourceText, with_causes};
-use crate::fs;
-use crate::fs::{LinkedFile, ReadRoot};
-use crate::hcl;
-use crate::hcl::MAX_CONFIG_BYTES;
+use provender_foundation::diagnostic::{Location, Position, SourceText, with_causes};
+use provender_foundation::fs;
+use provender_foundation::fs::{LinkedFile, ReadRoot};
+use provender_foundation::hcl;
+use provender_foundation::hcl::MAX_CONFIG_BYTES;
+
+use crate::scan::file_set::{ConfigFile, Syntax};
+use crate::scan::problem::ConfigProblem;
 
 pub(super) struct SourceFile {
     path: Arc<Path>,

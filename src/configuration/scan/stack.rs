@@ -1,10 +1,11 @@
 //! The providers and components in the files of a Terraform Stack.
 
-use crate::address::Tool;
-use crate::configuration::scan::module_call::ModuleBlock;
-use crate::configuration::scan::problem::ConfigProblems;
-use crate::configuration::scan::required_providers::{self, RequiredProvider};
-use crate::configuration::scan::syntax::{Block, Content};
+use provender_foundation::address::Tool;
+
+use crate::scan::module_call::ModuleBlock;
+use crate::scan::problem::ConfigProblems;
+use crate::scan::required_providers::{self, RequiredProvider};
+use crate::scan::syntax::{Block, Content};
 
 /// What a stack declares. Components and embedded stacks count as module calls.
 #[derive(Debug, Default)]

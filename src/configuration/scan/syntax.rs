@@ -1,8 +1,9 @@
 //! Blocks and arguments from either syntax, as far as this program needs them.
 
-use crate::configuration::eval::{ExpressionText, ValueRestriction};
-use crate::diagnostic::Location;
-use crate::hcl::Constant;
+use provender_foundation::diagnostic::Location;
+use provender_foundation::hcl::Constant;
+
+use crate::eval::{ExpressionText, ValueRestriction};
 
 /// The part of a file or block that the schema selects.
 #[derive(Debug, Clone, Default)]

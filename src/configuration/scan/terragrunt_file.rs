@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use crate::configuration::eval::ExpressionText;
-use crate::configuration::scan::file_set::{ConfigFile, Syntax};
-use crate::configuration::scan::problem::{ConfigProblems, ScanError};
-use crate::configuration::scan::source_file::SourceFile;
-use crate::configuration::scan::syntax::{Attribute, Block, Content};
-use crate::configuration::scan::{json, native, schema};
-use crate::fs::ReadRoot;
+use provender_foundation::fs::ReadRoot;
+
+use crate::eval::ExpressionText;
+use crate::scan::file_set::{ConfigFile, Syntax};
+use crate::scan::problem::{ConfigProblems, ScanError};
+use crate::scan::source_file::SourceFile;
+use crate::scan::syntax::{Attribute, Block, Content};
+use crate::scan::{json, native, schema};
 
 /// The arguments of a block, by name.
 pub(crate) type Expressions = BTreeMap<String, ExpressionText>;
@@ -31,7 +32,7 @@ pub(crate) struct TerragruntFile {
 }
 
 impl TerragruntFile {
-    /// Reads the file at `path`. Needs a [large stack](crate::hcl::with_large_stack).
+    /// Reads the file at `path`. Needs a [large stack](provender_foundation::hcl::with_large_stack).
     pub(crate) fn read(path: &Path, read_root: &ReadRoot) -> Result<Self, ScanError> {
         let directory = path.parent().unwrap_or(path);
         let name = path.file_name().unwrap_or_default();

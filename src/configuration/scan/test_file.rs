@@ -1,9 +1,10 @@
 //! Test files of a root module (facts/modules 5.1, 5.2).
 
-use crate::address::Tool;
-use crate::configuration::scan::declaration::ProviderBlock;
-use crate::configuration::scan::module_call::ModuleBlock;
-use crate::configuration::scan::syntax::{Block, Content};
+use provender_foundation::address::Tool;
+
+use crate::scan::declaration::ProviderBlock;
+use crate::scan::module_call::ModuleBlock;
+use crate::scan::syntax::{Block, Content};
 
 /// The modules and providers that a test file adds to its module.
 #[derive(Debug, Default)]

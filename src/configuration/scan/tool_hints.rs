@@ -2,13 +2,14 @@
 
 use std::path::Path;
 
-use crate::address::Tool;
-use crate::configuration::scan::file_set::{ConfigFile, FileSet, ModuleKind, Syntax};
-use crate::configuration::scan::problem::ConfigProblems;
-use crate::configuration::scan::source_file::SourceFile;
-use crate::configuration::scan::syntax::{Block, Content};
-use crate::configuration::scan::{json, native, schema};
-use crate::hcl::with_large_stack;
+use provender_foundation::address::Tool;
+use provender_foundation::hcl::with_large_stack;
+
+use crate::scan::file_set::{ConfigFile, FileSet, ModuleKind, Syntax};
+use crate::scan::problem::ConfigProblems;
+use crate::scan::source_file::SourceFile;
+use crate::scan::syntax::{Block, Content};
+use crate::scan::{json, native, schema};
 
 /// The hints at a tool in the files of the root module in `directory`, each with its location.
 /// Unreadable files are ignored.

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::configuration::eval::{EvalError, ValueRestriction};
-use crate::settings::{Environment, environment};
+use provender_foundation::settings::{Environment, environment};
+
+use crate::eval::{EvalError, ValueRestriction};
 
 /// The environment variables for reading units. The default allows none.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -16,7 +17,7 @@ pub struct UnitEnvironment {
 
 impl UnitEnvironment {
     /// Lets `get_env` read the variables named in `allowed`.
-    pub(crate) fn new(environment: &Environment, allowed: &[String]) -> Self {
+    pub fn new(environment: &Environment, allowed: &[String]) -> Self {
         let allowed =
             allowed.iter().map(|name| (name.clone(), environment.get(name).map(str::to_owned)));
         let registry_host = environment.non_empty(environment::TG_TF_DEFAULT_REGISTRY_HOST);
@@ -24,7 +25,7 @@ impl UnitEnvironment {
     }
 
     /// The names from `--allow-env`.
-    pub(crate) fn allowed_names(&self) -> Vec<String> {
+    pub fn allowed_names(&self) -> Vec<String> {
         self.allowed.keys().cloned().collect()
     }
 

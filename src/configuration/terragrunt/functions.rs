@@ -5,10 +5,11 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use crate::configuration::eval::{EvalError, EvalResult, Value, expect_string, select};
-use crate::configuration::terragrunt::file_names::UNIT_FILES;
-use crate::configuration::terragrunt::scope::Scope;
-use crate::fs::{normalize_path, relative_path, to_slash_string};
+use provender_foundation::fs::{normalize_path, relative_path, to_slash_string};
+
+use crate::eval::{EvalError, EvalResult, Value, expect_string, select};
+use crate::terragrunt::file_names::UNIT_FILES;
+use crate::terragrunt::scope::Scope;
 
 /// The only function that returns an object, whose attributes are evaluated on demand.
 const READ_CONFIG: &str = "read_terragrunt_config";

@@ -6,11 +6,12 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::address::clean_path;
-use crate::configuration::eval::{EvalError, Value, expect_string};
-use crate::configuration::scan::Expressions;
-use crate::configuration::terragrunt::scope::{Scope, optional_text};
-use crate::hcl::{self, Block, Expression, TemplatePart};
+use provender_foundation::address::clean_path;
+use provender_foundation::hcl::{self, Block, Expression, TemplatePart};
+
+use crate::eval::{EvalError, Value, expect_string};
+use crate::scan::Expressions;
+use crate::terragrunt::scope::{Scope, optional_text};
 
 /// The suffixes of the files that can affect requirements. Each may be followed by `.json`.
 const SUFFIXES: [&str; 5] = [".tf", ".tofu", ".tfvars", ".tftest.hcl", ".tofutest.hcl"];
@@ -20,11 +21,11 @@ const PLACEHOLDER: &str = "provender_unknown_";
 
 /// A generated file that the tool reads.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct GeneratedFile {
+pub struct GeneratedFile {
     /// The label of the block.
-    pub(crate) name: String,
+    pub name: String,
     /// The file that has the block.
-    pub(crate) declared_in: PathBuf,
+    pub declared_in: PathBuf,
     /// A clean path below the module's directory, separated by `/`.
     pub(crate) path: String,
     pub(crate) if_exists: IfExists,

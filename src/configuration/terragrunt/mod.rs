@@ -24,5 +24,5 @@ mod unit;
 pub use environment::UnitEnvironment;
 pub(crate) use file_names::unit_file;
 pub(crate) use generate::IfExists;
-pub(crate) use source::UnitSource;
-pub(crate) use unit::{Unit, UnknownPart};
+pub use source::UnitSource;
+pub use unit::{Unit, UnknownPart};

@@ -9,15 +9,16 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use crate::configuration::eval::{
+use provender_foundation::fs::{ReadRoot, normalize_path, to_slash_string};
+use provender_foundation::hcl::{Expression, TemplatePart};
+
+use crate::eval::{
     CostLimit, EvalError, EvalResult, Evaluator, FileAccess, ReferenceResolver, Value,
     expect_string, select,
 };
-use crate::configuration::scan::{Expressions, TerragruntFile};
-use crate::configuration::terragrunt::environment::UnitEnvironment;
-use crate::configuration::terragrunt::functions;
-use crate::fs::{ReadRoot, normalize_path, to_slash_string};
-use crate::hcl::{Expression, TemplatePart};
+use crate::scan::{Expressions, TerragruntFile};
+use crate::terragrunt::environment::UnitEnvironment;
+use crate::terragrunt::functions;
 
 /// The file that `terragrunt stack generate` writes beside a unit's file.
 const VALUES_FILE: &str = "terragrunt.values.hcl";

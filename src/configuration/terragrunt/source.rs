@@ -6,18 +6,19 @@ use std::path::{Path, PathBuf};
 
 use url::Url;
 
-use crate::address::{
+use provender_foundation::address::{
     ModuleSource, ModuleSourceError, RemoteModule, Tool, join_subdir, query_pairs, split_query,
     split_subdir,
 };
-use crate::configuration::eval::EvalError;
-use crate::configuration::terragrunt::scope::UnitContext;
-use crate::fs::{ReadRoot, normalize_path};
-use crate::secret::redact_url;
+use provender_foundation::fs::{ReadRoot, normalize_path};
+use provender_foundation::secret::redact_url;
+
+use crate::eval::EvalError;
+use crate::terragrunt::scope::UnitContext;
 
 /// The module that Terragrunt copies a unit's files into. `Display` prints it without secrets.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum UnitSource {
+pub enum UnitSource {
     /// The unit has only its own files.
     None,
     Local {

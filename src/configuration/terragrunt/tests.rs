@@ -3,9 +3,10 @@
 use std::fs;
 use std::path::PathBuf;
 
-use crate::address::Tool;
-use crate::configuration::terragrunt::{IfExists, Unit, UnitEnvironment, UnitSource};
-use crate::fs::{ReadRoot, to_slash_string};
+use provender_foundation::address::Tool;
+use provender_foundation::fs::{ReadRoot, to_slash_string};
+
+use crate::terragrunt::{IfExists, Unit, UnitEnvironment, UnitSource};
 
 const UNIT: &str = "live/a/unit/terragrunt.hcl";
 const ROOT: &str = "live/root.hcl";

@@ -5,26 +5,27 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::address::{ModuleSource, Tool};
-use crate::configuration::eval::{EvalError, ValueRestriction};
-use crate::configuration::scan::{Expressions, ScanError, TerragruntFile};
-use crate::configuration::terragrunt::environment::UnitEnvironment;
-use crate::configuration::terragrunt::file_names::{UNIT_FILES, unit_file};
-use crate::configuration::terragrunt::generate::{GeneratedFile, IfExists, generated_files};
-use crate::configuration::terragrunt::scope::{ARGUMENTS, Scope, UnitContext};
-use crate::configuration::terragrunt::source::UnitSource;
-use crate::diagnostic::Location;
-use crate::fs::{self, ReadRoot};
-use crate::hcl::with_large_stack;
+use provender_foundation::address::{ModuleSource, Tool};
+use provender_foundation::diagnostic::Location;
+use provender_foundation::fs::{self, ReadRoot};
+use provender_foundation::hcl::with_large_stack;
+
+use crate::eval::{EvalError, ValueRestriction};
+use crate::scan::{Expressions, ScanError, TerragruntFile};
+use crate::terragrunt::environment::UnitEnvironment;
+use crate::terragrunt::file_names::{UNIT_FILES, unit_file};
+use crate::terragrunt::generate::{GeneratedFile, IfExists, generated_files};
+use crate::terragrunt::scope::{ARGUMENTS, Scope, UnitContext};
+use crate::terragrunt::source::UnitSource;
 
 /// What Terragrunt adds to the files in a unit's directory before it runs the tool.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Unit {
+pub struct Unit {
     /// Its `terragrunt.hcl` or `terragrunt.hcl.json`.
-    pub(crate) file: PathBuf,
+    pub file: PathBuf,
     /// The files that it includes, as canonical paths.
     pub(crate) includes: Vec<PathBuf>,
-    pub(crate) source: UnitSource,
+    pub source: UnitSource,
     /// The `version` or else the `source` argument, or the start of `file` if there is none.
     pub(crate) source_location: Location,
     /// The generated files that the tool reads, as far as they are known.
@@ -33,12 +34,12 @@ pub(crate) struct Unit {
     pub(crate) snippets: BTreeSet<PathBuf>,
     /// The parts that cannot be computed. If there are any, the unit may require more than the
     /// other fields show.
-    pub(crate) unknown: Vec<UnknownPart>,
+    pub unknown: Vec<UnknownPart>,
 }
 
 /// An `include`, a source or a `generate` block that cannot be computed.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct UnknownPart {
+pub struct UnknownPart {
     /// Its name in messages.
     pub(crate) part: String,
     pub(crate) reason: EvalError,
@@ -82,7 +83,7 @@ impl Unit {
     }
 
     /// The generated file that the tool reads in place of `path`, which is in the unit's directory.
-    pub(crate) fn generated_file(&self, path: &Path) -> Option<&GeneratedFile> {
+    pub fn generated_file(&self, path: &Path) -> Option<&GeneratedFile> {
         let file = self.generated.iter().find(|file| path.ends_with(&file.path))?;
         (file.if_exists == IfExists::Overwrite || !path.exists()).then_some(file)
     }
@@ -225,7 +226,7 @@ impl UnknownPart {
     }
 
     /// The environment variable that `--allow-env` would have to name.
-    pub(crate) fn variable(&self) -> Option<&str> {
+    pub fn variable(&self) -> Option<&str> {
         if let EvalError::Restricted(ValueRestriction::NotAllowed { variable }) = &self.reason {
             return Some(variable);
         }

@@ -38,12 +38,12 @@ const PRERELEASES: [&str; 8] =
 impl PackageId {
     /// Whether a file name has the type, version and platform of this package, in any usual
     /// spelling.
-    pub(crate) fn matches_filename(&self, filename: &str) -> bool {
+    pub fn matches_filename(&self, filename: &str) -> bool {
         matches_package(self, filename)
     }
 
     /// Whether a file name has the standard form, but names another package.
-    pub(crate) fn is_filename_of_other_package(&self, filename: &str) -> bool {
+    pub fn is_filename_of_other_package(&self, filename: &str) -> bool {
         is_canonical(filename) && !self.matches_filename(filename)
     }
 }

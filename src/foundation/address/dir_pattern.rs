@@ -8,7 +8,7 @@ use globset::{GlobBuilder, GlobMatcher};
 /// A glob for directories. `examples` matches a name at any depth, `modules/*` a path from the
 /// pattern's base directory. `modules/**` also matches `modules` itself.
 #[derive(Debug, Clone)]
-pub(crate) struct DirPattern {
+pub struct DirPattern {
     /// The pattern as the user wrote it.
     text: String,
     /// Takes linear time, since the pattern and the path may be an attacker's.
@@ -21,7 +21,7 @@ pub(crate) struct DirPattern {
 
 impl DirPattern {
     /// Ignores a leading `./` and a trailing `/`. The error is a reason for use after a colon.
-    pub(crate) fn parse(text: &str) -> Result<Self, String> {
+    pub fn parse(text: &str) -> Result<Self, String> {
         let path = text.trim_start_matches("./").trim_end_matches('/');
         if path.is_empty() {
             return Err("it names no directory".to_owned());
@@ -54,7 +54,7 @@ impl DirPattern {
     }
 
     /// Whether this pattern matches a directory, given relative to the one that is searched.
-    pub(crate) fn matches(&self, relative: &Path) -> bool {
+    pub fn matches(&self, relative: &Path) -> bool {
         let path = self.search_dir.join(relative);
         let is_match = |pattern: &GlobMatcher| pattern.is_match(&path);
         is_match(&self.pattern) || self.dir_matcher.as_ref().is_some_and(is_match)

@@ -1,14 +1,14 @@
 //! The names that a file system may treat as `.git`. Git refuses the same names.
 
 /// Whether a part of the path may be `.git`.
-pub(crate) fn contains_git_dir(path: &str) -> bool {
+pub fn contains_git_dir(path: &str) -> bool {
     // `git~1` is the short name of `.git` on Windows.
     path.split(['/', '\\']).any(|part| matches!(&*normalize_file_name(part), ".git" | "git~1"))
 }
 
 /// Removes from a name what file systems ignore: case and some characters on macOS, and on Windows
 /// also a suffix.
-pub(crate) fn normalize_file_name(name: &str) -> String {
+pub fn normalize_file_name(name: &str) -> String {
     let is_ignored = |c: char| matches!(c, '\u{200c}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{206a}'..='\u{206f}' | '\u{feff}');
     let name = name.replace(is_ignored, "");
     let name = name.split(':').next().unwrap_or_default();

@@ -74,17 +74,17 @@ fn has_valid_escapes(text: &str) -> bool {
 }
 
 /// Decodes percent escapes, or returns `None` if one is malformed.
-pub(crate) fn unescape(text: &str) -> Option<Vec<u8>> {
+pub fn unescape(text: &str) -> Option<Vec<u8>> {
     has_valid_escapes(text).then(|| percent_decode_str(text).collect())
 }
 
 /// Encodes everything but letters, digits and `-_.~`.
-pub(crate) fn escape_component(bytes: &[u8]) -> String {
+pub fn escape_component(bytes: &[u8]) -> String {
     percent_encode(bytes, COMPONENT).to_string()
 }
 
 /// Encodes a key or value of a query. Spaces become `+`.
-pub(crate) fn escape_query(text: &str) -> String {
+pub fn escape_query(text: &str) -> String {
     escape_component(text.as_bytes()).replace("%20", "+")
 }
 
@@ -102,14 +102,14 @@ pub(crate) fn sort_query(query: &str) -> Option<String> {
 }
 
 /// The part of a URL before its query, and the query. A fragment belongs to neither.
-pub(crate) fn split_query(url: &str) -> (&str, &str) {
+pub fn split_query(url: &str) -> (&str, &str) {
     let url = url.split_once('#').map_or(url, |(url, _)| url);
     url.split_once('?').unwrap_or((url, ""))
 }
 
 /// The decoded pairs of a query, in order. `None` if one has a `;`, a malformed escape or invalid
 /// UTF-8.
-pub(crate) fn query_pairs(query: &str) -> Option<Vec<(String, String)>> {
+pub fn query_pairs(query: &str) -> Option<Vec<(String, String)>> {
     let decode = |text: &str| {
         let bytes = unescape(&text.replace('+', " "))?;
         String::from_utf8(bytes).ok()
@@ -128,7 +128,7 @@ pub(crate) fn query_pairs(query: &str) -> Option<Vec<(String, String)>> {
 }
 
 /// Encodes pairs as a query, in order and without the leading `?`.
-pub(crate) fn encode_pairs(pairs: &[(String, String)]) -> String {
+pub fn encode_pairs(pairs: &[(String, String)]) -> String {
     let encode =
         |(key, value): &(String, String)| format!("{}={}", escape_query(key), escape_query(value));
     pairs.iter().map(encode).collect::<Vec<_>>().join("&")

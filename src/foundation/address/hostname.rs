@@ -31,7 +31,7 @@ const HTTPS_PORT: u16 = 443;
 /// # Examples
 ///
 /// ```
-/// use provender::address::Hostname;
+/// use provender_foundation::address::Hostname;
 ///
 /// let host: Hostname = "Bücher.Example:443".parse()?;
 /// assert_eq!(host.for_display(), "bücher.example");
@@ -59,12 +59,12 @@ impl Hostname {
     }
 
     /// The port, unless it is 443 or not given.
-    pub(crate) fn port(&self) -> Option<u16> {
+    pub fn port(&self) -> Option<u16> {
         self.port
     }
 
     /// The URL of the document at `path` on this host.
-    pub(crate) fn url(&self, path: &str) -> Url {
+    pub fn url(&self, path: &str) -> Url {
         let mut url = Url::clone(&self.base_url);
         url.set_path(path);
         url

@@ -24,29 +24,27 @@ mod platform;
 mod provider;
 mod tool;
 
-pub(crate) use dir_pattern::DirPattern;
-pub(crate) use git_name::{contains_git_dir, normalize_file_name};
-pub(crate) use go_url::{
+pub use dir_pattern::DirPattern;
+pub use git_name::{contains_git_dir, normalize_file_name};
+pub use go_url::{
     encode_pairs, escape_component, escape_query, query_pairs, split_query, unescape,
 };
-pub use hostname::Hostname;
-pub(crate) use hostname::HostnameError;
-pub(crate) use module::{
-    CallKey, ModuleAddr, ModulePattern, ModuleRequest, OutsidePackageError, PackageDir,
-    RegistryModule, RemoteModule, clean_path, identifier_length, is_identifier, join_subdir,
-    short_repository, short_source, split_subdir,
+pub use hostname::{Hostname, HostnameError};
+pub(crate) use module::identifier_length;
+pub use module::{
+    CallKey, ModuleAddr, ModulePattern, ModuleRequest, ModuleSource, ModuleSourceError,
+    OutsidePackageError, PackageDir, RegistryModule, RemoteModule, clean_path, is_identifier,
+    join_subdir, short_repository, short_source, split_subdir,
 };
-pub use module::{ModuleSource, ModuleSourceError};
-pub(crate) use oci_repository::{
+pub use oci_repository::{
     OciNameError, OciRepository, RepositoryTemplate, tag_to_version, version_to_tag,
 };
-pub(crate) use organisation::Organisation;
-pub use package_id::PackageId;
-pub(crate) use package_id::parse_packed_name;
-pub(crate) use per_tool::PerTool;
+pub use organisation::Organisation;
+pub use package_id::{PackageId, parse_packed_name};
+pub use per_tool::PerTool;
 pub use platform::Platform;
-pub(crate) use provider::ProviderPatternError;
 pub use provider::{
-    ProviderAddr, ProviderAddrError, ProviderPattern, ProviderRequest, ProviderSource,
+    ProviderAddr, ProviderAddrError, ProviderPattern, ProviderPatternError, ProviderRequest,
+    ProviderSource,
 };
 pub use tool::Tool;

@@ -18,7 +18,7 @@ const MAX_TAG_LEN: usize = 128;
 
 /// A repository in an OCI registry: `REGISTRY[:PORT]/NAME`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) struct OciRepository {
+pub struct OciRepository {
     registry: String,
     name: String,
 }
@@ -56,17 +56,17 @@ impl Classify for OciNameError {
 
 impl OciRepository {
     /// `HOST` or `HOST:PORT`.
-    pub(crate) fn registry(&self) -> &str {
+    pub fn registry(&self) -> &str {
         &self.registry
     }
 
     /// The path of the repository in its registry.
-    pub(crate) fn name(&self) -> &str {
+    pub fn name(&self) -> &str {
         &self.name
     }
 
     /// Another repository of the same registry.
-    pub(crate) fn with_name(&self, name: &str) -> Result<Self, OciNameError> {
+    pub fn with_name(&self, name: &str) -> Result<Self, OciNameError> {
         if name.len() > MAX_NAME_LEN || !name.split('/').all(is_component) {
             return Err(OciNameError::InvalidName(redact_url(name)));
         }
@@ -113,7 +113,7 @@ fn is_component(text: &str) -> bool {
 }
 
 /// The tag of a version, with `_` instead of `+`. Fails if the result is not a valid tag.
-pub(crate) fn version_to_tag(version: &str) -> Result<String, OciNameError> {
+pub fn version_to_tag(version: &str) -> Result<String, OciNameError> {
     let tag = version.replace('+', "_");
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
     let is_tag = !tag.is_empty() && tag.len() <= MAX_TAG_LEN && tag.chars().all(is_allowed);
@@ -126,7 +126,7 @@ pub(crate) fn version_to_tag(version: &str) -> Result<String, OciNameError> {
 }
 
 /// The inverse of [`version_to_tag`]. `None` unless the tag is a version in its canonical form.
-pub(crate) fn tag_to_version<V: FromStr + fmt::Display>(tag: &str) -> Option<V> {
+pub fn tag_to_version<V: FromStr + fmt::Display>(tag: &str) -> Option<V> {
     let text = tag.replace('_', "+");
     text.parse::<V>().ok().filter(|version| version.to_string() == text)
 }
@@ -140,7 +140,7 @@ const PLACEHOLDERS: [&str; 3] = ["hostname", "namespace", "type"];
 
 impl RepositoryTemplate {
     /// Parses a template. It must contain all three placeholders, unless `is_partial` is set.
-    pub(crate) fn parse(text: &str, is_partial: bool) -> Result<Self, OciNameError> {
+    pub fn parse(text: &str, is_partial: bool) -> Result<Self, OciNameError> {
         let error = || OciNameError::InvalidTemplate(redact_url(text));
 
         let mut count = [0; PLACEHOLDERS.len()];
@@ -162,7 +162,7 @@ impl RepositoryTemplate {
 
     /// Whether a `/` or `.` separates all placeholders, so that no two providers share a
     /// repository. A hyphen is not enough, since names can contain one.
-    pub(crate) fn is_unambiguous(&self) -> bool {
+    pub fn is_unambiguous(&self) -> bool {
         let mut parts =
             self.0.split("${").skip(1).filter_map(|part| part.split_once('}')).peekable();
         let mut is_separated = true;
@@ -174,7 +174,7 @@ impl RepositoryTemplate {
     }
 
     /// Fills in the placeholders. Fails if the result is not a valid repository.
-    pub(crate) fn repository(&self, addr: &ProviderAddr) -> Result<OciRepository, OciNameError> {
+    pub fn repository(&self, addr: &ProviderAddr) -> Result<OciRepository, OciNameError> {
         let values = [addr.hostname().for_comparison(), addr.namespace(), addr.ty()];
 
         let mut parts = self.0.split("${");

@@ -31,7 +31,7 @@ const SHARED_PREFIXES: [&str; 13] = [
 
 /// The owner of a repository or registry module, such as `github.com/acme`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Organisation {
+pub struct Organisation {
     host: String,
     /// In lower case. Empty for a repository at the top of its server.
     path: String,
@@ -42,7 +42,7 @@ pub(crate) struct Organisation {
 
 impl Organisation {
     /// The owner of the repository at `url`; `None` on the local disk.
-    pub(crate) fn from_repository(url: &Url) -> Option<Self> {
+    pub fn from_repository(url: &Url) -> Option<Self> {
         if url.scheme() == "file" {
             return None;
         }
@@ -64,7 +64,7 @@ impl Organisation {
     }
 
     /// The owner of a repository or registry module. Other sources have no owner in their path.
-    pub(crate) fn from_source(source: &ModuleSource) -> Option<Self> {
+    pub fn from_source(source: &ModuleSource) -> Option<Self> {
         let url = match source {
             ModuleSource::Registry(module) => {
                 module.addr.hostname().url(&format!("/{}/module", module.addr.namespace()))
@@ -79,7 +79,7 @@ impl Organisation {
 
     /// Whether `other` is the same organisation. Another web server on the same host is not, and
     /// neither is an unencrypted connection in place of an encrypted one.
-    pub(crate) fn includes(&self, other: &Self) -> bool {
+    pub fn includes(&self, other: &Self) -> bool {
         let is_same_server = match (self.scheme.as_str(), other.scheme.as_str()) {
             (_, "ssh") | ("ssh", "https") => true,
             (own_scheme, other_scheme) => {
@@ -91,7 +91,7 @@ impl Organisation {
     }
 
     /// The path of the repository at `url` up to its organisation, such as `/scm/acme`.
-    pub(crate) fn url_path(url: &Url) -> String {
+    pub fn url_path(url: &Url) -> String {
         organisation_segments(url).iter().flat_map(|segment| ["/", segment]).collect()
     }
 }

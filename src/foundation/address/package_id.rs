@@ -28,7 +28,7 @@ impl PackageId {
 
 /// The version and platform that `terraform` and `tofu` read from the name of an archive in a
 /// mirror. They lower-case the whole name first, and ignore further parts (facts/providers 6.4).
-pub(crate) fn parse_packed_name(name: &str, ty: &str) -> Option<(Version, Platform)> {
+pub fn parse_packed_name(name: &str, ty: &str) -> Option<(Version, Platform)> {
     let name = name.to_lowercase();
     let rest = name.strip_prefix("terraform-provider-")?.strip_prefix(ty)?;
     let rest = rest.strip_prefix('_')?.strip_suffix(".zip")?;

@@ -52,7 +52,7 @@ impl Platform {
 
     /// Parses an argument. Refuses `macos_arm64`, since packages for macOS are published as
     /// `darwin`.
-    pub(crate) fn parse_argument(text: &str) -> Result<Self, PlatformError> {
+    pub fn parse_argument(text: &str) -> Result<Self, PlatformError> {
         let platform: Self = text.parse()?;
         let is_known = go_os(platform.os()) == platform.os();
         if is_known { Ok(platform) } else { Err(PlatformError(text.to_owned())) }

@@ -20,7 +20,7 @@ impl Tool {
     pub const ALL: [Self; 2] = [Self::Terraform, Self::Tofu];
 
     #[must_use]
-    pub(crate) fn other(self) -> Self {
+    pub fn other(self) -> Self {
         match self {
             Self::Terraform => Self::Tofu,
             Self::Tofu => Self::Terraform,
@@ -28,7 +28,7 @@ impl Tool {
     }
 
     /// The registry host of addresses without a host.
-    pub(crate) fn default_host(self) -> &'static str {
+    pub fn default_host(self) -> &'static str {
         match self {
             Self::Terraform => "registry.terraform.io",
             Self::Tofu => "registry.opentofu.org",

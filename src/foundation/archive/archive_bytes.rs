@@ -16,7 +16,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// Signals to the reader of a growing file that its download has ended. Clones share the state.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct DownloadState(Arc<DownloadFlags>);
+pub struct DownloadState(Arc<DownloadFlags>);
 
 #[derive(Debug, Default)]
 struct DownloadFlags {
@@ -26,12 +26,12 @@ struct DownloadFlags {
 
 impl DownloadState {
     /// Signals that no more bytes will arrive.
-    pub(crate) fn mark_complete(&self) {
+    pub fn mark_complete(&self) {
         self.0.is_complete.store(true, Ordering::Release);
     }
 
     /// Makes the reader fail, because the download failed or starts over.
-    pub(crate) fn cancel(&self) {
+    pub fn cancel(&self) {
         self.0.is_cancelled.store(true, Ordering::Release);
     }
 }

@@ -9,7 +9,6 @@ use crate::fs::UnsafePathReason;
 
 /// Why an archive cannot be hashed, inspected or unpacked. Entry names are escaped and shortened.
 #[derive(Debug, thiserror::Error)]
-#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum ArchiveError {
     #[error("cannot read `{}`", path.user_display())]
     Read { path: PathBuf, source: io::Error },

@@ -23,18 +23,16 @@ mod unpack;
 mod zip_extract;
 mod zip_reader;
 
-pub(crate) use archive_bytes::DownloadState;
+pub use archive_bytes::DownloadState;
 pub use error::ArchiveError;
-pub(crate) use h1::DirectoryHashError;
-pub use h1::{hash_directory, hash_zip};
-pub use module::{ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, unpack_module};
-pub(crate) use module::{
-    FileChanges, FileList, ModuleArchiveError, ModuleFilesError, ModuleHashError, ModuleHashes,
-    ModuleWriter, PackedFiles, UrlFormat, check_installable, check_size, digest_module,
-    hash_installable, hash_module, is_visible_copy, is_within_limits, pack_module,
+pub use h1::{DirectoryHashError, hash_directory, hash_zip};
+pub use module::{
+    ChecksumSource, FileChanges, FileList, ModuleArchiveError, ModuleChecksum, ModuleFilesError,
+    ModuleFormat, ModuleHashError, ModuleHashes, ModuleLimits, ModuleWriter, PackedFiles,
+    UrlFormat, check_installable, check_size, digest_module, hash_installable, hash_module,
+    is_visible_copy, is_within_limits, pack_module, unpack_module,
 };
-pub(crate) use plugin_name::is_plugin_name;
-pub(crate) use streaming::{StreamedContents, StreamingArchive};
-pub(crate) use unpack::PackageContents;
-pub use unpack::{inspect, unpack};
-pub(crate) use zip_reader::{ZipEntry, ZipReader};
+pub use plugin_name::is_plugin_name;
+pub use streaming::{StreamedContents, StreamingArchive};
+pub use unpack::{PackageContents, inspect, unpack};
+pub use zip_reader::{ZipEntry, ZipReader};

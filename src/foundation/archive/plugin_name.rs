@@ -2,7 +2,7 @@
 
 /// Whether a file in the root of a package can be the plugin of a provider of type `ty`. Its name
 /// must be `terraform-provider-TYPE`, optionally followed by `_…` or `.…`.
-pub(crate) fn is_plugin_name(name: &str, ty: &str) -> bool {
+pub fn is_plugin_name(name: &str, ty: &str) -> bool {
     let rest = name.strip_prefix("terraform-provider-").and_then(|rest| rest.strip_prefix(ty));
     rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(['_', '.']))
 }

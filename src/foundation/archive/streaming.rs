@@ -24,23 +24,19 @@ use crate::fs::{RootedPath, TempDir};
 
 /// An archive that is still downloading to `path`, and whose tail is already in memory.
 #[derive(Debug)]
-pub(crate) struct StreamingArchive {
-    pub(crate) path: PathBuf,
+pub struct StreamingArchive {
+    pub path: PathBuf,
     /// The size of the complete archive.
-    pub(crate) total_size: u64,
+    pub total_size: u64,
     /// The last bytes of the archive, which must include the central directory.
-    pub(crate) tail: Bytes,
-    pub(crate) download: DownloadState,
+    pub tail: Bytes,
+    pub download: DownloadState,
 }
 
 impl StreamingArchive {
     /// Reads the whole archive as it arrives, and unpacks it into `dir` if there is one. `ty` is
     /// the provider type. Blocks until the download ends.
-    pub(crate) fn read(
-        self,
-        ty: &str,
-        dir: Option<TempDir>,
-    ) -> Result<StreamedContents, ArchiveError> {
+    pub fn read(self, ty: &str, dir: Option<TempDir>) -> Result<StreamedContents, ArchiveError> {
         let Self { path, total_size, tail, download } = self;
         let file = File::open(&path)
             .map_err(|source| ArchiveError::Read { path: path.clone(), source })?;
@@ -60,23 +56,20 @@ impl StreamingArchive {
 
 /// The contents of an archive that was read as it arrived.
 #[derive(Debug)]
-pub(crate) struct StreamedContents {
+pub struct StreamedContents {
     contents: PackageContents,
     /// The unpacked files, until `move_to` takes them.
     files: Mutex<Option<TempDir>>,
 }
 
 impl StreamedContents {
-    pub(crate) fn contents(&self) -> &PackageContents {
+    pub fn contents(&self) -> &PackageContents {
         &self.contents
     }
 
     /// Moves the files to `dest`, an empty or missing directory. Returns `None` if that is not
     /// possible, so that the archive has to be unpacked.
-    pub(crate) fn move_to(
-        &self,
-        dest: &RootedPath,
-    ) -> Result<Option<&PackageContents>, ArchiveError> {
+    pub fn move_to(&self, dest: &RootedPath) -> Result<Option<&PackageContents>, ArchiveError> {
         let files = self.files.lock().take();
         let Some(files) = files else { return Ok(None) };
 

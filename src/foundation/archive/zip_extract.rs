@@ -90,7 +90,7 @@ impl ZipReader {
 
     /// The content of one entry. The caller limits [`ZipEntry::size`], and verifies the digest of
     /// the archive, since the CRC-32 is not compared.
-    pub(crate) fn read_to_vec(&self, entry: &ZipEntry) -> Result<Vec<u8>, ArchiveError> {
+    pub fn read_to_vec(&self, entry: &ZipEntry) -> Result<Vec<u8>, ArchiveError> {
         let mut bytes = Vec::new();
         self.read_content(entry, |content| {
             let read = Read::take(content, entry.size + 1).read_to_end(&mut bytes);

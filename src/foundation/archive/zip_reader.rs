@@ -41,21 +41,21 @@ pub(crate) const MAX_UNPACKED_SIZE: u64 = 8 << 30;
 
 /// An entry of the archive's central directory.
 #[derive(Debug)]
-pub(crate) struct ZipEntry {
+pub struct ZipEntry {
     /// The raw bytes of the name.
-    pub(crate) name: Vec<u8>,
-    pub(crate) path: SafePath,
+    pub name: Vec<u8>,
+    pub path: SafePath,
     /// Unix mode with file type bits; derived from the DOS attributes if the archive has none.
     pub(crate) mode: u32,
     /// The declared size of the content. Extraction verifies it.
-    pub(crate) size: u64,
+    pub size: u64,
     pub(crate) crc: u32,
     pub(crate) record: ZipFileEntry<'static>,
 }
 
 impl ZipEntry {
     /// Whether the entry unpacks to a directory. All others become regular files, also links.
-    pub(crate) fn is_directory(&self) -> bool {
+    pub fn is_directory(&self) -> bool {
         !self.has_content() || self.mode & TYPE_MASK == DIRECTORY
     }
 
@@ -127,7 +127,7 @@ impl CentralHeader {
 }
 
 /// An open archive whose central directory has been read and checked.
-pub(crate) struct ZipReader {
+pub struct ZipReader {
     path: PathBuf,
     bytes: ArchiveBytes,
     entries: Vec<ZipEntry>,
@@ -135,7 +135,7 @@ pub(crate) struct ZipReader {
 
 impl ZipReader {
     /// Opens an archive, then reads and checks its central directory.
-    pub(crate) fn open(path: &Path) -> Result<Self, ArchiveError> {
+    pub fn open(path: &Path) -> Result<Self, ArchiveError> {
         let bytes = File::open(path).and_then(ArchiveBytes::from_file);
         let bytes = bytes.map_err(|source| ArchiveError::Read { path: path.to_owned(), source })?;
 
@@ -158,7 +158,7 @@ impl ZipReader {
     }
 
     /// All entries in the order of the central directory, including duplicates.
-    pub(crate) fn entries(&self) -> &[ZipEntry] {
+    pub fn entries(&self) -> &[ZipEntry] {
         &self.entries
     }
 

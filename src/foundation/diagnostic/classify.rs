@@ -12,17 +12,17 @@ use crate::diagnostic::value::Diagnostic;
 pub struct Classification {
     /// The exit code if this is the only failure.
     pub(crate) exit_code: ExitCode,
-    pub(crate) hints: Vec<Hint>,
+    pub hints: Vec<Hint>,
 }
 
 impl ExitCode {
     /// This exit code with one hint.
-    pub(crate) fn hint(self, hint: impl Into<Hint>) -> Classification {
+    pub fn hint(self, hint: impl Into<Hint>) -> Classification {
         self.hints([hint])
     }
 
     /// This exit code with any number of hints.
-    pub(crate) fn hints(self, hints: impl IntoIterator<Item: Into<Hint>>) -> Classification {
+    pub fn hints(self, hints: impl IntoIterator<Item: Into<Hint>>) -> Classification {
         Classification { exit_code: self, hints: hints.into_iter().map(Into::into).collect() }
     }
 }
@@ -79,7 +79,7 @@ impl<E: Classify> Classify for Arc<E> {
 
 impl Diagnostic {
     /// Exit code and hints, for a typed error that wraps this one.
-    pub(crate) fn classify(&self) -> Classification {
+    pub fn classify(&self) -> Classification {
         self.exit_code().hints(self.hints())
     }
 }

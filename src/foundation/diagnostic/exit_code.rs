@@ -70,7 +70,7 @@ impl ExitCode {
     }
 
     /// The name in JSON reports, e.g. `not_found`.
-    pub(crate) fn kind(self) -> &'static str {
+    pub fn kind(self) -> &'static str {
         match self {
             Self::Local => "local",
             Self::Usage => "usage",
@@ -85,7 +85,7 @@ impl ExitCode {
 
     /// The exit code of a run with several failures: 10, 4, 12, 13, 11, 2, 1, in that order. An
     /// interruption comes first.
-    pub(crate) fn most_severe(codes: impl IntoIterator<Item = Self>) -> Option<Self> {
+    pub fn most_severe(codes: impl IntoIterator<Item = Self>) -> Option<Self> {
         const ORDER: [ExitCode; 8] = [
             ExitCode::Interrupted,
             ExitCode::Verification,

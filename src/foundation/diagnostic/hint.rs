@@ -12,6 +12,7 @@ use std::fmt::{self, Write};
 /// ```text
 /// hint!("run ", ["versions", addr], " to list the versions of `{addr}`")
 /// ```
+#[macro_export]
 macro_rules! hint {
     (@add $hint:expr $(,)?) => { $hint };
     (@add $hint:expr, $text:literal $($rest:tt)*) => {
@@ -24,7 +25,7 @@ macro_rules! hint {
     };
     ($($parts:tt)+) => { $crate::diagnostic::hint!(@add $crate::diagnostic::Hint::default(), $($parts)+) };
 }
-pub(crate) use hint;
+pub use hint;
 
 /// An action for the user, with literals in backticks and without a final period.
 ///
@@ -40,18 +41,18 @@ enum Part {
 
 /// A `provender` command that a hint suggests.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub(crate) struct CommandLine {
+pub struct CommandLine {
     /// E.g. `lock`.
     pub(crate) subcommand: &'static str,
     /// One word each, without the options that select root modules.
-    pub(crate) args: Vec<String>,
+    pub args: Vec<String>,
     /// The root modules that the command is for; `None` for the current directory.
     pub(crate) roots: Option<RootOption>,
 }
 
 /// The option that selects the root modules of a command.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub(crate) enum RootOption {
+pub enum RootOption {
     /// `-C DIR`
     Chdir(String),
     /// `--recursive`
@@ -60,7 +61,7 @@ pub(crate) enum RootOption {
 
 impl RootOption {
     /// Selects the root module in `dir`, or all of them if a shell would need quotes for `dir`.
-    pub(crate) fn for_dir(dir: &str) -> Self {
+    pub fn for_dir(dir: &str) -> Self {
         let is_plain = |c: char| c.is_ascii_alphanumeric() || "._/-".contains(c);
         if dir.starts_with('-') || !dir.chars().all(is_plain) {
             return Self::Recursive;
@@ -71,13 +72,13 @@ impl RootOption {
 
 impl CommandLine {
     /// A command without arguments.
-    pub(crate) fn new(subcommand: &'static str) -> Self {
+    pub fn new(subcommand: &'static str) -> Self {
         Self { subcommand, args: Vec::new(), roots: None }
     }
 
     /// Appends one word.
     #[must_use]
-    pub(crate) fn arg(mut self, word: &(impl ToString + ?Sized)) -> Self {
+    pub fn arg(mut self, word: &(impl ToString + ?Sized)) -> Self {
         self.args.push(word.to_string());
         self
     }
@@ -106,25 +107,25 @@ impl fmt::Display for CommandLine {
 impl Hint {
     /// Appends text.
     #[must_use]
-    pub(crate) fn text(self, text: impl fmt::Display) -> Self {
+    pub fn text(self, text: impl fmt::Display) -> Self {
         self.with(Part::Text(text.to_string()))
     }
 
     /// Appends a command.
     #[must_use]
-    pub(crate) fn command(self, command: CommandLine) -> Self {
+    pub fn command(self, command: CommandLine) -> Self {
         self.with(Part::Command(command))
     }
 
     /// Appends a clause after `; `.
     #[must_use]
-    pub(crate) fn and(self, clause: impl Into<Self>) -> Self {
+    pub fn and(self, clause: impl Into<Self>) -> Self {
         self.join("; ", clause.into())
     }
 
     /// Appends an alternative after `, or `.
     #[must_use]
-    pub(crate) fn or(self, clause: impl Into<Self>) -> Self {
+    pub fn or(self, clause: impl Into<Self>) -> Self {
         self.join(", or ", clause.into())
     }
 
@@ -139,7 +140,7 @@ impl Hint {
 
     /// Adds `option` to the commands that work on root modules.
     #[must_use]
-    pub(crate) fn for_roots(mut self, option: &RootOption) -> Self {
+    pub fn for_roots(mut self, option: &RootOption) -> Self {
         for part in &mut self.0 {
             if let Part::Command(command) = part
                 && command.works_on_roots()
@@ -173,7 +174,6 @@ impl From<&str> for Hint {
 }
 
 /// Compares the printed text.
-#[cfg(test)]
 impl PartialEq<&str> for Hint {
     fn eq(&self, text: &&str) -> bool {
         self.to_string().as_str() == *text

@@ -12,16 +12,15 @@ pub struct Problems(pub(super) Vec<Problem>);
 
 /// One of [`Problems`].
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub(crate) struct Problem {
-    pub(crate) message: String,
+pub struct Problem {
+    pub message: String,
     /// The line to show below the message, if any.
-    pub(crate) snippet: Option<Snippet>,
+    pub snippet: Option<Snippet>,
 }
 
 impl Problems {
     /// Problems without snippets.
-    #[cfg(test)]
-    pub(crate) fn from_messages(problems: &[impl ToString]) -> Self {
+    pub fn from_messages(problems: &[impl ToString]) -> Self {
         problems.iter().map(|problem| (problem.to_string(), None)).collect()
     }
 }

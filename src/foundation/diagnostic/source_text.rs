@@ -26,7 +26,7 @@ impl fmt::Display for Position {
 
 /// The text of a file with an index of its lines. Clones share both.
 #[derive(Clone)]
-pub(crate) struct SourceText(Arc<IndexedText>);
+pub struct SourceText(Arc<IndexedText>);
 
 struct IndexedText {
     text: String,
@@ -35,7 +35,7 @@ struct IndexedText {
 
 impl SourceText {
     /// Indexes the lines of `text`, which end with `\n`.
-    pub(crate) fn new(text: impl Into<String>) -> Self {
+    pub fn new(text: impl Into<String>) -> Self {
         let text = text.into();
         let breaks = text.match_indices('\n').map(|(at, _)| at + 1);
         let line_starts = std::iter::once(0).chain(breaks).collect();
@@ -43,12 +43,12 @@ impl SourceText {
     }
 
     /// The whole text.
-    pub(crate) fn as_str(&self) -> &str {
+    pub fn as_str(&self) -> &str {
         &self.0.text
     }
 
     /// The position of a byte offset.
-    pub(crate) fn position(&self, offset: usize) -> Position {
+    pub fn position(&self, offset: usize) -> Position {
         let line = self.0.line_starts.partition_point(|start| *start <= offset);
         let start = self.0.line_starts[line - 1];
 
@@ -61,7 +61,7 @@ impl SourceText {
     }
 
     /// The line at `position`, for an error to show.
-    pub(crate) fn snippet(&self, position: Position) -> Snippet {
+    pub fn snippet(&self, position: Position) -> Snippet {
         Snippet { source: self.clone(), position }
     }
 }
@@ -75,16 +75,16 @@ impl fmt::Debug for SourceText {
 
 /// The line of a file that an error shows below its message. Snippets compare by position only.
 #[derive(Debug, Clone)]
-pub(crate) struct Snippet {
+pub struct Snippet {
     source: SourceText,
     /// Where the marker goes.
-    pub(crate) position: Position,
+    pub position: Position,
 }
 
 impl Snippet {
     /// The line without its line break and with its secrets, and the marker's byte offset in it.
     /// `None` if the marker is too far into a long line.
-    pub(crate) fn unmasked_line(&self) -> Option<(&str, usize)> {
+    pub fn unmasked_line(&self) -> Option<(&str, usize)> {
         let IndexedText { text, line_starts } = &*self.source.0;
         let Position { line, column } = self.position;
 

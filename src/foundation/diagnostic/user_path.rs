@@ -10,7 +10,7 @@ use crate::secret::redact;
 static WORKING_DIR: OnceLock<PathBuf> = OnceLock::new();
 
 /// Makes [`UserDisplay`] show the paths in `working_dir` relative to it. Only the first call counts.
-pub(crate) fn shorten_paths_in(working_dir: &Path) {
+pub fn shorten_paths_in(working_dir: &Path) {
     WORKING_DIR.get_or_init(|| working_dir.to_owned());
 }
 
@@ -18,7 +18,7 @@ pub(crate) fn shorten_paths_in(working_dir: &Path) {
 ///
 /// Use [`Path::display`] where the path must work from any directory: in files, in the arguments
 /// of programs, and in settings for the user to copy.
-pub(crate) trait UserDisplay {
+pub trait UserDisplay {
     fn user_display(&self) -> UserPath<'_>;
 }
 
@@ -29,7 +29,7 @@ impl<P: AsRef<Path> + ?Sized> UserDisplay for P {
 }
 
 /// The result of [`UserDisplay::user_display`].
-pub(crate) struct UserPath<'p> {
+pub struct UserPath<'p> {
     path: &'p Path,
     base: Option<&'p Path>,
 }
@@ -53,7 +53,7 @@ impl fmt::Display for UserPath<'_> {
 }
 
 /// The shortest equivalent path, without looking at the disk.
-pub(crate) fn normalize_path(path: &Path) -> PathBuf {
+pub fn normalize_path(path: &Path) -> PathBuf {
     let mut normalized = PathBuf::new();
     for component in path.components() {
         match component {

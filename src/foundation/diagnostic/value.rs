@@ -37,29 +37,29 @@ struct Inner {
 
 /// A position in a file.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) struct Location {
+pub struct Location {
     /// The path as it is shown to the user.
-    pub(crate) file: Arc<Path>,
+    pub file: Arc<Path>,
     /// Starts at 1.
-    pub(crate) line: usize,
+    pub line: usize,
     /// Starts at 1, and counts characters.
-    pub(crate) column: Option<usize>,
+    pub column: Option<usize>,
     /// Whether the file is outside the repository, and reached through a symlink.
-    pub(crate) is_external: bool,
+    pub is_external: bool,
     /// The line itself; `None` if the file must not be quoted.
-    pub(crate) snippet: Option<Snippet>,
+    pub snippet: Option<Snippet>,
 }
 
 impl Location {
     /// A whole line, without its text.
-    pub(crate) fn new(file: impl AsRef<Path>, line: usize) -> Self {
+    pub fn new(file: impl AsRef<Path>, line: usize) -> Self {
         Self { file: file.as_ref().into(), line, column: None, is_external: false, snippet: None }
     }
 }
 
 /// How a message ends with its location.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) enum Citation {
+pub enum Citation {
     /// `message (main.tf:3)`
     Parentheses,
     /// ``message in `main.tf:3` ``
@@ -68,7 +68,7 @@ pub(crate) enum Citation {
 
 /// The part of a run that an error affects. The printer groups errors and completes hints by it.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub(crate) enum Scope {
+pub enum Scope {
     /// One of several root modules.
     Root {
         /// The action that failed, e.g. `lock`.
@@ -87,7 +87,7 @@ pub(crate) enum Scope {
 
 impl ExitCode {
     /// A diagnostic of this kind. The message is lower case and has no final period.
-    pub(crate) fn error(self, message: impl Into<String>) -> Diagnostic {
+    pub fn error(self, message: impl Into<String>) -> Diagnostic {
         Diagnostic(Box::new(Inner {
             kind: self,
             hints: Vec::new(),
@@ -104,7 +104,7 @@ impl ExitCode {
 
 impl Diagnostic {
     /// Copies the message and the causes of any error.
-    pub(crate) fn from_error(kind: ExitCode, error: &dyn Error) -> Self {
+    pub fn from_error(kind: ExitCode, error: &dyn Error) -> Self {
         let diagnostic = kind.error(error.to_string());
         match error.source() {
             Some(cause) => diagnostic.caused_by(cause),
@@ -114,7 +114,7 @@ impl Diagnostic {
 
     /// Sets the cause. Its exit code and hints are ignored; [`Self::context`] keeps them.
     #[must_use]
-    pub(crate) fn caused_by(mut self, cause: &(dyn Error + 'static)) -> Self {
+    pub fn caused_by(mut self, cause: &(dyn Error + 'static)) -> Self {
         let known = cause.downcast_ref::<Self>().cloned();
         let mut copy = known.unwrap_or_else(|| Self::from_error(self.0.kind, cause));
         if let Some(problems) = cause.downcast_ref::<Problems>() {
@@ -127,7 +127,7 @@ impl Diagnostic {
 
     /// Wraps this error in a new error with `message` and the same exit code and hints.
     #[must_use]
-    pub(crate) fn context(mut self, message: impl Into<String>) -> Self {
+    pub fn context(mut self, message: impl Into<String>) -> Self {
         let mut outer = self.0.kind.error(message);
         outer.0.hints = std::mem::take(&mut self.0.hints);
         outer.0.cause = Some(self);
@@ -136,7 +136,7 @@ impl Diagnostic {
 
     /// Names the root module in `dir`, which is `None` unless the run has several.
     #[must_use]
-    pub(crate) fn in_root(self, verb: &'static str, dir: Option<&str>) -> Self {
+    pub fn in_root(self, verb: &'static str, dir: Option<&str>) -> Self {
         let Some(dir) = dir else { return self };
         let scope = Scope::Root { verb, dir: dir.to_owned() };
         self.context(format!("cannot {verb} the root module `{dir}`")).with_scope(scope)
@@ -144,27 +144,27 @@ impl Diagnostic {
 
     /// Adds a hint after the others.
     #[must_use]
-    pub(crate) fn hint(self, hint: impl Into<Hint>) -> Self {
+    pub fn hint(self, hint: impl Into<Hint>) -> Self {
         self.with_hints([hint])
     }
 
     /// Adds hints after the others. Takes an `Option`, too.
     #[must_use]
-    pub(crate) fn with_hints(mut self, hints: impl IntoIterator<Item: Into<Hint>>) -> Self {
+    pub fn with_hints(mut self, hints: impl IntoIterator<Item: Into<Hint>>) -> Self {
         self.0.hints.extend(hints.into_iter().map(Into::into));
         self
     }
 
     /// Adds a hint before the others.
     #[must_use]
-    pub(crate) fn hint_first(mut self, hint: impl Into<Hint>) -> Self {
+    pub fn hint_first(mut self, hint: impl Into<Hint>) -> Self {
         self.0.hints.insert(0, hint.into());
         self
     }
 
     /// Changes the exit code.
     #[must_use]
-    pub(crate) fn with_exit_code(mut self, kind: ExitCode) -> Self {
+    pub fn with_exit_code(mut self, kind: ExitCode) -> Self {
         self.0.kind = kind;
         self
     }
@@ -178,21 +178,21 @@ impl Diagnostic {
 
     /// Sets the location, and ends the message with it.
     #[must_use]
-    pub(crate) fn citing(mut self, location: &Location, citation: Citation) -> Self {
+    pub fn citing(mut self, location: &Location, citation: Citation) -> Self {
         self.0.citation = Some(citation);
         self.at(location)
     }
 
     /// Sets the line of a file to show below the message and its causes.
     #[must_use]
-    pub(crate) fn with_snippet(mut self, snippet: Option<Snippet>) -> Self {
+    pub fn with_snippet(mut self, snippet: Option<Snippet>) -> Self {
         self.0.snippet = snippet;
         self
     }
 
     /// Sets the part of the run that the error affects.
     #[must_use]
-    pub(crate) fn with_scope(mut self, scope: Scope) -> Self {
+    pub fn with_scope(mut self, scope: Scope) -> Self {
         self.0.scope = Some(scope);
         self
     }
@@ -208,32 +208,32 @@ impl Diagnostic {
     }
 
     /// The location of this message; a cause may have its own.
-    pub(crate) fn location(&self) -> Option<&Location> {
+    pub fn location(&self) -> Option<&Location> {
         self.0.location.as_ref()
     }
 
     /// The line of a file that this message is about; a cause may have its own.
-    pub(crate) fn snippet(&self) -> Option<&Snippet> {
+    pub fn snippet(&self) -> Option<&Snippet> {
         self.0.snippet.as_ref()
     }
 
     /// The scope of this message; a cause may have its own.
-    pub(crate) fn scope(&self) -> Option<&Scope> {
+    pub fn scope(&self) -> Option<&Scope> {
         self.0.scope.as_ref()
     }
 
     /// The individual problems, if this cause was made from [`Problems`].
-    pub(crate) fn problems(&self) -> &[Problem] {
+    pub fn problems(&self) -> &[Problem] {
         &self.0.problems
     }
 
     /// This error, then its causes from the outermost to the innermost.
-    pub(crate) fn chain(&self) -> impl Iterator<Item = &Self> {
+    pub fn chain(&self) -> impl Iterator<Item = &Self> {
         std::iter::successors(Some(self), |error| error.0.cause.as_ref())
     }
 
     /// The message with `locations` instead of its own location, if it cites one.
-    pub(crate) fn message_citing(&self, locations: &str) -> String {
+    pub fn message_citing(&self, locations: &str) -> String {
         let message = &self.0.message;
         match self.0.citation {
             Some(Citation::Parentheses) => format!("{message} ({locations})"),
@@ -267,7 +267,7 @@ impl fmt::Display for Location {
 }
 
 /// [`Diagnostic::context`] for results.
-pub(crate) trait ResultExt<T>: Sized {
+pub trait ResultExt<T>: Sized {
     /// Wraps the error in a new error with `message`.
     fn context(self, message: &str) -> Result<T, Diagnostic> {
         self.with_context(|| message.to_owned())

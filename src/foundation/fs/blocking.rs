@@ -11,7 +11,7 @@ use tracing::Span;
 
 /// Runs `work` on the blocking pool, in the current span. A panic in it is passed on: it is a bug,
 /// and hiding it would produce a wrong result.
-pub(crate) async fn run_blocking<T, F>(work: F) -> T
+pub async fn run_blocking<T, F>(work: F) -> T
 where
     T: Send + 'static,
     F: FnOnce() -> T + Send + 'static,
@@ -21,7 +21,7 @@ where
 
 /// Runs `work` on each item on the blocking pool, and yields the results in order. While the caller
 /// handles one result, all cores work on the next few items.
-pub(crate) fn read_ahead<T, R>(
+pub fn read_ahead<T, R>(
     items: Vec<T>,
     work: impl Fn(T) -> R + Copy + Send + 'static,
 ) -> impl Stream<Item = R> + Unpin
@@ -75,7 +75,7 @@ static CPU_PERMITS: LazyLock<Semaphore> = LazyLock::new(|| Semaphore::new(core_c
 
 /// Like [`run_blocking`], but with limited concurrency, for unpacking and hashing packages. This
 /// bounds memory when many downloads finish together.
-pub(crate) async fn run_cpu_bound<T, F>(work: F) -> T
+pub async fn run_cpu_bound<T, F>(work: F) -> T
 where
     T: Send + 'static,
     F: FnOnce() -> T + Send + 'static,

@@ -7,7 +7,7 @@ use crate::fs::list::file_names;
 /// Whether the file system of `dir` treats names that differ only in case as the same. Writes
 /// nothing: it looks up the directory, or its nearest parent whose name has letters, with the case
 /// swapped.
-pub(crate) fn is_case_insensitive(dir: &Path) -> bool {
+pub fn is_case_insensitive(dir: &Path) -> bool {
     let Ok(real) = crate::fs::canonicalize(dir) else {
         return false;
     };

@@ -18,7 +18,7 @@ const MAX_BUFFERS: usize = 3;
 
 /// Reads a range of a file in order. Only what is not in the page cache needs the blocking pool.
 #[derive(Debug)]
-pub(crate) struct ChunkReader {
+pub struct ChunkReader {
     file: Arc<File>,
     unread: Range<u64>,
     /// The last chunks, oldest first. Their memory is used again once the consumer has dropped them.
@@ -26,12 +26,12 @@ pub(crate) struct ChunkReader {
 }
 
 impl ChunkReader {
-    pub(crate) fn new(file: File, range: Range<u64>) -> Self {
+    pub fn new(file: File, range: Range<u64>) -> Self {
         Self { file: Arc::new(file), unread: range, returned: VecDeque::new() }
     }
 
     /// `None` at the end of the range or of the file.
-    pub(crate) async fn next_chunk(&mut self) -> io::Result<Option<Bytes>> {
+    pub async fn next_chunk(&mut self) -> io::Result<Option<Bytes>> {
         if self.unread.is_empty() {
             return Ok(None);
         }

@@ -18,10 +18,7 @@ pub(crate) fn copy_hashed(from: &Path, to: &File) -> Result<(Sha256Digest, u64),
 }
 
 /// Like [`copy_hashed`], on the blocking pool.
-pub(crate) async fn copy_hashed_to(
-    from: &Path,
-    to: &TempFile,
-) -> Result<(Sha256Digest, u64), DiskError> {
+pub async fn copy_hashed_to(from: &Path, to: &TempFile) -> Result<(Sha256Digest, u64), DiskError> {
     let target = to.file().try_clone().map_err(DiskError::wrap("write", to.path()))?;
     let from = from.to_owned();
     run_blocking(move || copy_hashed(&from, &target)).await
@@ -39,7 +36,7 @@ pub(super) fn copy_file(from: &Path, to: &Path) -> Result<(), DiskError> {
 
 /// Fills the new file `to` with the content of `from`. Shares blocks if the file system supports
 /// it.
-pub(crate) fn copy_into(from: &Path, to: &TempFile) -> Result<(), DiskError> {
+pub fn copy_into(from: &Path, to: &TempFile) -> Result<(), DiskError> {
     let mut source = open_file(from).map_err(DiskError::wrap("read", from))?;
     if system::share_blocks(source.get_ref(), to.file()) {
         return Ok(());

@@ -17,7 +17,7 @@ use crate::fs::walk::{WalkLimits, metadata, walk};
 
 /// How files were copied, from the cheapest and most independent method to the most expensive one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum CopyMethod {
+pub enum CopyMethod {
     /// The files share blocks until one of them is written to.
     Reflink,
     /// The files are two names of the same file.
@@ -39,7 +39,7 @@ impl fmt::Display for CopyMethod {
 /// How [`copy_tree()`] treats files, links and hidden names. Files always keep their modes, as far
 /// as the umask allows.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct CopyOptions {
+pub struct CopyOptions {
     /// The methods to try, in this order. A method that fails is not tried for later files.
     methods: &'static [CopyMethod],
     symlinks: Symlinks,
@@ -58,27 +58,27 @@ enum Symlinks {
 
 impl CopyOptions {
     /// Independent files, which share blocks if the file system supports it. Refuses symlinks.
-    pub(crate) const REFLINKED: Self =
+    pub const REFLINKED: Self =
         Self::new(&[CopyMethod::Reflink, CopyMethod::Copy], Symlinks::Refuse);
 
     /// Hard links, for files of one owner that change together. Refuses symlinks.
-    pub(crate) const HARD_LINKED: Self = Self::new(&[CopyMethod::HardLink], Symlinks::Refuse);
+    pub const HARD_LINKED: Self = Self::new(&[CopyMethod::HardLink], Symlinks::Refuse);
 
     /// The cheapest method that works. Refuses symlinks.
-    pub(crate) const SHARED: Self =
+    pub const SHARED: Self =
         Self::new(&[CopyMethod::Reflink, CopyMethod::HardLink, CopyMethod::Copy], Symlinks::Refuse);
 
     /// Hard links, or copies on another file system. Refuses symlinks.
-    pub(crate) const HARD_LINKED_OR_COPIED: Self =
+    pub const HARD_LINKED_OR_COPIED: Self =
         Self::new(&[CopyMethod::HardLink, CopyMethod::Copy], Symlinks::Refuse);
 
     /// Plain copies. A symlink to a file becomes a file with the same content. It must not lead out
     /// of the tree, because it could lead to a secret (promise 5).
-    pub(crate) const RESOLVED: Self = Self::new(&[CopyMethod::Copy], Symlinks::Resolve);
+    pub const RESOLVED: Self = Self::new(&[CopyMethod::Copy], Symlinks::Resolve);
 
     /// A module's directory as the tools copy it for a second use (facts/modules 3.3): with
     /// symlinks, and without names that start with a dot. The files are independent.
-    pub(crate) const VISIBLE: Self =
+    pub const VISIBLE: Self =
         Self { symlinks: Symlinks::Preserve, skip_hidden: true, ..Self::REFLINKED };
 
     const fn new(methods: &'static [CopyMethod], symlinks: Symlinks) -> Self {
@@ -88,7 +88,7 @@ impl CopyOptions {
 
 /// Copies everything below `from` to the empty directory `to`. Returns the most expensive method
 /// that was needed. Refuses pipes and devices.
-pub(crate) fn copy_tree(
+pub fn copy_tree(
     from: &Path,
     to: &RootedPath,
     options: CopyOptions,
@@ -105,7 +105,7 @@ pub(crate) fn copy_tree(
 
 /// Like [`copy_tree()`] with plain copies and preserved symlinks, but returns the digest and size
 /// of what was read.
-pub(crate) fn copy_tree_hashed(from: &Path, to: &RootedPath) -> Result<TreeDigest, DiskError> {
+pub fn copy_tree_hashed(from: &Path, to: &RootedPath) -> Result<TreeDigest, DiskError> {
     let options = CopyOptions::new(&[CopyMethod::Copy], Symlinks::Preserve);
     let mut hasher = TreeHasher::new();
     Copier { from, options, hasher: Some(&mut hasher), open_dirs: None }.run(to)?;

@@ -23,7 +23,7 @@ const MAX_BYTES: u64 = 2 << 30;
 /// Makes `subtree`, a directory in the tree `tree` or the tree itself, independent of its location.
 /// Links to other parts of the tree become copies of their targets. Links that stay in `subtree`
 /// are kept, and so are broken links that stay in the tree.
-pub(crate) fn detach_subtree(tree: &Path, subtree: &RootedPath) -> Result<(), Diagnostic> {
+pub fn detach_subtree(tree: &Path, subtree: &RootedPath) -> Result<(), Diagnostic> {
     let canonicalize = |dir: &Path| {
         crate::fs::canonicalize(dir).map_err(DiskError::wrap("read the directory", dir))
     };

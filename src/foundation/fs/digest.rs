@@ -29,7 +29,7 @@ fn open_package(path: &Path) -> io::Result<io::Take<File>> {
 }
 
 /// The SHA-256 of the package at `path`. Refuses files above 8 GiB (promise 8).
-pub(crate) fn sha256_file(path: &Path) -> Result<Sha256Digest, DiskError> {
+pub fn sha256_file(path: &Path) -> Result<Sha256Digest, DiskError> {
     let (digest, _) = hash_package(path, io::sink()).map_err(DiskError::wrap("read", path))?;
     Ok(digest)
 }
@@ -47,7 +47,7 @@ pub(super) fn hash_package(path: &Path, mut copy: impl Write) -> io::Result<(Sha
 }
 
 /// The SHA-256 of a path's text, for file names derived from the path.
-pub(crate) fn sha256_path_text(path: &Path) -> Sha256Digest {
+pub fn sha256_path_text(path: &Path) -> Sha256Digest {
     Sha256Digest(Sha256Hasher::digest(path.as_os_str().as_encoded_bytes()).into())
 }
 

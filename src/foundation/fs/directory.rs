@@ -14,14 +14,14 @@ use crate::fs::system;
 use crate::fs::temp_name::temp_builder;
 
 /// Creates `path` and its missing parents.
-pub(crate) fn create_dir_all(path: &RootedPath) -> Result<(), DiskError> {
+pub fn create_dir_all(path: &RootedPath) -> Result<(), DiskError> {
     path.create_all()
 }
 
 /// Removes what is at `path`: a directory with its contents, a file, or a link (not its target).
 ///
 /// Succeeds if the path does not exist.
-pub(crate) fn remove_dir_all(path: &RootedPath) -> Result<(), DiskError> {
+pub fn remove_dir_all(path: &RootedPath) -> Result<(), DiskError> {
     path.check_no_symlink_parents()?;
     remove_all(path.unchecked())
 }
@@ -50,7 +50,7 @@ fn remove(path: &Path) -> io::Result<()> {
 /// A directory that is being filled. Dropping it removes it; [`TempDir::persist`] moves it into
 /// place.
 #[derive(Debug)]
-pub(crate) struct TempDir {
+pub struct TempDir {
     path: RootedPath,
     inner: tempfile::TempDir,
     /// Prevents other processes from treating the directory as a leftover. Has no file where
@@ -60,13 +60,13 @@ pub(crate) struct TempDir {
 
 impl TempDir {
     /// Creates an empty directory next to `target`. Creates missing parents.
-    pub(crate) fn create_beside(target: &RootedPath) -> Result<Self, DiskError> {
+    pub fn create_beside(target: &RootedPath) -> Result<Self, DiskError> {
         target.create_parents()?;
         Self::create(&temp_builder(), parent_or_current_dir(target.unchecked()))
     }
 
     /// Creates an empty directory in `dir` that only its owner can access (mode 0700), for secrets.
-    pub(crate) fn create_private_in(dir: &RootedPath) -> Result<Self, DiskError> {
+    pub fn create_private_in(dir: &RootedPath) -> Result<Self, DiskError> {
         create_dir_all(dir)?;
         let mut builder = temp_builder();
         system::set_private_dir_mode(&mut builder);
@@ -85,13 +85,13 @@ impl TempDir {
     }
 
     /// The path until the directory is moved into place.
-    pub(crate) fn path(&self) -> &RootedPath {
+    pub fn path(&self) -> &RootedPath {
         &self.path
     }
 
     /// Moves the directory to `target`, which it replaces like [`move_dir_unsynced`]. The
     /// files inside are not synced either.
-    pub(crate) fn persist(self, target: &RootedPath) -> Result<(), DiskError> {
+    pub fn persist(self, target: &RootedPath) -> Result<(), DiskError> {
         move_dir_unsynced(&self.path, target)?;
         // The directory has been moved, so there is nothing to remove.
         let _ = self.inner.keep();
@@ -118,21 +118,21 @@ fn lock_dir(path: &Path, marker: &mut InUseMarker) -> Result<Option<FileLock>, D
 /// Both must be on the same file system. If the system can swap two names, `to` exists at all
 /// times. Otherwise the old directory is moved aside first, and restored if the move fails. What
 /// was at `to` is removed, but not the target of a link. The files inside are not synced.
-pub(crate) fn move_dir_synced(from: &RootedPath, to: &RootedPath) -> Result<(), DiskError> {
+pub fn move_dir_synced(from: &RootedPath, to: &RootedPath) -> Result<(), DiskError> {
     move_dir_unsynced(from, to)?;
     let dir = parent_or_current_dir(to.unchecked());
     system::sync_dir(dir).map_err(DiskError::wrap("sync the directory", dir))
 }
 
 /// Moves a file or directory, and creates the missing parents of `to`.
-pub(crate) fn move_creating_parents(from: &RootedPath, to: &RootedPath) -> Result<(), DiskError> {
+pub fn move_creating_parents(from: &RootedPath, to: &RootedPath) -> Result<(), DiskError> {
     from.check_no_symlink_parents()?;
     to.create_parents()?;
     move_dir_synced(from, to)
 }
 
 /// Like [`move_dir_synced`], for callers that move many directories and sync once.
-pub(crate) fn move_dir_unsynced(from: &RootedPath, to: &RootedPath) -> Result<(), DiskError> {
+pub fn move_dir_unsynced(from: &RootedPath, to: &RootedPath) -> Result<(), DiskError> {
     // The path of a root may contain symlinks.
     if from.parent_dir().is_some() {
         from.check_no_symlink_parents()?;
@@ -181,7 +181,7 @@ fn remove_and_rename(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
 }
 
 /// Whether a run was killed while it removed `dir` in order to replace it (promise 10).
-pub(crate) fn is_incomplete(dir: &Path) -> bool {
+pub fn is_incomplete(dir: &Path) -> bool {
     dir.join(INCOMPLETE_MARKER).exists()
 }
 

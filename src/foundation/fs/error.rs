@@ -12,13 +12,13 @@ use crate::fs::system;
 pub struct DiskError {
     /// A verb that fits before the path, such as `read` or `create the directory`.
     pub(crate) action: &'static str,
-    pub(crate) path: PathBuf,
-    pub(crate) source: io::Error,
+    pub path: PathBuf,
+    pub source: io::Error,
 }
 
 impl DiskError {
     /// Returns a closure that adds `action` and `path` to an I/O error.
-    pub(crate) fn wrap(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Self {
+    pub fn wrap(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Self {
         move |source| Self { action, path: path.to_owned(), source }
     }
 
@@ -28,12 +28,12 @@ impl DiskError {
     }
 
     /// Whether the disk or this user's quota is used up.
-    pub(crate) fn is_disk_full(&self) -> bool {
+    pub fn is_disk_full(&self) -> bool {
         matches!(self.source.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
     }
 
     /// Whether this user has no permission, or the file system is read-only.
-    pub(crate) fn is_access_denied(&self) -> bool {
+    pub fn is_access_denied(&self) -> bool {
         let kind = self.source.kind();
         kind == io::ErrorKind::PermissionDenied || kind == io::ErrorKind::ReadOnlyFilesystem
     }
@@ -42,10 +42,10 @@ impl DiskError {
 /// The source of a [`DiskError`] for a file in a bucket or an OCI registry.
 #[derive(Debug, thiserror::Error)]
 #[error("{message}")]
-pub(crate) struct RemoteIoError {
-    pub(crate) message: String,
+pub struct RemoteIoError {
+    pub message: String,
     /// Replaces the exit code and hints of a local I/O error.
-    pub(crate) classification: Classification,
+    pub classification: Classification,
 }
 
 /// A symbolic link among the components of a path. Writing through it would break promise 2.

@@ -10,7 +10,7 @@ use crate::fs::system;
 
 /// Whether the file at `path` has an executable bit. Follows links. Always true on systems without
 /// executable bits.
-pub(crate) fn is_executable(path: &Path) -> Result<bool, DiskError> {
+pub fn is_executable(path: &Path) -> Result<bool, DiskError> {
     system::is_executable(path).map_err(DiskError::wrap("access", path))
 }
 
@@ -26,7 +26,7 @@ pub fn make_executable(path: &RootedPath) -> Result<(), DiskError> {
 
 /// Creates a new file. An untrusted archive determines only the executable bit; the user's umask
 /// determines everything else.
-pub(crate) fn create_new_file(path: &Path, is_executable: bool) -> io::Result<File> {
+pub fn create_new_file(path: &Path, is_executable: bool) -> io::Result<File> {
     let mut options = OpenOptions::new();
     options.write(true).create_new(true);
     if is_executable {

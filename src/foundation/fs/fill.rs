@@ -12,7 +12,7 @@ use crate::fs::rooted_path::RootedPath;
 use crate::fs::system;
 
 /// Whether `dir` is empty or missing.
-pub(crate) fn is_empty_or_missing(dir: &Path) -> Result<bool, DiskError> {
+pub fn is_empty_or_missing(dir: &Path) -> Result<bool, DiskError> {
     match fs::read_dir(dir) {
         Ok(mut entries) => Ok(entries.next().is_none()),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(dir.symlink_metadata().is_err()),
@@ -23,7 +23,7 @@ pub(crate) fn is_empty_or_missing(dir: &Path) -> Result<bool, DiskError> {
 
 /// Creates a temporary directory for [`fill_dir`]. It is inside `dir` if that exists, since `dir`
 /// may be a mount point or the working directory; otherwise it is next to `dir`.
-pub(crate) fn create_staging_dir(dir: &Path) -> Result<TempDir, DiskError> {
+pub fn create_staging_dir(dir: &Path) -> Result<TempDir, DiskError> {
     if dir.is_dir() {
         return TempDir::create_beside(&RootedPath::new(dir).join("staged"));
     }
@@ -32,7 +32,7 @@ pub(crate) fn create_staging_dir(dir: &Path) -> Result<TempDir, DiskError> {
 
 /// Moves everything in `from`, a directory in `staged`, to `dir`. If `dir` is missing, it appears
 /// with all its contents at once; otherwise the entries are moved one by one.
-pub(crate) fn fill_dir(staged: &TempDir, from: &RootedPath, dir: &Path) -> Result<(), DiskError> {
+pub fn fill_dir(staged: &TempDir, from: &RootedPath, dir: &Path) -> Result<(), DiskError> {
     let from = from.checked()?;
     if !staged.path().unchecked().starts_with(dir) {
         fs::rename(from, dir).map_err(DiskError::wrap("rename a directory to", dir))?;

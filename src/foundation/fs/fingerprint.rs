@@ -27,31 +27,31 @@ const CLOCK_TICK: Duration = Duration::from_millis(20);
 /// The size, times and inode of a regular file. Files with the same fingerprint have the same
 /// content. With `changed_ns`, this is true even if a program has set the other times.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct FileFingerprint {
+pub struct FileFingerprint {
     /// In bytes.
-    pub(crate) size: u64,
+    pub size: u64,
     /// When the content last changed, in nanoseconds since 1970.
-    pub(crate) mtime_ns: i64,
+    pub mtime_ns: i64,
     /// The inode number, or on Windows the time of creation.
-    pub(crate) inode: u64,
+    pub inode: u64,
     /// The permissions, which all hard links share; 0 if the system has none.
-    pub(crate) mode: u32,
+    pub mode: u32,
     /// When anything about the file last changed, including its names, in nanoseconds since 1970.
     /// Programs cannot set this time. 0 if the system has none, and for a file with several hard
     /// links: each new link would change it.
     #[serde(default)]
-    pub(crate) changed_ns: i64,
+    pub changed_ns: i64,
 }
 
 impl FileFingerprint {
     /// The fingerprint of the file at `path`. Does not follow links.
-    pub(crate) fn read(path: &Path) -> Result<Self, DiskError> {
+    pub fn read(path: &Path) -> Result<Self, DiskError> {
         let read_metadata = || Self::from_metadata(&fs::symlink_metadata(path)?);
         read_metadata().map_err(DiskError::wrap("access", path))
     }
 
     /// Whether the file is old enough that a later change must have another fingerprint.
-    pub(crate) fn is_reliable(&self) -> bool {
+    pub fn is_reliable(&self) -> bool {
         self.inode != 0 && self.age().is_ok_and(|age| age >= CLOCK_TICK)
     }
 
@@ -82,9 +82,7 @@ impl FileFingerprint {
 }
 
 /// The fingerprints of all files below `dir`, by relative path with `/`.
-pub(crate) fn fingerprint_files(
-    dir: &Path,
-) -> Result<BTreeMap<String, FileFingerprint>, DiskError> {
+pub fn fingerprint_files(dir: &Path) -> Result<BTreeMap<String, FileFingerprint>, DiskError> {
     let mut fingerprints = BTreeMap::new();
     for entry in walk(dir, WalkLimits::default()) {
         let entry = entry?;
@@ -98,7 +96,7 @@ pub(crate) fn fingerprint_files(
 }
 
 /// The relative paths of all directories below `dir`.
-pub(crate) fn list_dirs_recursively(dir: &Path) -> Result<BTreeSet<String>, DiskError> {
+pub fn list_dirs_recursively(dir: &Path) -> Result<BTreeSet<String>, DiskError> {
     let mut dirs = BTreeSet::new();
     for entry in walk(dir, WalkLimits::default()) {
         let entry = entry?;
@@ -111,13 +109,13 @@ pub(crate) fn list_dirs_recursively(dir: &Path) -> Result<BTreeSet<String>, Disk
 }
 
 /// Waits until a change to any existing file must show in its fingerprint.
-pub(crate) fn wait_for_clock_tick() {
+pub fn wait_for_clock_tick() {
     sleep(CLOCK_TICK);
 }
 
 /// Dates all files below `dir` back by a few seconds and returns their fingerprints. Any later
 /// write then changes a file's fingerprint. Files whose time cannot be set keep it.
-pub(crate) fn backdate_and_fingerprint(
+pub fn backdate_and_fingerprint(
     dir: &RootedPath,
 ) -> Result<BTreeMap<String, FileFingerprint>, DiskError> {
     let dir = dir.checked()?;
@@ -135,7 +133,7 @@ pub(crate) fn backdate_and_fingerprint(
 
 /// Sets the modification time of the file at `path` to now. Creates the file if it is missing. A
 /// failure is only logged: the file may be read-only, or belong to another user.
-pub(crate) fn touch(path: &RootedPath) {
+pub fn touch(path: &RootedPath) {
     let touched = path.checked().and_then(|path| set_modified(path, SystemTime::now()));
     touched.unwrap_or_else(|error| log_failure(&error));
 }

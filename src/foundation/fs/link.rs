@@ -8,7 +8,7 @@ use crate::fs::rooted_path::RootedPath;
 
 /// Creates the symbolic link `link` to the directory `target`, and replaces what is there like
 /// [`move_dir_unsynced`]. Creates missing parents of `link`.
-pub(crate) fn link_dir(target: &Path, link: &RootedPath) -> Result<(), DiskError> {
+pub fn link_dir(target: &Path, link: &RootedPath) -> Result<(), DiskError> {
     // If the process is killed, the link in our temporary directory is found and removed later.
     let staging = TempDir::create_beside(link)?;
     let staged = staging.path().join("link");

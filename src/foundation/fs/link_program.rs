@@ -7,7 +7,7 @@ use crate::fs::error::DiskError;
 
 /// Makes `link` a symbolic link to `program` on Unix, and a copy elsewhere. Replaces another file
 /// of that name. Several processes may do the same at once.
-pub(crate) fn link_program(program: &Path, link: &Path) -> Result<(), DiskError> {
+pub fn link_program(program: &Path, link: &Path) -> Result<(), DiskError> {
     if is_current(program, link) {
         return Ok(());
     }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use crate::fs::error::DiskError;
 
 /// The names of the entries in `dir`, in any order. Names that are not Unicode are skipped.
-pub(crate) fn file_names(dir: &Path) -> Result<Vec<String>, DiskError> {
+pub fn file_names(dir: &Path) -> Result<Vec<String>, DiskError> {
     let read_error = || DiskError::wrap("read the directory", dir);
     let mut names = Vec::new();
     for entry in fs::read_dir(dir).map_err(read_error())? {

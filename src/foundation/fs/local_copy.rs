@@ -14,12 +14,12 @@ pub struct LocalCopy {
 
 impl LocalCopy {
     /// A file that is already local. It is not removed.
-    pub(crate) fn from_original(path: impl Into<PathBuf>) -> Self {
+    pub fn from_original(path: impl Into<PathBuf>) -> Self {
         Self { path: path.into(), _temp_dir: None }
     }
 
     /// A copy in the temporary directory `temp_dir`.
-    pub(crate) fn from_copy(path: impl Into<PathBuf>, temp_dir: TempDir) -> Self {
+    pub fn from_copy(path: impl Into<PathBuf>, temp_dir: TempDir) -> Self {
         Self { path: path.into(), _temp_dir: Some(temp_dir) }
     }
 }

@@ -26,18 +26,18 @@ impl FileLock {
     /// program (`cancel_lock_waits`).
     ///
     /// If the file system does not support locks, this logs a warning and the lock counts as held.
-    pub(crate) fn exclusive(path: &RootedPath, on_wait: impl FnOnce()) -> Result<Self, DiskError> {
+    pub fn exclusive(path: &RootedPath, on_wait: impl FnOnce()) -> Result<Self, DiskError> {
         Self::acquire(open_lock_file(path)?, File::try_lock, path, on_wait)
     }
 
     /// Like [`FileLock::exclusive`], but other processes can hold a shared lock at the same time.
-    pub(crate) fn shared(path: &RootedPath, on_wait: impl FnOnce()) -> Result<Self, DiskError> {
+    pub fn shared(path: &RootedPath, on_wait: impl FnOnce()) -> Result<Self, DiskError> {
         Self::acquire(open_lock_file(path)?, File::try_lock_shared, path, on_wait)
     }
 
     /// Like [`FileLock::exclusive`], but writes nothing. If the file is missing, no other process
     /// can hold the lock, so this succeeds without one.
-    pub(crate) fn exclusive_read_only(
+    pub fn exclusive_read_only(
         path: &RootedPath,
         on_wait: impl FnOnce(),
     ) -> Result<Self, DiskError> {
@@ -75,7 +75,7 @@ impl FileLock {
     }
 
     /// Like [`FileLock::exclusive`], but returns `None` instead of waiting.
-    pub(crate) fn try_exclusive(path: &RootedPath) -> Result<Option<Self>, DiskError> {
+    pub fn try_exclusive(path: &RootedPath) -> Result<Option<Self>, DiskError> {
         let file = open_lock_file(path)?;
         Ok(interpret_try_lock(file.try_lock(), path.unchecked())?
             .map(|is_locked| Self { _file: is_locked.then_some(file) }))
@@ -114,7 +114,7 @@ impl InUseMarker {
 }
 
 /// Ends all current and future waits for locks, because the program is about to exit.
-pub(crate) fn cancel_lock_waits() {
+pub fn cancel_lock_waits() {
     IS_CANCELLED.store(true, Ordering::Relaxed);
 }
 

@@ -73,52 +73,51 @@ use unix as system;
 #[cfg(windows)]
 use windows as system;
 
-pub(crate) use blocking::{core_count, read_ahead, run_blocking, run_cpu_bound};
-pub(crate) use case::is_case_insensitive;
-pub(crate) use chunks::ChunkReader;
-pub(crate) use copy::{copy_hashed_to, copy_into};
-pub(crate) use copy_tree::{CopyMethod, CopyOptions, copy_tree, copy_tree_hashed};
-pub(crate) use detach::detach_subtree;
-pub(crate) use digest::{sha256_file, sha256_path_text};
-pub(crate) use directory::{
+pub(crate) use blocking::core_count;
+pub use blocking::{read_ahead, run_blocking, run_cpu_bound};
+pub use case::is_case_insensitive;
+pub use chunks::ChunkReader;
+pub use copy::{copy_hashed_to, copy_into};
+pub use copy_tree::{CopyMethod, CopyOptions, copy_tree, copy_tree_hashed};
+pub use detach::detach_subtree;
+pub use digest::{sha256_file, sha256_path_text};
+pub use directory::{
     TempDir, create_dir_all, is_incomplete, move_creating_parents, move_dir_synced,
     move_dir_unsynced, remove_dir_all,
 };
-pub(crate) use error::{DiskError, RemoteIoError, io_error_hint};
-pub use executable::make_executable;
-pub(crate) use executable::{create_new_file, is_executable};
+pub(crate) use error::io_error_hint;
+pub use error::{DiskError, RemoteIoError};
+pub use executable::{create_new_file, is_executable, make_executable};
 pub use fcntl_lock::FcntlLock;
-pub(crate) use fill::{create_staging_dir, fill_dir, is_empty_or_missing};
-pub(crate) use fingerprint::{
+pub use fill::{create_staging_dir, fill_dir, is_empty_or_missing};
+pub use fingerprint::{
     FileFingerprint, backdate_and_fingerprint, fingerprint_files, list_dirs_recursively, touch,
     wait_for_clock_tick,
 };
-pub(crate) use link::link_dir;
-pub(crate) use link_program::link_program;
-pub(crate) use list::file_names;
-pub(crate) use local_copy::LocalCopy;
-pub(crate) use lock::{FileLock, cancel_lock_waits};
-pub(crate) use normalize::{normalize_path, relative_path};
-pub(crate) use partial::{parse_partial_name, partial_name};
-pub(crate) use private_dir::{create_private_dir_all, is_world_writable};
-pub(crate) use read::{open_file, read_capped};
-pub(crate) use read_buffer::{AlignedReader, ReadBuffer};
-pub use read_root::ReadRoot;
-pub(crate) use read_root::{LinkedFile, ReadRootError};
-pub(crate) use resolved_path::{ResolvedPath, real_path, resolve_links, to_slash_string};
+pub use link::link_dir;
+pub use link_program::link_program;
+pub use list::file_names;
+pub use local_copy::LocalCopy;
+pub use lock::{FileLock, cancel_lock_waits};
+pub use normalize::{normalize_path, relative_path};
+pub use partial::{parse_partial_name, partial_name};
+pub use private_dir::{create_private_dir_all, is_world_writable};
+pub use read::{open_file, read_capped};
+pub(crate) use read_buffer::AlignedReader;
+pub use read_buffer::ReadBuffer;
+pub use read_root::{LinkedFile, ReadRoot, ReadRootError};
+pub use resolved_path::{ResolvedPath, real_path, resolve_links, to_slash_string};
 pub use rooted_path::RootedPath;
-pub use safe_path::SafePath;
-pub(crate) use safe_path::UnsafePathReason;
-pub(crate) use space::{is_disk_full, is_mount_point};
-pub(crate) use stale::{remove_stale_temps, remove_stale_temps_below};
-pub(crate) use system::{
-    available_space, canonicalize, dir_identity, is_owner_executable, name_to_bytes, read_at,
-};
+pub use safe_path::{SafePath, UnsafePathReason};
+pub use space::{is_disk_full, is_mount_point};
+pub use stale::{remove_stale_temps, remove_stale_temps_below};
+pub use system::{available_space, canonicalize, dir_identity};
+pub(crate) use system::{is_owner_executable, name_to_bytes, read_at};
 pub use temp::TempFile;
-pub(crate) use temp_name::{is_temp_file, is_temp_name};
-pub(crate) use tree_digest::{TreeDigest, hash_tree};
-pub(crate) use tree_entry::{TargetKind, TreeEntry, dir_entries};
-pub(crate) use unshare::break_hard_links;
-pub(crate) use wait::poll_until_ready;
-pub(crate) use walk::{DirWalk, WalkLimits, walk, walk_unsorted};
-pub(crate) use write::{write_all_atomically, write_atomically, write_atomically_private};
+pub use temp_name::{is_temp_file, is_temp_name};
+pub use tree_digest::{TreeDigest, hash_tree};
+pub use tree_entry::{TargetKind, TreeEntry, dir_entries};
+pub use unshare::break_hard_links;
+pub use wait::poll_until_ready;
+pub use walk::{DirWalk, WalkLimits, walk, walk_unsorted};
+pub use write::{write_all_atomically, write_atomically, write_atomically_private};

@@ -2,10 +2,10 @@
 
 use std::path::{Component, Path, PathBuf};
 
-pub(crate) use crate::diagnostic::normalize_path;
+pub use crate::diagnostic::normalize_path;
 
 /// The path that leads from the directory `from` to `to`. Both must be absolute and normalised.
-pub(crate) fn relative_path(from: &Path, to: &Path) -> PathBuf {
+pub fn relative_path(from: &Path, to: &Path) -> PathBuf {
     let common = from.components().zip(to.components()).take_while(|(a, b)| a == b).count();
     let up = from.components().skip(common).map(|_| Component::ParentDir);
     normalize_path(&up.chain(to.components().skip(common)).collect::<PathBuf>())

@@ -20,12 +20,12 @@ use crate::fs::temp_name::{PART_SUFFIX, TEMP_PREFIX};
 use crate::hash::Sha256Digest;
 
 /// The name of a partial download whose complete file has this digest.
-pub(crate) fn partial_name(digest: Sha256Digest) -> String {
+pub fn partial_name(digest: Sha256Digest) -> String {
     format!("{TEMP_PREFIX}{digest}{PART_SUFFIX}")
 }
 
 /// The expected digest of a partial download with this name.
-pub(crate) fn parse_partial_name(name: &str) -> Option<Sha256Digest> {
+pub fn parse_partial_name(name: &str) -> Option<Sha256Digest> {
     let digest = name.strip_prefix(TEMP_PREFIX)?.strip_suffix(PART_SUFFIX)?;
     digest.parse().ok()
 }
@@ -34,10 +34,7 @@ impl TempFile {
     /// Opens the partial download with this digest next to `target`, or an empty file. If it is
     /// dropped before it is moved into place, it is kept for the next run, unless the complete file
     /// is small or [`discard`](TempFile::discard) was called.
-    pub(crate) fn resume_beside(
-        target: &RootedPath,
-        digest: Sha256Digest,
-    ) -> Result<Self, DiskError> {
+    pub fn resume_beside(target: &RootedPath, digest: Sha256Digest) -> Result<Self, DiskError> {
         match Self::try_resume_beside(target, digest)? {
             Some(file) => Ok(file),
             None => Self::create_beside(target),
@@ -46,7 +43,7 @@ impl TempFile {
 
     /// Like [`Self::resume_beside`], but returns `None` if another process is writing to the same
     /// file.
-    pub(crate) fn try_resume_beside(
+    pub fn try_resume_beside(
         target: &RootedPath,
         digest: Sha256Digest,
     ) -> Result<Option<Self>, DiskError> {

@@ -8,7 +8,7 @@ use crate::fs::system;
 
 /// Creates `path` and its missing parents. Only their owner can access the new directories (mode
 /// 0700). Existing directories keep their mode.
-pub(crate) fn create_private_dir_all(path: &Path) -> Result<(), DiskError> {
+pub fn create_private_dir_all(path: &Path) -> Result<(), DiskError> {
     let mut builder = DirBuilder::new();
     builder.recursive(true);
     system::set_owner_only(&mut builder);
@@ -16,7 +16,7 @@ pub(crate) fn create_private_dir_all(path: &Path) -> Result<(), DiskError> {
 }
 
 /// Whether every user can add, replace and remove the entries of a directory.
-pub(crate) fn is_world_writable(dir: &Path) -> bool {
+pub fn is_world_writable(dir: &Path) -> bool {
     const OTHERS_WRITE: u32 = 0o002;
     dir.metadata().is_ok_and(|metadata| system::identity(&metadata).mode & OTHERS_WRITE != 0)
 }

@@ -15,7 +15,7 @@ const SHARED_MEMORY_DIR: &str = "/dev/shm";
 ///
 /// Never reads more than `max_size` + 1 bytes. Refuses pipes and devices, which someone could put
 /// in place of a file to make the read wait forever.
-pub(crate) fn read_capped(path: &Path, max_size: u64) -> Result<Vec<u8>, DiskError> {
+pub fn read_capped(path: &Path, max_size: u64) -> Result<Vec<u8>, DiskError> {
     read(path, max_size).map_err(DiskError::wrap("read", path))
 }
 
@@ -35,7 +35,7 @@ fn is_system_path(path: &Path) -> bool {
 
 /// Opens a file and limits reading to its reported size, so that size limits hold. A symlink may
 /// point to a system file, which reports no size and may never end.
-pub(crate) fn open_file(path: &Path) -> io::Result<io::Take<File>> {
+pub fn open_file(path: &Path) -> io::Result<io::Take<File>> {
     let metadata = checked_metadata(path)?;
     Ok(File::open(path)?.take(metadata.len()))
 }

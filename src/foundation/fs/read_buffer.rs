@@ -14,7 +14,7 @@ const PAGE_SIZE: usize = 4096;
 
 /// A buffer that starts at a page boundary.
 #[derive(Debug)]
-pub(crate) struct ReadBuffer {
+pub struct ReadBuffer {
     bytes: Vec<u8>,
     range: Range<usize>,
 }
@@ -22,9 +22,9 @@ pub(crate) struct ReadBuffer {
 impl ReadBuffer {
     /// The buffer size for hashing files: large enough to make system calls cheap, small enough to
     /// fit the processor's cache.
-    pub(crate) const DEFAULT_SIZE: usize = 64 << 10;
+    pub const DEFAULT_SIZE: usize = 64 << 10;
 
-    pub(crate) fn new(size: usize) -> Self {
+    pub fn new(size: usize) -> Self {
         let bytes = vec![0; size + PAGE_SIZE];
         // If the address cannot be determined, the buffer is not aligned, which is only slower.
         let start = bytes.as_ptr().align_offset(PAGE_SIZE).min(PAGE_SIZE);
@@ -52,7 +52,7 @@ impl ReadBuffer {
     }
 
     /// Adds the rest of `reader` to `hasher`.
-    pub(crate) fn hash(&mut self, reader: impl Read, hasher: &mut impl Digest) -> io::Result<()> {
+    pub fn hash(&mut self, reader: impl Read, hasher: &mut impl Digest) -> io::Result<()> {
         let update = |chunk: &[u8]| {
             hasher.update(chunk);
             Ok(())

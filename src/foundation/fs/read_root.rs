@@ -32,11 +32,11 @@ pub struct ReadRoot {
 
 /// The content of a file that was read through symlinks, which may lead outside the root.
 #[derive(Debug)]
-pub(crate) struct LinkedFile {
-    pub(crate) bytes: Vec<u8>,
+pub struct LinkedFile {
+    pub bytes: Vec<u8>,
     /// Why the file is not part of the checkout. Its values must then enter no request and no
     /// message.
-    pub(crate) outside: Option<ReadRootError>,
+    pub outside: Option<ReadRootError>,
 }
 
 /// Directories in which other programs and this one keep internal data, such as the packages of
@@ -54,7 +54,7 @@ const MANIFEST: &str = "modules.json";
 
 /// Why a [`ReadRoot`] does not read a path.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum ReadRootError {
+pub enum ReadRootError {
     #[error("it points to `{}`, outside `{}`", target.user_display(), read_root.user_display())]
     Outside { target: PathBuf, read_root: PathBuf },
     #[error("it points to `{}`, which may contain secrets", target.user_display())]
@@ -82,44 +82,44 @@ impl ReadRoot {
 
     /// A root for the user's own files. [`Self::read_following_links`] follows its symlinks
     /// anywhere.
-    pub(crate) fn for_checkout(dir: &Path) -> Self {
+    pub fn for_checkout(dir: &Path) -> Self {
         Self { is_checkout: true, ..Self::new(dir) }
     }
 
     /// Marks the root as a directory outside the repository that a configuration refers to.
     #[must_use]
-    pub(crate) fn external(self) -> Self {
+    pub fn external(self) -> Self {
         Self { is_external: true, ..self }
     }
 
     /// The same root, but reading a path in `texts` returns its text instead of the file. The paths
     /// must come from [`Self::resolve`].
     #[must_use]
-    pub(crate) fn with_overlay(self, texts: BTreeMap<PathBuf, String>) -> Self {
+    pub fn with_overlay(self, texts: BTreeMap<PathBuf, String>) -> Self {
         Self { overlay: (!texts.is_empty()).then(|| Arc::new(texts)), ..self }
     }
 
     /// Whether errors may quote lines of the file at `path`, which must be inside the root. A
     /// symlink is never quoted, because it may lead to a file with secret variables (promise 5).
-    pub(crate) fn may_quote(&self, path: &Path) -> bool {
+    pub fn may_quote(&self, path: &Path) -> bool {
         !self.is_external && !path.is_symlink()
     }
 
     /// The same root for downloaded files in it, whose symlinks must not lead outside.
     #[must_use]
-    pub(crate) fn into_confined(self) -> Self {
+    pub fn into_confined(self) -> Self {
         Self { is_checkout: false, ..self }
     }
 
     /// A root for a module's package. Its symlinks must not leave it, even to come back.
-    pub(crate) fn for_package(dir: &Path) -> Self {
+    pub fn for_package(dir: &Path) -> Self {
         let plain = Self::new(dir);
         Self { package: Some(plain.dir.clone()), ..plain }
     }
 
     /// The same root, confined, for a module in the package of `other`. Unchanged for `None`.
     #[must_use]
-    pub(crate) fn with_package_from(self, other: Option<&Self>) -> Self {
+    pub fn with_package_from(self, other: Option<&Self>) -> Self {
         match other {
             Some(other) => Self { package: other.package.clone(), ..self.into_confined() },
             None => self,
@@ -128,7 +128,7 @@ impl ReadRoot {
 
     /// Whether resolving `path` passes through a hidden name in the package. The tools leave these
     /// out of copies.
-    pub(crate) fn has_hidden_component(&self, path: &Path) -> bool {
+    pub fn has_hidden_component(&self, path: &Path) -> bool {
         let Some(package) = &self.package else {
             return false;
         };
@@ -159,25 +159,25 @@ impl ReadRoot {
     }
 
     /// The directory, with all symlinks resolved.
-    pub(crate) fn dir(&self) -> &Path {
+    pub fn dir(&self) -> &Path {
         &self.dir
     }
 
     /// Denies access to more directories. A relative path matches at any depth.
     #[must_use]
-    pub(crate) fn with_denied(mut self, denied: impl IntoIterator<Item = PathBuf>) -> Self {
+    pub fn with_denied(mut self, denied: impl IntoIterator<Item = PathBuf>) -> Self {
         self.denied.extend(denied);
         self
     }
 
     /// Replaces the denied directories with those of `other`.
     #[must_use]
-    pub(crate) fn with_denied_from(self, other: Self) -> Self {
+    pub fn with_denied_from(self, other: Self) -> Self {
         Self { denied: other.denied, ..self }
     }
 
     /// Whether a path from [`Self::resolve`] is in a directory with internal data.
-    pub(crate) fn is_denied(&self, target: &Path) -> bool {
+    pub fn is_denied(&self, target: &Path) -> bool {
         !self.denied_ancestors(target).is_empty()
     }
 
@@ -200,7 +200,7 @@ impl ReadRoot {
 
     /// Whether a path from [`Self::resolve`] is in a directory whose packages `install` may
     /// replace.
-    pub(crate) fn is_replaceable(&self, target: &Path) -> bool {
+    pub fn is_replaceable(&self, target: &Path) -> bool {
         let is_denied_path = self.denied_path_matcher();
         self.ancestors_inside(target).any(is_denied_path)
     }
@@ -230,7 +230,7 @@ impl ReadRoot {
 
     /// Whether the text of `path`, relative to `base`, stays inside. If so, only a link can lead
     /// outside.
-    pub(crate) fn contains_lexically(&self, base: &Path, path: &str) -> bool {
+    pub fn contains_lexically(&self, base: &Path, path: &str) -> bool {
         let mut resolved_path = Self::new(base).dir;
         for part in Path::new(path).components() {
             match part {
@@ -248,13 +248,13 @@ impl ReadRoot {
     }
 
     /// The part of `path` below the root. `path` must come from [`Self::resolve`].
-    pub(crate) fn relative_path<'p>(&self, path: &'p Path) -> &'p Path {
+    pub fn relative_path<'p>(&self, path: &'p Path) -> &'p Path {
         path.strip_prefix(&self.dir).unwrap_or(path)
     }
 
     /// Follows all links in `path`. Fails if the target is outside, or if a link leads to a state
     /// file or to a directory with internal data.
-    pub(crate) fn resolve(&self, path: &Path) -> Result<PathBuf, ReadRootError> {
+    pub fn resolve(&self, path: &Path) -> Result<PathBuf, ReadRootError> {
         let ResolvedPath { target, links, .. } = ResolvedPath::resolve(path)?;
 
         // Only a link or `..` can lead into a package that the path does not name.
@@ -299,7 +299,7 @@ impl ReadRoot {
     }
 
     /// Reads a file of at most `max_size` bytes. Fails if `path` leads outside.
-    pub(crate) fn read_capped(&self, path: &Path, max_size: u64) -> Result<Vec<u8>, ReadRootError> {
+    pub fn read_capped(&self, path: &Path, max_size: u64) -> Result<Vec<u8>, ReadRootError> {
         let path = self.resolve(path)?;
         match self.overlay.as_ref().and_then(|texts| texts.get(&path)) {
             Some(text) => Ok(text.clone().into_bytes()),
@@ -309,7 +309,7 @@ impl ReadRoot {
 
     /// Like [`Self::read_capped`], but follows the links of a checkout to any file, as the tools
     /// do.
-    pub(crate) fn read_following_links(
+    pub fn read_following_links(
         &self,
         path: &Path,
         max_size: u64,

@@ -16,18 +16,18 @@ const MAX_STEPS: usize = 1000;
 
 /// A path with its symlinks resolved. Parts that do not exist are taken as they are written.
 #[derive(Debug, Default)]
-pub(crate) struct ResolvedPath {
-    pub(crate) target: PathBuf,
+pub struct ResolvedPath {
+    pub target: PathBuf,
     /// The paths that symlinks pass through before the target: other symlinks, and directories that
     /// `..` leaves again.
     pub(crate) intermediate: Vec<PathBuf>,
     /// All links that are followed.
-    pub(crate) links: Vec<PathBuf>,
+    pub links: Vec<PathBuf>,
 }
 
 impl ResolvedPath {
     /// Fails if a symlink is in `/proc`, or if the symlinks loop or are too long.
-    pub(crate) fn resolve(path: &Path) -> io::Result<Self> {
+    pub fn resolve(path: &Path) -> io::Result<Self> {
         let path = std::path::absolute(path)?;
         if let Some(target) = canonicalize_without_links(&path).or_else(|| missing_entry(&path)) {
             return Ok(Self { target, ..Self::default() });
@@ -118,7 +118,7 @@ fn is_parent(part: &Path) -> bool {
 }
 
 /// Resolves the symlinks in `path`. Fails if the target is missing or a symlink is in `/proc`.
-pub(crate) fn real_path(path: &Path) -> io::Result<PathBuf> {
+pub fn real_path(path: &Path) -> io::Result<PathBuf> {
     let target = ResolvedPath::resolve(path)?.target;
     path.metadata().map(|_| target)
 }
@@ -126,7 +126,7 @@ pub(crate) fn real_path(path: &Path) -> io::Result<PathBuf> {
 /// Resolves the links in `path`, which is absolute or relative to `base`, as the tools do for the
 /// module manifest (facts/modules 3.2). The result uses `/`, and is relative unless `path` or one
 /// of its links is absolute. `base` itself is `.`.
-pub(crate) fn resolve_links(base: &Path, path: &str) -> io::Result<String> {
+pub fn resolve_links(base: &Path, path: &str) -> io::Result<String> {
     if canonicalize_without_links(&base.join(path)).is_some() {
         return Ok(to_slash_string(&crate::fs::normalize_path(Path::new(path))));
     }
@@ -141,7 +141,7 @@ pub(crate) fn resolve_links(base: &Path, path: &str) -> io::Result<String> {
 }
 
 /// The text of a path, with `/` between its parts. Except on Windows, `\` can be part of a name.
-pub(crate) fn to_slash_string(path: &Path) -> String {
+pub fn to_slash_string(path: &Path) -> String {
     path.to_string_lossy().replace(std::path::MAIN_SEPARATOR, "/")
 }
 

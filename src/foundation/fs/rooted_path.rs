@@ -45,13 +45,13 @@ impl RootedPath {
     /// this path as accessible as its root directory. Otherwise, a run with `sudo` would lock out
     /// the owner of the root directory.
     #[must_use]
-    pub(crate) fn inheriting_access(self) -> Self {
+    pub fn inheriting_access(self) -> Self {
         Self { inherits_access: true, ..self }
     }
 
     /// Applies [`Self::inheriting_access`] to a new file or directory. A failure is only logged,
     /// since some mounts have no owners.
-    pub(crate) fn pass_access_to(&self, created: &Path) {
+    pub fn pass_access_to(&self, created: &Path) {
         if self.inherits_access
             && let Err(error) = system::inherit_access(&self.root, created)
         {
@@ -64,7 +64,7 @@ impl RootedPath {
     }
 
     /// Creates a path from a file that the user specified. Its directory becomes the root.
-    pub(crate) fn from_file(file: &Path) -> Self {
+    pub fn from_file(file: &Path) -> Self {
         match (file.parent(), file.file_name()) {
             (Some(dir), Some(name)) => Self::new(dir).join(name),
             _ => Self::new(file),
@@ -87,36 +87,36 @@ impl RootedPath {
     }
 
     /// The trusted directory.
-    pub(crate) fn root(&self) -> &Path {
+    pub fn root(&self) -> &Path {
         &self.root
     }
 
     /// The plain path, without any check for links. Use it for reading that may follow links as the
     /// tools do, for arguments of git, and for messages. Write through it only right after a check.
-    pub(crate) fn unchecked(&self) -> &Path {
+    pub fn unchecked(&self) -> &Path {
         &self.path
     }
 
     /// The plain path, for writing to it or below it right away. Fails if any component below the
     /// root is a link.
-    pub(crate) fn checked(&self) -> Result<&Path, DiskError> {
+    pub fn checked(&self) -> Result<&Path, DiskError> {
         self.check_no_symlinks()?;
         Ok(&self.path)
     }
 
     /// The whole path, for logs.
-    pub(crate) fn display(&self) -> Display<'_> {
+    pub fn display(&self) -> Display<'_> {
         self.path.display()
     }
 
     /// The last component, unless it is `..`.
-    pub(crate) fn file_name(&self) -> Option<&OsStr> {
+    pub fn file_name(&self) -> Option<&OsStr> {
         self.path.file_name()
     }
 
     /// Creates a file that does not exist yet, in a directory that does. Fails if a parent below
     /// the root is a link.
-    pub(crate) fn create_new(&self) -> Result<File, DiskError> {
+    pub fn create_new(&self) -> Result<File, DiskError> {
         self.check_no_symlink_parents()?;
         File::create_new(&self.path).map_err(DiskError::wrap("create", &self.path))
     }
@@ -130,25 +130,25 @@ impl RootedPath {
 
     /// Creates a symbolic link to the directory `target`, in a directory that exists. Fails if a
     /// parent below the root is a link.
-    pub(crate) fn symlink_to_dir(&self, target: &Path) -> Result<(), DiskError> {
+    pub fn symlink_to_dir(&self, target: &Path) -> Result<(), DiskError> {
         self.check_no_symlink_parents()?;
         system::symlink_dir(target, &self.path)
             .map_err(DiskError::wrap("create a link at", &self.path))
     }
 
     /// Removes an empty directory. Fails if any component below the root is a link.
-    pub(crate) fn remove_empty_dir(&self) -> Result<(), DiskError> {
+    pub fn remove_empty_dir(&self) -> Result<(), DiskError> {
         fs::remove_dir(self.checked()?).map_err(DiskError::wrap("remove", &self.path))
     }
 
     /// Replaces the last component.
     #[must_use]
-    pub(crate) fn with_file_name(&self, name: impl AsRef<OsStr>) -> Self {
+    pub fn with_file_name(&self, name: impl AsRef<OsStr>) -> Self {
         self.with_path(self.path.with_file_name(name))
     }
 
     /// The parent directory; `None` for the root.
-    pub(crate) fn parent_dir(&self) -> Option<Self> {
+    pub fn parent_dir(&self) -> Option<Self> {
         if self.path == self.root {
             return None;
         }
@@ -158,7 +158,7 @@ impl RootedPath {
 
     /// Fails if there is a link or `..` between the root and the path. Does not check the last
     /// component.
-    pub(crate) fn check_no_symlink_parents(&self) -> Result<(), DiskError> {
+    pub fn check_no_symlink_parents(&self) -> Result<(), DiskError> {
         for dir in self.intermediate_dirs()? {
             // Nothing can be below a missing directory.
             if !exists_as_non_symlink(&dir)? {
@@ -169,19 +169,19 @@ impl RootedPath {
     }
 
     /// Whether the path exists. Fails if it or a parent below the root is a link.
-    pub(crate) fn checked_exists(&self) -> Result<bool, DiskError> {
+    pub fn checked_exists(&self) -> Result<bool, DiskError> {
         self.check_no_symlink_parents()?;
         exists_as_non_symlink(&self.path)
     }
 
     /// Whether the path exists, and neither it nor a parent below the root is a link. A link's
     /// target could be exchanged later.
-    pub(crate) fn exists_without_links(&self) -> bool {
+    pub fn exists_without_links(&self) -> bool {
         matches!(self.checked_exists(), Ok(true))
     }
 
     /// Fails if any component below the root is a link or `..`. The root itself may be a link.
-    pub(crate) fn check_no_symlinks(&self) -> Result<(), DiskError> {
+    pub fn check_no_symlinks(&self) -> Result<(), DiskError> {
         if self.path != self.root {
             self.checked_exists()?;
         }

@@ -78,7 +78,7 @@ impl SafePath {
     }
 
     /// The components, separated by `/`.
-    pub(crate) fn as_bytes(&self) -> &[u8] {
+    pub fn as_bytes(&self) -> &[u8] {
         &self.0
     }
 

@@ -13,7 +13,7 @@ const PROBE_LEN: u64 = 16 << 20;
 
 /// Whether the disk of `dir` is full. Writes a file, since the free space says nothing about quotas
 /// and inodes.
-pub(crate) fn is_disk_full(dir: &Path) -> bool {
+pub fn is_disk_full(dir: &Path) -> bool {
     write_probe(dir).is_err_and(|error| error.is_disk_full())
 }
 
@@ -25,6 +25,6 @@ fn write_probe(dir: &Path) -> Result<(), DiskError> {
 }
 
 /// Whether `dir`, which is absolute, is the root of a file system.
-pub(crate) fn is_mount_point(dir: &Path) -> bool {
+pub fn is_mount_point(dir: &Path) -> bool {
     dir.is_dir() && system::mount_point(dir) == dir
 }

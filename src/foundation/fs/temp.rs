@@ -48,7 +48,7 @@ impl TempFile {
 
     /// Like [`Self::create_beside`], but only this user can read the file until it is moved into
     /// place.
-    pub(crate) fn create_hidden_beside(target: &RootedPath) -> Result<Self, DiskError> {
+    pub fn create_hidden_beside(target: &RootedPath) -> Result<Self, DiskError> {
         target.create_parents()?;
 
         let dir = target.parent_dir();
@@ -58,7 +58,7 @@ impl TempFile {
     }
 
     /// Creates an empty file next to `target` that only its owner can read (mode 0600).
-    pub(crate) fn create_private_beside(target: &RootedPath) -> Result<Self, DiskError> {
+    pub fn create_private_beside(target: &RootedPath) -> Result<Self, DiskError> {
         target.check_no_symlink_parents()?;
         Self::create(parent_or_current_dir(target.unchecked()), ReadableBy::Owner)
     }
@@ -82,7 +82,7 @@ impl TempFile {
     }
 
     /// Removes the file, even if a later run could continue it.
-    pub(crate) fn discard(mut self) {
+    pub fn discard(mut self) {
         if let Some(partial_guard) = &mut self.partial_guard {
             partial_guard.discard();
         }
@@ -90,7 +90,7 @@ impl TempFile {
 
     /// Sets the size of the complete file in bytes. A partial download is only kept if that is at
     /// least 1 MiB.
-    pub(crate) fn set_total_size(&self, size: u64) {
+    pub fn set_total_size(&self, size: u64) {
         if let Some(partial_guard) = &self.partial_guard {
             partial_guard.set_total_size(size);
         }
@@ -101,13 +101,13 @@ impl TempFile {
         self.inner.path()
     }
 
-    pub(crate) fn file(&self) -> &File {
+    pub fn file(&self) -> &File {
         self.inner.as_file()
     }
 
     /// Starts to write the contents to disk in the background, so that [`Self::persist`] has less
     /// to wait for.
-    pub(crate) fn start_sync(&self) {
+    pub fn start_sync(&self) {
         let path = self.path().to_owned();
         // The system reports a failed write only once per open file. Syncing a separately opened
         // file leaves the error for `persist` to see.
@@ -117,13 +117,13 @@ impl TempFile {
     /// Syncs the file to disk, then renames it to `target` and replaces what is there.
     ///
     /// After a failure, the target is unchanged and the temporary file is removed.
-    pub(crate) fn persist(self, target: &RootedPath) -> Result<(), DiskError> {
+    pub fn persist(self, target: &RootedPath) -> Result<(), DiskError> {
         Self::persist_all(vec![(self, target)])
     }
 
     /// Like [`Self::persist`], but returns `false` and removes the file if `target` is a regular
     /// file. That is one atomic step on all file systems with exclusive renames or hard links.
-    pub(crate) fn persist_new(mut self, target: &RootedPath) -> Result<bool, DiskError> {
+    pub fn persist_new(mut self, target: &RootedPath) -> Result<bool, DiskError> {
         let path = target.unchecked();
         let dir = parent_or_current_dir(path);
         target.check_no_symlink_parents()?;
@@ -146,7 +146,7 @@ impl TempFile {
     }
 
     /// Like [`Self::persist`], for a file that need not survive a crash.
-    pub(crate) fn persist_unsynced(self, target: &RootedPath) -> Result<(), DiskError> {
+    pub fn persist_unsynced(self, target: &RootedPath) -> Result<(), DiskError> {
         target.check_no_symlink_parents()?;
         let renamed = self.inner.persist(system::extended_length(target.unchecked())).map(drop);
         renamed.map_err(|error| DiskError::wrap("replace", target.unchecked())(error.error))

@@ -20,13 +20,13 @@ pub(super) fn temp_builder() -> tempfile::Builder<'static, 'static> {
 
 /// Whether a path is one of our temporary files or partial downloads. The name alone is not enough,
 /// since a directory with such a name could hide files.
-pub(crate) fn is_temp_file(path: &Path) -> bool {
+pub fn is_temp_file(path: &Path) -> bool {
     is_temp_name(&path.file_name().unwrap_or_default().to_string_lossy())
         && path.symlink_metadata().is_ok_and(|metadata| metadata.is_file())
 }
 
 /// Whether `name` follows the naming scheme of temporary files or partial downloads.
-pub(crate) fn is_temp_name(name: &str) -> bool {
+pub fn is_temp_name(name: &str) -> bool {
     let Some(rest) = name.strip_prefix(TEMP_PREFIX) else {
         return false;
     };

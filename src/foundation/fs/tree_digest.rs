@@ -20,15 +20,15 @@ use crate::hash::{Sha256Digest, Sha256Hasher};
 
 /// The digest and size of a directory tree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct TreeDigest {
+pub struct TreeDigest {
     /// Identifies the tree.
-    pub(crate) digest: Sha256Digest,
+    pub digest: Sha256Digest,
     /// The total size of all files in bytes.
-    pub(crate) bytes: u64,
+    pub bytes: u64,
 }
 
 /// Hashes the tree below `dir`. Fails for pipes and devices, and beyond 8 GiB or 256 levels.
-pub(crate) fn hash_tree(dir: &Path) -> Result<TreeDigest, DiskError> {
+pub fn hash_tree(dir: &Path) -> Result<TreeDigest, DiskError> {
     let mut hasher = TreeHasher::new();
     for entry in walk(dir, TreeHasher::LIMITS) {
         hasher.add(&entry?, None)?;

@@ -8,11 +8,11 @@ use crate::fs::rooted_path::RootedPath;
 
 /// An entry of a directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct TreeEntry {
+pub struct TreeEntry {
     /// Has replacement characters if it is not Unicode.
-    pub(crate) name: String,
+    pub name: String,
     /// Relative to the root.
-    pub(crate) path: PathBuf,
+    pub path: PathBuf,
     pub(crate) kind: TreeEntryKind,
 }
 
@@ -29,7 +29,7 @@ pub(crate) enum TreeEntryKind {
 
 /// The type of an entry after following symlinks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum TargetKind {
+pub enum TargetKind {
     File,
     Directory,
     Missing,
@@ -37,17 +37,17 @@ pub(crate) enum TargetKind {
 
 impl TreeEntry {
     /// Whether it is a regular file, not a link.
-    pub(crate) fn is_file(&self) -> bool {
+    pub fn is_file(&self) -> bool {
         self.kind == TreeEntryKind::File
     }
 
     /// Whether it is a directory, not a link.
-    pub(crate) fn is_directory(&self) -> bool {
+    pub fn is_directory(&self) -> bool {
         self.kind == TreeEntryKind::Directory
     }
 
     /// The type of an entry after following symlinks.
-    pub(crate) fn target(&self) -> TargetKind {
+    pub fn target(&self) -> TargetKind {
         match self.kind {
             TreeEntryKind::File => TargetKind::File,
             TreeEntryKind::Directory => TargetKind::Directory,
@@ -58,7 +58,7 @@ impl TreeEntry {
 
 /// The entries of `dir` below `root`, sorted by name; empty if `dir` does not exist. The root has
 /// to exist. Blocks.
-pub(crate) fn dir_entries(root: &RootedPath, dir: &Path) -> Result<Vec<TreeEntry>, DiskError> {
+pub fn dir_entries(root: &RootedPath, dir: &Path) -> Result<Vec<TreeEntry>, DiskError> {
     let dir = root.join(dir);
     if dir != *root && !dir.checked_exists()? {
         return Ok(Vec::new());

@@ -71,7 +71,7 @@ pub(super) fn inherit_access(model: &Path, path: &Path) -> io::Result<()> {
 }
 
 /// The bytes that an ordinary user can still write to the file system of `dir`, if known.
-pub(crate) fn available_space(dir: &Path) -> Option<u64> {
+pub fn available_space(dir: &Path) -> Option<u64> {
     let status = rustix::fs::statvfs(dir).ok()?;
     Some(status.f_bavail.saturating_mul(status.f_frsize))
 }
@@ -158,7 +158,7 @@ pub(super) fn identity(metadata: &Metadata) -> Identity {
 
 /// An identifier of the directory `path`. A copy or a recreated directory gets another identifier.
 /// Adding files does not change it, if the file system records creation times.
-pub(crate) fn dir_identity(path: &Path) -> io::Result<String> {
+pub fn dir_identity(path: &Path) -> io::Result<String> {
     let metadata = path.symlink_metadata()?;
     // Inode numbers alone are reused at once.
     let (seconds, nanos) = creation_time(path).unwrap_or((metadata.ctime(), metadata.ctime_nsec()));
@@ -328,7 +328,7 @@ pub(super) fn mount_point(path: &Path) -> &Path {
 
 /// The absolute path, with all links followed.
 #[expect(clippy::disallowed_methods, reason = "this is the replacement")]
-pub(crate) fn canonicalize(path: impl AsRef<Path>) -> io::Result<PathBuf> {
+pub fn canonicalize(path: impl AsRef<Path>) -> io::Result<PathBuf> {
     let path = path.as_ref();
     canonicalize_without_links(path).map_or_else(|| path.canonicalize(), Ok)
 }

@@ -13,7 +13,7 @@ use crate::fs::walk::{WalkLimits, metadata, walk};
 /// program that runs from such a file is not disturbed.
 ///
 /// Follows no symlink, and skips `.git`, where git links files that never change.
-pub(crate) fn break_hard_links(dir: &RootedPath) -> Result<(), DiskError> {
+pub fn break_hard_links(dir: &RootedPath) -> Result<(), DiskError> {
     if !dir.exists_without_links() {
         return Ok(());
     }

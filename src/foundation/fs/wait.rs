@@ -12,10 +12,7 @@ pub(super) const POLLS_BEFORE_NOTICE: usize = 20;
 
 /// Runs the closures that `poll` returns on the blocking pool, until one returns a value or fails.
 /// Calls `on_wait` once if that takes longer than a second. Dropping the future ends the wait.
-pub(crate) async fn poll_until_ready<T, E, L>(
-    poll: impl Fn() -> L,
-    on_wait: impl FnOnce(),
-) -> Result<T, E>
+pub async fn poll_until_ready<T, E, L>(poll: impl Fn() -> L, on_wait: impl FnOnce()) -> Result<T, E>
 where
     T: Send + 'static,
     E: Send + 'static,

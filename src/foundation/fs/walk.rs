@@ -14,7 +14,7 @@ const MAX_OPEN: usize = 8;
 /// The limits of a [`walk`]. Exceeding one is an error for which [`DiskError::is_over_limit`]
 /// holds.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct WalkLimits {
+pub struct WalkLimits {
     /// The maximum number of components in a path below the root.
     pub(crate) depth: usize,
     /// The maximum number of files, directories and links.
@@ -32,18 +32,18 @@ impl Default for WalkLimits {
 /// its contents. `root` may be a symlink; symlinks below it are listed and never followed.
 ///
 /// The walk continues after an error, unless it has exceeded [`WalkLimits::entries`].
-pub(crate) fn walk(root: &Path, limits: WalkLimits) -> DirWalk {
+pub fn walk(root: &Path, limits: WalkLimits) -> DirWalk {
     DirWalk::new(root, limits, WalkDir::sort_by_file_name)
 }
 
 /// Like [`walk`], but in the order of the file system, so that no directory is held in memory.
-pub(crate) fn walk_unsorted(root: &Path, limits: WalkLimits) -> DirWalk {
+pub fn walk_unsorted(root: &Path, limits: WalkLimits) -> DirWalk {
     DirWalk::new(root, limits, std::convert::identity)
 }
 
 /// The iterator that [`walk`] returns.
 #[derive(Debug)]
-pub(crate) struct DirWalk {
+pub struct DirWalk {
     root: PathBuf,
     /// `None` after too many entries.
     entries: Option<walkdir::IntoIter>,
@@ -60,7 +60,7 @@ impl DirWalk {
 
     /// Leaves out `entry`, which must be the latest one: it is not entered, and does not count
     /// towards the limit.
-    pub(crate) fn exclude(&mut self, entry: &DirEntry) {
+    pub fn exclude(&mut self, entry: &DirEntry) {
         self.count = self.count.saturating_sub(1);
         if entry.file_type().is_dir()
             && let Some(entries) = &mut self.entries

@@ -44,7 +44,7 @@ pub(super) fn inherit_access(_model: &Path, _path: &Path) -> io::Result<()> {
 }
 
 /// The standard library has no function for this.
-pub(crate) fn available_space(_dir: &Path) -> Option<u64> {
+pub fn available_space(_dir: &Path) -> Option<u64> {
     None
 }
 
@@ -125,7 +125,7 @@ pub(super) fn identity(metadata: &Metadata) -> Identity {
 }
 
 /// The time of creation is not enough: NTFS passes it on to a new entry of the same name.
-pub(crate) fn dir_identity(path: &Path) -> io::Result<String> {
+pub fn dir_identity(path: &Path) -> io::Result<String> {
     let metadata = path.symlink_metadata()?;
     Ok(format!("{} {}", metadata.creation_time(), metadata.last_write_time()))
 }
@@ -213,7 +213,7 @@ pub(crate) fn name_to_bytes(name: &OsStr) -> Option<&[u8]> {
 /// Without the prefix `\\?\` of the standard library: `git` does not understand it, and such a path
 /// does not start with the plain path of its parent.
 #[expect(clippy::disallowed_methods, reason = "this is the replacement")]
-pub(crate) fn canonicalize(path: impl AsRef<Path>) -> io::Result<PathBuf> {
+pub fn canonicalize(path: impl AsRef<Path>) -> io::Result<PathBuf> {
     let path = path.as_ref().canonicalize()?;
     let Some(text) = path.to_str() else { return Ok(path) };
 

@@ -16,12 +16,12 @@ use crate::fs::temp::TempFile;
 /// followed.
 ///
 /// After a failure, the old file is unchanged.
-pub(crate) fn write_atomically(path: &RootedPath, bytes: &[u8]) -> Result<(), DiskError> {
+pub fn write_atomically(path: &RootedPath, bytes: &[u8]) -> Result<(), DiskError> {
     write_all_atomically(&[(path.clone(), bytes)])
 }
 
 /// Writes several files, each atomically, which is much faster than one after the other.
-pub(crate) fn write_all_atomically(files: &[(RootedPath, &[u8])]) -> Result<(), DiskError> {
+pub fn write_all_atomically(files: &[(RootedPath, &[u8])]) -> Result<(), DiskError> {
     let written = files.iter().map(|(path, bytes)| {
         let mut temp = TempFile::create_beside(path)?;
         if let Some(old) = existing_file(path) {
@@ -43,7 +43,7 @@ fn existing_file(path: &RootedPath) -> Option<Metadata> {
 
 /// Like [`write_atomically`], but only the owner can read the file (mode 0600). Used for
 /// credentials.
-pub(crate) fn write_atomically_private(path: &RootedPath, bytes: &[u8]) -> Result<(), DiskError> {
+pub fn write_atomically_private(path: &RootedPath, bytes: &[u8]) -> Result<(), DiskError> {
     let mut temp = TempFile::create_private_beside(path)?;
     if let Some(old) = existing_file(path) {
         system::copy_owner(&old, temp.file());

@@ -13,6 +13,6 @@ mod package_identity;
 
 pub use digest::Sha256Digest;
 pub use hasher::Sha256Hasher;
-pub(crate) use module_hash::ModuleHash;
+pub use module_hash::ModuleHash;
 pub use package_hash::{HashScheme, PackageHash};
-pub(crate) use package_identity::{CommitId, CommitIdError, PackageIdentity};
+pub use package_identity::{CommitId, CommitIdError, PackageIdentity};

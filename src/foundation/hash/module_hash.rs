@@ -5,24 +5,21 @@ use crate::hash::package_hash::PackageHash;
 /// The `h1:` hashes of a package's files. The tools omit hidden files when they copy a package to
 /// use it a second time (facts/modules 3.3), so an installed copy may only match the first hash.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct ModuleHash {
+pub struct ModuleHash {
     /// The hash of all files that are not hidden.
-    pub(crate) visible: PackageHash,
+    pub visible: PackageHash,
     /// The hash of all files except those of git. Equal to `visible` if no file is hidden.
-    pub(crate) all: PackageHash,
+    pub all: PackageHash,
 }
 
 impl ModuleHash {
     /// Whether `copy` has the same files, or only lacks the hidden ones.
-    pub(crate) fn matches_copy(&self, copy: &Self) -> bool {
+    pub fn matches_copy(&self, copy: &Self) -> bool {
         copy == self || (copy.visible == self.visible && copy.all == copy.visible)
     }
 
     /// The hashes in which two packages differ, for messages.
-    pub(crate) fn differing_hashes<'h>(
-        &'h self,
-        other: &'h Self,
-    ) -> (&'h PackageHash, &'h PackageHash) {
+    pub fn differing_hashes<'h>(&'h self, other: &'h Self) -> (&'h PackageHash, &'h PackageHash) {
         if self.visible == other.visible {
             (&self.all, &other.all)
         } else {

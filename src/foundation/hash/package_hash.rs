@@ -17,7 +17,7 @@ use crate::hash::digest::Sha256Digest;
 /// # Examples
 ///
 /// ```
-/// use provender::hash::{HashScheme, PackageHash, Sha256Digest};
+/// use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
 ///
 /// let digest = Sha256Digest::compute(b"the bytes of a zip file");
 /// assert_eq!(PackageHash::zh(digest).to_string(), format!("zh:{digest}"));
@@ -62,7 +62,7 @@ impl PackageHash {
 
     /// Whether the value is well-formed: the base64 of 32 bytes for `h1:`, 64 lower-case hex digits
     /// for `zh:`. Always true for unknown schemes.
-    pub(crate) fn is_well_formed(&self) -> bool {
+    pub fn is_well_formed(&self) -> bool {
         let value = self.0.split_once(':').map_or("", |(_, value)| value);
         match self.scheme() {
             HashScheme::H1 => STANDARD.decode(value).is_ok_and(|bytes| bytes.len() == 32),

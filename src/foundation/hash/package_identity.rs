@@ -28,7 +28,7 @@ pub struct CommitIdError(pub(crate) String);
 
 impl PackageIdentity {
     /// The commit, for a package from a repository.
-    pub(crate) fn commit(&self) -> Option<&CommitId> {
+    pub fn commit(&self) -> Option<&CommitId> {
         match self {
             Self::Commit(commit) => Some(commit),
             Self::Archive(_) | Self::Directory => None,

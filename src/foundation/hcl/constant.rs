@@ -7,11 +7,11 @@ use crate::hcl::lexer::SyntaxError;
 use crate::hcl::number::Number;
 
 /// The maximum depth at which lists and objects in an argument are read.
-pub(crate) const MAX_VALUE_DEPTH: usize = 32;
+pub const MAX_VALUE_DEPTH: usize = 32;
 
 /// A value as far as it is known without evaluating anything but constants.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Constant {
+pub enum Constant {
     Null,
     Bool(bool),
     /// A number as the tools print it.
@@ -29,22 +29,22 @@ pub(crate) enum Constant {
 
 impl Constant {
     /// Evaluates `expression` as far as it is constant.
-    pub(crate) fn evaluate(expression: &Expression) -> Self {
+    pub fn evaluate(expression: &Expression) -> Self {
         evaluate_at(expression, 0)
     }
 
     /// Evaluates a string in the JSON syntax as a template.
-    pub(crate) fn from_template(text: &str) -> Self {
+    pub fn from_template(text: &str) -> Self {
         evaluate_text(text, crate::hcl::parser::parse_template)
     }
 
     /// A reference written as a string in the JSON syntax, e.g. `"aws.west"`.
-    pub(crate) fn from_reference(text: &str) -> Self {
+    pub fn from_reference(text: &str) -> Self {
         evaluate_text(text, crate::hcl::parser::parse_expression)
     }
 
     /// A constant as a string, converted as the tools do.
-    pub(crate) fn to_text(&self) -> Option<String> {
+    pub fn to_text(&self) -> Option<String> {
         match self {
             Self::String(text) | Self::Number(text) => Some(text.clone()),
             Self::Bool(value) => Some(value.to_string()),
@@ -56,7 +56,7 @@ impl Constant {
 
     /// The names in a reference to a provider, which may be a string. Here, keywords such as `true`
     /// are names too.
-    pub(crate) fn reference_names(&self) -> Option<Vec<String>> {
+    pub fn reference_names(&self) -> Option<Vec<String>> {
         match self {
             Self::Reference(names) => Some(names.clone()),
             Self::String(text) => Some(text.split('.').map(str::to_owned).collect()),
@@ -67,7 +67,7 @@ impl Constant {
     }
 
     /// The value if it is a boolean. Strings are not converted.
-    pub(crate) fn as_bool(&self) -> Option<bool> {
+    pub fn as_bool(&self) -> Option<bool> {
         if let Self::Bool(value) = self {
             return Some(*value);
         }

@@ -40,7 +40,7 @@ impl HclFileError {
     /// Removes the source snippets if the file is a symlink, which may lead to a file with secrets
     /// (promise 5).
     #[must_use]
-    pub(crate) fn without_snippets_if(self, is_link: bool) -> Self {
+    pub fn without_snippets_if(self, is_link: bool) -> Self {
         if !is_link {
             return self;
         }
@@ -71,11 +71,12 @@ pub struct HclMessage {
 }
 
 impl HclMessage {
-    pub(crate) fn with_hint(self, hint: impl Into<Hint>) -> Self {
+    #[must_use]
+    pub fn with_hint(self, hint: impl Into<Hint>) -> Self {
         Self { hints: vec![hint.into()], ..self }
     }
 
-    pub(crate) fn from_error(error: &impl Classify) -> Self {
+    pub fn from_error(error: &impl Classify) -> Self {
         Self { hints: error.hints(), ..with_causes(error).into() }
     }
 }
@@ -89,7 +90,7 @@ impl<T: Into<String>> From<T> for HclMessage {
 /// Scans `text` and decodes its body with `read`. Fails on a syntax error, or if `read` adds a
 /// problem. `conflict_hint` is shown for an unresolved merge conflict. Accepts a byte order mark,
 /// both kinds of line ends and comments.
-pub(crate) fn read_hcl_file<T: Send>(
+pub fn read_hcl_file<T: Send>(
     text: &str,
     conflict_hint: Hint,
     read: impl FnOnce(&Body<'_>, &mut HclDecoder) -> T + Send,
@@ -142,13 +143,13 @@ const MAX_PROBLEMS: usize = 100;
 
 /// Collects the problems in a text. The `parse_*` and `decode_*` methods add a problem for each
 /// value that they reject. Offsets are in bytes.
-pub(crate) struct HclDecoder {
+pub struct HclDecoder {
     source: SourceText,
     problems: Vec<HclProblem>,
 }
 
 impl HclDecoder {
-    pub(crate) fn add(&mut self, offset: usize, message: impl Into<HclMessage>) {
+    pub fn add(&mut self, offset: usize, message: impl Into<HclMessage>) {
         if self.problems.len() < MAX_PROBLEMS {
             let position = self.source.position(offset);
             let snippet = Some(self.source.snippet(position));
@@ -156,7 +157,8 @@ impl HclDecoder {
         }
     }
 
-    pub(crate) fn len(&self) -> usize {
+    /// The number of problems found so far.
+    pub fn count(&self) -> usize {
         self.problems.len()
     }
 
@@ -166,7 +168,7 @@ impl HclDecoder {
     }
 
     /// Parses the expression of an argument.
-    pub(crate) fn parse_expression(&mut self, argument: &Attribute<'_>) -> Option<Expression> {
+    pub fn parse_expression(&mut self, argument: &Attribute<'_>) -> Option<Expression> {
         let report = |error: SyntaxError| {
             self.add(argument.expression_offset + error.offset, syntax_message(error.message));
         };
@@ -174,7 +176,7 @@ impl HclDecoder {
     }
 
     /// Converts the constant `value` at `offset` to a string. `argument` is its name, for messages.
-    pub(crate) fn decode_string(
+    pub fn decode_string(
         &mut self,
         argument: &str,
         value: &Expression,
@@ -196,7 +198,7 @@ impl HclDecoder {
     }
 
     /// Converts an argument to a string, and parses that with `read`.
-    pub(crate) fn decode_value<T, R: Into<HclMessage>>(
+    pub fn decode_value<T, R: Into<HclMessage>>(
         &mut self,
         argument: &Attribute<'_>,
         read: impl FnOnce(&str) -> Result<T, R>,
@@ -222,10 +224,7 @@ impl HclDecoder {
     }
 
     /// The items of an argument that must be a list, with their offsets.
-    pub(crate) fn decode_list(
-        &mut self,
-        argument: &Attribute<'_>,
-    ) -> Option<Vec<(Expression, usize)>> {
+    pub fn decode_list(&mut self, argument: &Attribute<'_>) -> Option<Vec<(Expression, usize)>> {
         let offset = argument.expression_offset;
         let value = self.parse_expression(argument)?;
         let Expression::List(items) = value else {

@@ -69,43 +69,43 @@ pub enum TemplatePart {
 #[derive(Debug, Clone, PartialEq)]
 pub struct ForExpression {
     /// The name of each key or index.
-    pub(crate) key_name: Option<Box<str>>,
-    pub(crate) value_name: Box<str>,
-    pub(crate) collection: Expression,
+    pub key_name: Option<Box<str>>,
+    pub value_name: Box<str>,
+    pub collection: Expression,
     /// The key of each member, if the result is an object.
-    pub(crate) key: Option<Expression>,
+    pub key: Option<Expression>,
     /// The value of each member or element.
-    pub(crate) value: Expression,
+    pub value: Expression,
     /// Whether members with the same key are grouped into lists: `value...`.
-    pub(crate) is_grouped: bool,
+    pub is_grouped: bool,
     /// Selects the members or elements.
-    pub(crate) condition: Option<Expression>,
+    pub condition: Option<Expression>,
 }
 
 /// A splat. `each` is applied to every element of `source`, to which it refers as an
 /// [`Expression::Name`] with the name `*`.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Splat {
-    pub(crate) source: Expression,
-    pub(crate) each: Expression,
+    pub source: Expression,
+    pub each: Expression,
 }
 
 /// `name(arguments)`.
 #[derive(Debug, Clone, PartialEq)]
 pub struct FunctionCall {
     /// The name, which may have a namespace, e.g. `core::upper_bound`.
-    pub(crate) name: Box<str>,
-    pub(crate) arguments: Vec<Expression>,
+    pub name: Box<str>,
+    pub arguments: Vec<Expression>,
     /// Whether the last argument is a list of further arguments: `f(list...)`.
-    pub(crate) expands_last: bool,
+    pub expands_last: bool,
 }
 
 /// `condition ? then : otherwise`.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Conditional {
-    pub(crate) condition: Expression,
-    pub(crate) then: Expression,
-    pub(crate) otherwise: Expression,
+    pub condition: Expression,
+    pub then: Expression,
+    pub otherwise: Expression,
 }
 
 /// A prefix operator (HCL native syntax, "Operations").

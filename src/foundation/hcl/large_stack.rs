@@ -43,7 +43,7 @@ fn run_on_new_thread(work: Box<dyn FnOnce() + Send + '_>) -> io::Result<()> {
 
 /// Lets all calls of [`with_large_stack`] in `work` share one thread. If the thread cannot be
 /// started, `work` runs on the current thread, and those calls report the error.
-pub(crate) fn share_large_stack<T: Send>(mut work: impl FnMut() -> T + Send) -> T {
+pub fn share_large_stack<T: Send>(mut work: impl FnMut() -> T + Send) -> T {
     with_large_stack(&mut work).unwrap_or_else(|_| work())
 }
 

@@ -17,7 +17,7 @@ pub(crate) const MAX_DEPTH: usize = 200;
 pub struct SyntaxError {
     /// The byte offset of the problem.
     pub offset: usize,
-    pub(crate) message: &'static str,
+    pub message: &'static str,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -83,7 +83,7 @@ enum OpenDelimiter<'t> {
 }
 
 /// Decodes a file as UTF-8. Like the tools, accepts invalid bytes in comments only.
-pub(crate) fn decode(bytes: Vec<u8>) -> Option<String> {
+pub fn decode(bytes: Vec<u8>) -> Option<String> {
     let text = match String::from_utf8(bytes) {
         Ok(text) => return Some(text),
         Err(error) => String::from_utf8_lossy(error.as_bytes()).into_owned(),

@@ -7,11 +7,11 @@ use crate::hcl::lexer::{Lexer, TokenKind};
 use crate::hcl::structure::scan;
 
 /// The bytes of the expression of each argument in a file, by the line of its name, from 1.
-pub(crate) struct Arguments(BTreeMap<usize, Range<usize>>);
+pub struct Arguments(BTreeMap<usize, Range<usize>>);
 
 impl Arguments {
     /// An invalid file has no arguments. `file` may start with a byte order mark.
-    pub(crate) fn scan(file: &str) -> Self {
+    pub fn scan(file: &str) -> Self {
         let text = file.strip_prefix('\u{feff}').unwrap_or(file);
         let line_ends: Vec<usize> = text.match_indices('\n').map(|(offset, _)| offset).collect();
 
@@ -33,7 +33,7 @@ impl Arguments {
 
     /// The byte ranges of the literal text in the argument on `line`. The argument must be a quoted
     /// template or an object of quoted templates. Text inside `${…}` is left out.
-    pub(crate) fn literals(&self, file: &str, line: usize) -> Option<Vec<Range<usize>>> {
+    pub fn literals(&self, file: &str, line: usize) -> Option<Vec<Range<usize>>> {
         let range = self.0.get(&line)?;
         let expression = &file[range.clone()];
         let depth = ['"', '{'].iter().position(|start| expression.starts_with(*start))? + 1;
@@ -53,14 +53,14 @@ impl Arguments {
 
     /// The rest of the line after the argument in `line`. The syntax allows only comments there, and
     /// the brace of a block with one line.
-    pub(crate) fn comment(&self, file: &str, line: usize) -> Option<Range<usize>> {
+    pub fn comment(&self, file: &str, line: usize) -> Option<Range<usize>> {
         let start = self.0.get(&line)?.end;
         Some(start..start + file[start..].lines().next()?.len())
     }
 }
 
 /// The comments and blank lines before the first block or argument.
-pub(crate) fn leading_comments(text: &str) -> &str {
+pub fn leading_comments(text: &str) -> &str {
     let mut lexer = Lexer::new(text);
     loop {
         match lexer.next_token() {

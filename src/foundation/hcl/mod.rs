@@ -20,28 +20,25 @@ pub mod structure;
 mod template;
 pub mod v1;
 
-pub(crate) use constant::{Constant, MAX_VALUE_DEPTH};
-pub use decoder::HclFileError;
-pub(crate) use decoder::{HclDecoder, HclMessage, HclProblem, read_hcl_file};
-pub(crate) use expression::{
+pub use constant::{Constant, MAX_VALUE_DEPTH};
+pub use decoder::{HclDecoder, HclFileError, HclMessage, HclProblem, read_hcl_file};
+pub use expression::{
     BinaryOperator, Conditional, Expression, ForExpression, FunctionCall, Splat, TemplatePart,
     UnaryOperator,
 };
-pub(crate) use large_stack::share_large_stack;
-pub use large_stack::with_large_stack;
-pub use lexer::SyntaxError;
-pub(crate) use lexer::decode;
-pub(crate) use literal::{Arguments, leading_comments};
-pub(crate) use number::{Number, may_be_number};
-pub(crate) use parallel::parallel_map;
+pub use large_stack::{share_large_stack, with_large_stack};
+pub use lexer::{SyntaxError, decode};
+pub use literal::{Arguments, leading_comments};
+pub use number::{Number, may_be_number};
+pub use parallel::parallel_map;
 pub use parser::{parse_expression, parse_template};
-pub use structure::scan;
-pub(crate) use structure::{Attribute, Block, list_item_offsets};
+pub(crate) use structure::list_item_offsets;
+pub use structure::{Attribute, Block, scan};
 
 /// The maximum size in bytes of one expression, and of a file that is parsed completely. Parsing may
 /// take about 50 times as much memory.
-pub(crate) const MAX_HCL_BYTES: u64 = 2 << 20;
+pub const MAX_HCL_BYTES: u64 = 2 << 20;
 
 /// The maximum size in bytes of a configuration or variables file, in either syntax. Importers and
 /// generators write large ones.
-pub(crate) const MAX_CONFIG_BYTES: u64 = 64 << 20;
+pub const MAX_CONFIG_BYTES: u64 = 64 << 20;

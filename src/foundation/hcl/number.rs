@@ -19,13 +19,13 @@ const MAX_LEN: usize = 100;
 /// A fixed-point number, stored as a multiple of its last decimal place. The `checked_*` methods
 /// return `None` if the result in the tools may be rounded or negative zero.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Number(i128);
+pub struct Number(i128);
 
 impl Number {
-    pub(crate) const ZERO: Self = Self(0);
+    pub const ZERO: Self = Self(0);
 
     /// Parses a number. Returns `None` if the text is not a number or is too long.
-    pub(crate) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         if text.len() > MAX_LEN {
             return None;
         }
@@ -57,20 +57,20 @@ impl Number {
         number.to_binary().map(|_| number)
     }
 
-    pub(crate) fn checked_add(self, other: Self) -> Option<Self> {
+    pub fn checked_add(self, other: Self) -> Option<Self> {
         Self::from_binary(self.to_binary()? + other.to_binary()?)
     }
 
-    pub(crate) fn checked_sub(self, other: Self) -> Option<Self> {
+    pub fn checked_sub(self, other: Self) -> Option<Self> {
         Self::from_binary(self.to_binary()? - other.to_binary()?)
     }
 
-    pub(crate) fn checked_mul(self, other: Self) -> Option<Self> {
+    pub fn checked_mul(self, other: Self) -> Option<Self> {
         let product = self.to_binary()?.checked_mul(other.to_binary()?)?;
         Self::quotient(product, 1 << DECIMALS, self.0 < 0 || other.0 < 0)
     }
 
-    pub(crate) fn checked_div(self, other: Self) -> Option<Self> {
+    pub fn checked_div(self, other: Self) -> Option<Self> {
         let dividend = self.to_binary()?.checked_mul(1 << DECIMALS)?;
         Self::quotient(dividend, other.to_binary()?, other.0 < 0)
     }
@@ -85,7 +85,7 @@ impl Number {
         Self::from_binary(dividend / divisor)
     }
 
-    pub(crate) fn checked_rem(self, other: Self) -> Option<Self> {
+    pub fn checked_rem(self, other: Self) -> Option<Self> {
         let dividend = self.to_binary()?;
         // The tools multiply the quotient back, which must be exact too.
         let is_exact = dividend.unsigned_abs() < 1 << 53;
@@ -96,24 +96,27 @@ impl Number {
         Self::from_binary(dividend.checked_rem(other.to_binary()?)?)
     }
 
-    pub(crate) fn checked_neg(self) -> Option<Self> {
+    pub fn checked_neg(self) -> Option<Self> {
         (self.0 != 0).then_some(Self(-self.0))
     }
 
-    pub(crate) fn floor(self) -> Self {
+    #[must_use]
+    pub fn floor(self) -> Self {
         Self(self.0 - self.0.rem_euclid(ONE))
     }
 
-    pub(crate) fn ceil(self) -> Self {
+    #[must_use]
+    pub fn ceil(self) -> Self {
         Self(-Self(-self.0).floor().0)
     }
 
-    pub(crate) fn abs(self) -> Self {
+    #[must_use]
+    pub fn abs(self) -> Self {
         Self(self.0.abs())
     }
 
     /// The number with exactly `count` decimal places, or `None` if it has more.
-    pub(crate) fn format_decimals(self, count: usize) -> Option<String> {
+    pub fn format_decimals(self, count: usize) -> Option<String> {
         let text = self.to_string();
         let (integer, fraction) = text.split_once('.').unwrap_or((&text, ""));
         if fraction.len() > count || count > MAX_LEN {
@@ -129,11 +132,11 @@ impl Number {
     }
 
     /// The number as an integer, if it is one.
-    pub(crate) fn as_integer(self) -> Option<i128> {
+    pub fn as_integer(self) -> Option<i128> {
         (self.0 % ONE == 0).then_some(self.0 / ONE)
     }
 
-    pub(crate) fn from_integer(integer: i128) -> Option<Self> {
+    pub fn from_integer(integer: i128) -> Option<Self> {
         let number = integer.checked_mul(ONE)?;
         (number.unsigned_abs() <= MAX_MAGNITUDE).then_some(Self(number))
     }
@@ -165,7 +168,7 @@ impl fmt::Display for Number {
 
 /// Whether the tools may read a text as a number. They accept more forms than [`Number`], such as
 /// `1p3`. Only the start of a long text is read.
-pub(crate) fn may_be_number(text: &str) -> bool {
+pub fn may_be_number(text: &str) -> bool {
     let is_digit = |byte: u8| byte.is_ascii_digit();
     let is_part = |byte: u8| is_digit(byte) || b"+-.eEpP".contains(&byte);
 

@@ -26,7 +26,7 @@ pub struct Attribute<'t> {
     /// The text of the expression, for [`parse_expression`](crate::hcl::parser::parse_expression).
     pub expression: &'t str,
     /// The byte offset of the expression.
-    pub(crate) expression_offset: usize,
+    pub expression_offset: usize,
 }
 
 /// `kind "label" { … }`.
@@ -39,11 +39,11 @@ pub struct Block<'t> {
     /// The byte offset of its start.
     pub offset: usize,
     /// The byte offset of the token after its type.
-    pub(crate) labels_offset: usize,
+    pub labels_offset: usize,
     /// What is between the braces.
     pub body: Body<'t>,
     /// The whole block, from its type to its `}`.
-    pub(crate) text: &'t str,
+    pub text: &'t str,
 }
 
 /// Parses the structure of a file, and stops at the first syntax error. Expressions are only

@@ -13,7 +13,7 @@
 mod case_insensitive;
 mod tree;
 
-pub(crate) use tree::{JsonTree, JsonTreeError, json_members};
+pub use tree::{JsonTree, JsonTreeError, json_members};
 
 use serde::de::{DeserializeOwned, Error as _};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -27,7 +27,7 @@ use crate::secret::RedactedUrl;
 use crate::version::{ModuleVersion, Version};
 
 /// Reads a document that is a single JSON value.
-pub(crate) fn from_slice<'de, T: Deserialize<'de>>(document: &'de [u8]) -> Result<T, JsonError> {
+pub fn from_slice<'de, T: Deserialize<'de>>(document: &'de [u8]) -> Result<T, JsonError> {
     let (value, mut parser) = read(document)?;
     parser.end().map_err(JsonError::Syntax)?;
     Ok(value)
@@ -35,9 +35,7 @@ pub(crate) fn from_slice<'de, T: Deserialize<'de>>(document: &'de [u8]) -> Resul
 
 /// Reads the first JSON value and ignores what follows, as the tools do with the responses of
 /// registries and mirrors (facts/providers 2.5, 8.5).
-pub(crate) fn from_first_value<'de, T: Deserialize<'de>>(
-    document: &'de [u8],
-) -> Result<T, JsonError> {
+pub fn from_first_value<'de, T: Deserialize<'de>>(document: &'de [u8]) -> Result<T, JsonError> {
     read(document).map(|(value, _)| value)
 }
 
@@ -84,7 +82,7 @@ pub(super) fn truncate(text: &impl ToString) -> String {
 }
 
 /// For `deserialize_with`: reads `null` as the default value, as Go does.
-pub(crate) fn null_as_default<'de, D, T>(deserializer: D) -> Result<T, D::Error>
+pub fn null_as_default<'de, D, T>(deserializer: D) -> Result<T, D::Error>
 where
     D: Deserializer<'de>,
     T: Deserialize<'de> + Default,
@@ -93,7 +91,7 @@ where
 }
 
 /// For `deserialize_with`: reads any invalid value as `None`, where the tools ignore it too.
-pub(crate) fn invalid_as_none<'de, D, T>(deserializer: D) -> Result<Option<T>, D::Error>
+pub fn invalid_as_none<'de, D, T>(deserializer: D) -> Result<Option<T>, D::Error>
 where
     D: Deserializer<'de>,
     T: DeserializeOwned,
@@ -107,7 +105,7 @@ where
 /// # Panics
 ///
 /// If `value` has a map whose keys are not strings.
-pub(crate) fn to_go_string(value: &(impl Serialize + ?Sized)) -> String {
+pub fn to_go_string(value: &(impl Serialize + ?Sized)) -> String {
     let plain = serde_json::to_string(value).expect("keys are strings");
 
     let mut escaped = String::with_capacity(plain.len());
@@ -154,7 +152,6 @@ serde_as_string!(CommitId, ModuleVersion, Version, PackageHash, Platform, Sha256
 
 /// Why a JSON document cannot be used.
 #[derive(Debug, thiserror::Error)]
-#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum JsonError {
     #[error("the document is empty")]
     Empty,
@@ -177,7 +174,7 @@ pub enum JsonError {
 
 impl JsonError {
     /// The error for the value at `path`. Long texts are cut.
-    pub(crate) fn invalid(path: &str, reason: &impl ToString) -> Self {
+    pub fn invalid(path: &str, reason: &impl ToString) -> Self {
         Self::Invalid { path: truncate(&path), source: truncate(reason).into() }
     }
 }

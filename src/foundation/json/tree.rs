@@ -17,7 +17,7 @@ const MAX_DEPTH: usize = 64;
 
 /// A value that keeps its original spelling where it matters.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum JsonTree {
+pub enum JsonTree {
     /// A number, `true`, `false` or `null`, as written.
     Literal(String),
     String(String),
@@ -28,7 +28,7 @@ pub(crate) enum JsonTree {
 
 /// Why a text cannot be parsed into a tree.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum JsonTreeError {
+pub enum JsonTreeError {
     /// The text is not JSON, or there is more text after the first value.
     #[error(transparent)]
     Syntax(#[from] serde_json::Error),
@@ -45,12 +45,12 @@ enum DuplicateKeys {
 
 impl JsonTree {
     /// Parses the only value in `text`.
-    pub(crate) fn parse(text: &[u8]) -> Result<Self, JsonTreeError> {
+    pub fn parse(text: &[u8]) -> Result<Self, JsonTreeError> {
         Self::read(text, DuplicateKeys::LastWins)
     }
 
     /// Like [`Self::parse`], but refuses repeated names.
-    pub(crate) fn parse_unambiguous(text: &[u8]) -> Result<Self, JsonTreeError> {
+    pub fn parse_unambiguous(text: &[u8]) -> Result<Self, JsonTreeError> {
         Self::read(text, DuplicateKeys::Reject)
     }
 
@@ -93,7 +93,7 @@ impl JsonTree {
     }
 
     /// Prints the value, indented by two spaces and without a final line break.
-    pub(crate) fn render(&self) -> String {
+    pub fn render(&self) -> String {
         let mut out = String::new();
         self.print(&mut out, 0);
         out
@@ -144,7 +144,7 @@ fn print_all<T>(
 }
 
 /// The members of the object in `text`, in order and with repeated keys. Values stay unparsed.
-pub(crate) fn json_members(text: &[u8]) -> Result<Vec<(String, &RawValue)>, serde_json::Error> {
+pub fn json_members(text: &[u8]) -> Result<Vec<(String, &RawValue)>, serde_json::Error> {
     serde_json::Deserializer::from_slice(text).deserialize_map(MembersVisitor)
 }
 

@@ -9,14 +9,14 @@ use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 static HAS_COMMAND: AtomicBool = AtomicBool::new(false);
 
 /// Whether signals are meant for the user's command. This process must then wait for it.
-pub(crate) fn has_foreground_command() -> bool {
+pub fn has_foreground_command() -> bool {
     HAS_COMMAND.load(Ordering::Relaxed)
 }
 
 /// Runs `command`, calls `after`, and ends this process with the command's exit code or signal.
 /// Returns only if the command cannot start.
 #[expect(clippy::exit, reason = "an exit code has more than 8 bits on Windows")]
-pub(crate) fn run_and_exit(mut command: Command, after: impl FnOnce(ExitStatus)) -> Diagnostic {
+pub fn run_and_exit(mut command: Command, after: impl FnOnce(ExitStatus)) -> Diagnostic {
     HAS_COMMAND.store(true, Ordering::Relaxed);
     let status = match run(&mut command) {
         Ok(status) => status,

@@ -14,7 +14,7 @@ use std::io;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::process::{Child, Command};
 
-pub(crate) use foreground::{has_foreground_command, run_and_exit};
+pub use foreground::{has_foreground_command, run_and_exit};
 
 use crate::diagnostic::{Diagnostic, ExitCode};
 
@@ -27,26 +27,26 @@ fn running() -> MutexGuard<'static, Option<BTreeSet<u32>>> {
 
 /// Makes the first Ctrl-C or SIGTERM wait until the guard is dropped, for writes that belong
 /// together. The code that handles the signal takes a guard, too, so that no such writes begin.
-pub(crate) async fn defer_interruption() -> tokio::sync::MutexGuard<'static, ()> {
+pub async fn defer_interruption() -> tokio::sync::MutexGuard<'static, ()> {
     static WRITING: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
     WRITING.lock().await
 }
 
 /// Kills all child processes and their descendants, and makes later spawns fail. Call it at exit,
 /// when threads may still wait for some of them.
-pub(crate) fn kill_all() {
+pub fn kill_all() {
     running().take().into_iter().flatten().for_each(kill_group);
 }
 
 /// A command for [`replace_with`] or [`run_and_exit`].
 #[expect(clippy::disallowed_methods, reason = "the user names the program (promise 1)")]
-pub(crate) fn user_command(program: &OsStr) -> std::process::Command {
+pub fn user_command(program: &OsStr) -> std::process::Command {
     std::process::Command::new(program)
 }
 
 /// Runs `command` in place of this process. Returns only if it cannot start.
 #[cfg(unix)]
-pub(crate) fn replace_with(mut command: std::process::Command) -> Diagnostic {
+pub fn replace_with(mut command: std::process::Command) -> Diagnostic {
     let error = std::os::unix::process::CommandExt::exec(&mut command);
     foreground::start_error(&command, &error)
 }
@@ -58,7 +58,7 @@ pub(crate) fn replace_with(command: std::process::Command) -> Diagnostic {
 }
 
 /// The path of this program.
-pub(crate) fn current_program() -> Result<std::path::PathBuf, Diagnostic> {
+pub fn current_program() -> Result<std::path::PathBuf, Diagnostic> {
     std::env::current_exe().map_err(|error| {
         ExitCode::Local.error("cannot determine the path of this program").caused_by(&error)
     })
@@ -67,20 +67,20 @@ pub(crate) fn current_program() -> Result<std::path::PathBuf, Diagnostic> {
 /// A child process and its descendants. Dropping it kills all of them if the process is still
 /// running.
 #[derive(Debug)]
-pub(crate) struct ProcessTree {
-    pub(crate) child: Child,
+pub struct ProcessTree {
+    pub child: Child,
     group: Option<u32>,
 }
 
 impl ProcessTree {
     /// Starts `command` in its own process group.
-    pub(crate) fn spawn(command: &mut Command) -> io::Result<Self> {
+    pub fn spawn(command: &mut Command) -> io::Result<Self> {
         own_group(command);
         Self::spawn_in_foreground(command)
     }
 
     /// Starts `command` in the process group of this program, so that it can use the terminal.
-    pub(crate) fn spawn_in_foreground(command: &mut Command) -> io::Result<Self> {
+    pub fn spawn_in_foreground(command: &mut Command) -> io::Result<Self> {
         let mut running = running();
         let running = running.as_mut().ok_or(io::ErrorKind::Interrupted)?;
 

@@ -15,7 +15,7 @@ static KNOWN_SECRETS: RwLock<BTreeSet<String>> = RwLock::new(BTreeSet::new());
 impl Secret {
     /// Masks this secret in all later output if `data` contains it. A short secret could be part
     /// of any text by chance, and is left alone.
-    pub(crate) fn register_if_in(&self, data: &[u8]) {
+    pub fn register_if_in(&self, data: &[u8]) {
         if !self.is_short() && self.redact_bytes(data.to_vec()) != data {
             register([self, &self.form_encoded()].map(|form| form.expose().to_owned()));
         }
@@ -24,12 +24,12 @@ impl Secret {
 
 /// Masks the tokens in the path of a configured URL in all later output. Some repository managers
 /// expect them there.
-pub(crate) fn register_path_tokens(url: &Url) {
+pub fn register_path_tokens(url: &Url) {
     register(find_tokens(url.path()).map(str::to_owned));
 }
 
 /// Masks the known secrets in a text.
-pub(crate) fn redact_known_secrets(text: &str) -> String {
+pub fn redact_known_secrets(text: &str) -> String {
     let known = KNOWN_SECRETS.read();
     let ranges = known.iter().flat_map(|secret| Secret::new(secret).find_ranges(text)).collect();
     redact_ranges(text, ranges)
@@ -37,7 +37,7 @@ pub(crate) fn redact_known_secrets(text: &str) -> String {
 
 /// At most `length` characters of untrusted text, for a message. A secret is masked before the cut,
 /// since its start alone would not be recognised.
-pub(crate) fn excerpt(text: &str, length: usize) -> String {
+pub fn excerpt(text: &str, length: usize) -> String {
     let text = redact_known_secrets(text);
     match text.char_indices().nth(length) {
         Some((end, _)) => format!("{}…", &text[..end]),

@@ -10,9 +10,8 @@ mod redacted_url;
 mod sanitize;
 mod value;
 
-pub(crate) use known::{excerpt, redact_known_secrets, register_path_tokens};
-pub(crate) use redact::{redact, redact_url};
+pub use known::{excerpt, redact_known_secrets, register_path_tokens};
+pub use redact::{redact, redact_url};
 pub use redacted_url::RedactedUrl;
-pub(crate) use sanitize::sanitize_server_text;
-pub use value::Secret;
-pub(crate) use value::{looks_like_token, redact_ranges};
+pub use sanitize::sanitize_server_text;
+pub use value::{Secret, looks_like_token, redact_ranges};

@@ -39,7 +39,7 @@ const MIN_BYTE_LIST_LEN: usize = 100;
 
 /// Masks the secrets of all URLs in a text, e.g. the output of another program, known secrets, and
 /// quoted bytes.
-pub(crate) fn redact(text: &str) -> String {
+pub fn redact(text: &str) -> String {
     let text = redact_urls(&redact_known_secrets(text));
 
     let mut parts = text.split('[');
@@ -80,7 +80,7 @@ fn redact_urls(text: &str) -> String {
 }
 
 /// Masks the secrets of a single URL, even if it is invalid.
-pub(crate) fn redact_url(url: &str) -> String {
+pub fn redact_url(url: &str) -> String {
     let (getter, url) = url.split_at(getter_length(url));
     let (scheme, rest) = url.split_at(scheme_length(url));
     let has_userinfo = !scheme.is_empty() || is_bare_userinfo(url);

@@ -5,7 +5,7 @@ const MAX_LEN: usize = 300;
 
 /// Removes control characters, which could forge lines in a terminal, and truncates the text to 300
 /// characters followed by `…`. It does not mask secrets.
-pub(crate) fn sanitize_server_text(text: &str) -> String {
+pub fn sanitize_server_text(text: &str) -> String {
     let printable = text.chars().filter(|c| !c.is_control());
     let mut sanitized: String = printable.take(MAX_LEN + 1).collect();
 

@@ -22,7 +22,8 @@ impl Secret {
     }
 
     /// The secret as it appears in a form or a query.
-    pub(crate) fn form_encoded(&self) -> Self {
+    #[must_use]
+    pub fn form_encoded(&self) -> Self {
         Self(byte_serialize(self.0.as_bytes()).collect())
     }
 
@@ -30,7 +31,7 @@ impl Secret {
     /// secret is only masked as a whole word. If the body has the secret, bytes that are not UTF-8
     /// are replaced.
     #[must_use]
-    pub(crate) fn redact_bytes(&self, body: Vec<u8>) -> Vec<u8> {
+    pub fn redact_bytes(&self, body: Vec<u8>) -> Vec<u8> {
         let secret = Self::new(self.0.trim());
         let body = secret.form_encoded().redact_plain_or_escaped(body);
         secret.redact_plain_or_escaped(body)
@@ -63,7 +64,7 @@ impl Secret {
 
     /// The byte ranges of the secret in `text`, which can overlap. A short secret only matches as a
     /// whole word.
-    pub(crate) fn find_ranges(&self, text: &str) -> Vec<Range<usize>> {
+    pub fn find_ranges(&self, text: &str) -> Vec<Range<usize>> {
         if self.0.is_empty() || !text.contains(&self.0) {
             return Vec::new();
         }
@@ -86,7 +87,7 @@ impl Secret {
 }
 
 /// Masks all `ranges` at once, since one mask could keep another secret from being recognised.
-pub(crate) fn redact_ranges(text: &str, mut ranges: Vec<Range<usize>>) -> String {
+pub fn redact_ranges(text: &str, mut ranges: Vec<Range<usize>>) -> String {
     ranges.sort_by_key(|range| range.start);
 
     let mut redacted = String::new();
@@ -102,7 +103,7 @@ pub(crate) fn redact_ranges(text: &str, mut ranges: Vec<Range<usize>>) -> String
 }
 
 /// Whether a user name for git looks like a token: it is long, and not an email address.
-pub(crate) fn looks_like_token(user: &str) -> bool {
+pub fn looks_like_token(user: &str) -> bool {
     user.len() >= 20 && !user.contains('@')
 }
 

@@ -16,7 +16,7 @@ const MAX_GIT_FILE_BYTES: u64 = 16 << 10;
 /// The directories whose files are untrusted: all git repositories, and the trees around working
 /// directories that are not in one.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Checkout {
+pub struct Checkout {
     home: Option<PathBuf>,
     /// Whether the command works in a home directory that is a repository itself.
     is_home_a_repository: bool,
@@ -26,7 +26,7 @@ pub(crate) struct Checkout {
 
 impl Checkout {
     /// For a command that works in these directories. `home` is the user's home directory.
-    pub(crate) fn from_working_dirs(dirs: &[&Path], home: Option<&Path>) -> Self {
+    pub fn from_working_dirs(dirs: &[&Path], home: Option<&Path>) -> Self {
         let home = home.and_then(|home| crate::fs::canonicalize(home).ok());
         let dirs = dirs.iter().filter_map(|dir| crate::fs::canonicalize(dir).ok());
         let mut checkout = Self { home, is_home_a_repository: false, non_git_roots: Vec::new() };
@@ -46,14 +46,14 @@ impl Checkout {
     }
 
     /// The innermost symlink among `path` and its ancestors that is inside a checkout.
-    pub(crate) fn find_untrusted_symlink<'p>(&self, path: &'p Path) -> Option<&'p Path> {
+    pub fn find_untrusted_symlink<'p>(&self, path: &'p Path) -> Option<&'p Path> {
         path.ancestors().find(|ancestor| {
             ancestor.is_symlink() && ancestor.parent().is_some_and(|dir| self.contains(dir))
         })
     }
 
     /// Whether `path` is inside a checkout, or passes through a symlink in one.
-    pub(crate) fn contains(&self, path: &Path) -> bool {
+    pub fn contains(&self, path: &Path) -> bool {
         let home = if self.is_home_a_repository { None } else { self.home.as_deref() };
         let is_inside = |real: &Path| {
             nearest_repository_root(real, home).is_some()
@@ -85,7 +85,7 @@ impl Checkout {
 
 /// The nearest directory at or above `dir` that contains `.git`, as a canonical path. `home` is
 /// skipped, because some users keep their home directory in git.
-pub(crate) fn find_repository_root(dir: &Path, home: Option<&Path>) -> Option<PathBuf> {
+pub fn find_repository_root(dir: &Path, home: Option<&Path>) -> Option<PathBuf> {
     let home = home.and_then(|home| crate::fs::canonicalize(home).ok());
     nearest_repository_root(&crate::fs::canonicalize(dir).ok()?, home.as_deref())
         .map(Path::to_owned)
@@ -98,7 +98,7 @@ fn nearest_repository_root<'a>(dir: &'a Path, home: Option<&Path>) -> Option<&'a
 
 /// A path that is meaningful on other machines: the name of the repository's directory, followed by
 /// the path inside it.
-pub(crate) fn display_path_in_repository(path: &Path) -> String {
+pub fn display_path_in_repository(path: &Path) -> String {
     let path = crate::fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
     let dir = if path.is_dir() { &path } else { path.parent().unwrap_or(&path) };
     let root = find_repository_root(dir, None).unwrap_or_else(|| dir.to_owned());

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 /// Parses `30s`, `10m`, `2h`, `90d` or `2w`. Only `0` needs no unit.
-pub(crate) fn parse_duration(text: &str) -> Result<Duration, String> {
+pub fn parse_duration(text: &str) -> Result<Duration, String> {
     if text == "0" {
         return Ok(Duration::ZERO);
     }

@@ -13,17 +13,17 @@ use std::path::PathBuf;
 pub const TF_CLI_CONFIG_FILE: &str = "TF_CLI_CONFIG_FILE";
 
 /// The old name of [`TF_CLI_CONFIG_FILE`], used only if that is unset or empty.
-pub(crate) const TERRAFORM_CONFIG: &str = "TERRAFORM_CONFIG";
+pub const TERRAFORM_CONFIG: &str = "TERRAFORM_CONFIG";
 
 /// The user's home directory. Ignored if empty.
 pub(crate) const HOME: &str = "HOME";
 
 /// The current directory according to the shell, with symlinks unresolved. Ignored if it is another
 /// directory.
-pub(crate) const PWD: &str = "PWD";
+pub const PWD: &str = "PWD";
 
 /// The base of configuration directories, used by `tofu`. Ignored if empty.
-pub(crate) const XDG_CONFIG_HOME: &str = "XDG_CONFIG_HOME";
+pub const XDG_CONFIG_HOME: &str = "XDG_CONFIG_HOME";
 
 /// The user's roaming data directory on Windows. Ignored if empty.
 pub(crate) const APPDATA: &str = "APPDATA";
@@ -41,11 +41,11 @@ pub(crate) const TF_PLUGIN_CACHE_MAY_BREAK_DEPENDENCY_LOCK_FILE: &str =
 
 /// The prefix of variables that hold a token, e.g. `TF_TOKEN_example_com`. An empty value counts as
 /// set.
-pub(crate) const TF_TOKEN_PREFIX: &str = "TF_TOKEN_";
+pub const TF_TOKEN_PREFIX: &str = "TF_TOKEN_";
 
 /// The user's directory for files of this session on Linux, which may contain logins. Ignored if
 /// empty.
-pub(crate) const XDG_RUNTIME_DIR: &str = "XDG_RUNTIME_DIR";
+pub const XDG_RUNTIME_DIR: &str = "XDG_RUNTIME_DIR";
 
 /// The base of data directories on Unix, which may contain local mirrors. Ignored if empty.
 pub(crate) const XDG_DATA_HOME: &str = "XDG_DATA_HOME";
@@ -55,29 +55,29 @@ pub(crate) const XDG_DATA_HOME: &str = "XDG_DATA_HOME";
 pub(crate) const XDG_DATA_DIRS: &str = "XDG_DATA_DIRS";
 
 /// The proxy settings that `git` reads.
-pub(crate) const PROXIES: [&str; 6] =
+pub const PROXIES: [&str; 6] =
     ["HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy", "ALL_PROXY", "all_proxy"];
 
 /// Hosts that are contacted without a proxy. The lower-case variable is used if this one is unset.
-pub(crate) const NO_PROXY: &str = "NO_PROXY";
+pub const NO_PROXY: &str = "NO_PROXY";
 
 /// The proxy for https requests. The lower-case variable is used if this one is unset or empty.
-pub(crate) const HTTPS_PROXY: &str = "HTTPS_PROXY";
+pub const HTTPS_PROXY: &str = "HTTPS_PROXY";
 
 /// Like [`HTTPS_PROXY`], for http requests.
-pub(crate) const HTTP_PROXY: &str = "HTTP_PROXY";
+pub const HTTP_PROXY: &str = "HTTP_PROXY";
 
 /// The bundle of CA certificates, instead of the system's. Ignored if empty.
-pub(crate) const SSL_CERT_FILE: &str = "SSL_CERT_FILE";
+pub const SSL_CERT_FILE: &str = "SSL_CERT_FILE";
 
 /// The directories with CA certificates, instead of the system's. Ignored if empty.
-pub(crate) const SSL_CERT_DIR: &str = "SSL_CERT_DIR";
+pub const SSL_CERT_DIR: &str = "SSL_CERT_DIR";
 
 /// The directory for temporary files on Unix. Ignored if empty or relative.
-pub(crate) const TMPDIR: &str = "TMPDIR";
+pub const TMPDIR: &str = "TMPDIR";
 
 /// The directory for temporary files on Windows. Ignored if empty or relative.
-pub(crate) const TEMP: &str = "TEMP";
+pub const TEMP: &str = "TEMP";
 
 /// Number of retries of registry requests. Only positive integers are accepted.
 pub(crate) const TF_REGISTRY_DISCOVERY_RETRY: &str = "TF_REGISTRY_DISCOVERY_RETRY";
@@ -92,117 +92,117 @@ pub(crate) const TF_PROVIDER_DOWNLOAD_RETRY: &str = "TF_PROVIDER_DOWNLOAD_RETRY"
 pub(crate) const PROVENDER_STALL_TIMEOUT: &str = "PROVENDER_STALL_TIMEOUT";
 
 /// The root module's data directory, instead of `.terraform`. Ignored if empty.
-pub(crate) const TF_DATA_DIR: &str = "TF_DATA_DIR";
+pub const TF_DATA_DIR: &str = "TF_DATA_DIR";
 
 /// The workspace whose local state is read, instead of the selected one. Ignored if empty.
-pub(crate) const TF_WORKSPACE: &str = "TF_WORKSPACE";
+pub const TF_WORKSPACE: &str = "TF_WORKSPACE";
 
 /// The program that Terragrunt runs. Ignored if empty.
-pub(crate) const TG_TF_PATH: &str = "TG_TF_PATH";
+pub const TG_TF_PATH: &str = "TG_TF_PATH";
 
 /// The former name of [`TG_TF_PATH`]. Ignored if empty.
-pub(crate) const TERRAGRUNT_TFPATH: &str = "TERRAGRUNT_TFPATH";
+pub const TERRAGRUNT_TFPATH: &str = "TERRAGRUNT_TFPATH";
 
 /// The program that Atmos runs. Ignored if empty.
-pub(crate) const ATMOS_COMPONENTS_TERRAFORM_COMMAND: &str = "ATMOS_COMPONENTS_TERRAFORM_COMMAND";
+pub const ATMOS_COMPONENTS_TERRAFORM_COMMAND: &str = "ATMOS_COMPONENTS_TERRAFORM_COMMAND";
 
 /// The registry of Terragrunt's `tfr:///` sources. Ignored if empty.
-pub(crate) const TG_TF_DEFAULT_REGISTRY_HOST: &str = "TG_TF_DEFAULT_REGISTRY_HOST";
+pub const TG_TF_DEFAULT_REGISTRY_HOST: &str = "TG_TF_DEFAULT_REGISTRY_HOST";
 
 /// Accepts pointers in place of the git-lfs files of a mirrored module.
-pub(crate) const GIT_LFS_SKIP_SMUDGE: &str = "GIT_LFS_SKIP_SMUDGE";
+pub const GIT_LFS_SKIP_SMUDGE: &str = "GIT_LFS_SKIP_SMUDGE";
 
 /// The ssh command that git uses. The key of a module source is added to it.
-pub(crate) const GIT_SSH_COMMAND: &str = "GIT_SSH_COMMAND";
+pub const GIT_SSH_COMMAND: &str = "GIT_SSH_COMMAND";
 
 /// The prefix of variables that set a root module's input variables, e.g. `TF_VAR_region`.
-pub(crate) const TF_VAR_PREFIX: &str = "TF_VAR_";
+pub const TF_VAR_PREFIX: &str = "TF_VAR_";
 
 /// Arguments that the tools add to every command.
-pub(crate) const TF_CLI_ARGS: &str = "TF_CLI_ARGS";
+pub const TF_CLI_ARGS: &str = "TF_CLI_ARGS";
 
 /// Like [`TF_CLI_ARGS`], but only for `init`.
-pub(crate) const TF_CLI_ARGS_INIT: &str = "TF_CLI_ARGS_init";
+pub const TF_CLI_ARGS_INIT: &str = "TF_CLI_ARGS_init";
 
 /// If `true`, OpenTofu also requires signatures from its own registry.
-pub(crate) const OPENTOFU_ENFORCE_GPG_VALIDATION: &str = "OPENTOFU_ENFORCE_GPG_VALIDATION";
+pub const OPENTOFU_ENFORCE_GPG_VALIDATION: &str = "OPENTOFU_ENFORCE_GPG_VALIDATION";
 
 /// If `true`, OpenTofu refuses signatures made by expired keys.
-pub(crate) const OPENTOFU_ENFORCE_GPG_EXPIRATION: &str = "OPENTOFU_ENFORCE_GPG_EXPIRATION";
+pub const OPENTOFU_ENFORCE_GPG_EXPIRATION: &str = "OPENTOFU_ENFORCE_GPG_EXPIRATION";
 
 /// If `0`, OpenTofu does not translate provider addresses of Terraform's registry in a state.
-pub(crate) const OPENTOFU_STATEFILE_PROVIDER_ADDRESS_TRANSLATION: &str =
+pub const OPENTOFU_STATEFILE_PROVIDER_ADDRESS_TRANSLATION: &str =
     "OPENTOFU_STATEFILE_PROVIDER_ADDRESS_TRANSLATION";
 
 /// The tool to work for, like `--tool`. Ignored if empty.
-pub(crate) const PROVENDER_TOOL: &str = "PROVENDER_TOOL";
+pub const PROVENDER_TOOL: &str = "PROVENDER_TOOL";
 
 /// The project file, like `--config`. Ignored if empty.
-pub(crate) const PROVENDER_CONFIG: &str = "PROVENDER_CONFIG";
+pub const PROVENDER_CONFIG: &str = "PROVENDER_CONFIG";
 
 /// The mirror to read from and write to, like `mirror` in the project file. Ignored if empty.
-pub(crate) const PROVENDER_MIRROR: &str = "PROVENDER_MIRROR";
+pub const PROVENDER_MIRROR: &str = "PROVENDER_MIRROR";
 
 /// If `1` or `true`, the mirror of [`PROVENDER_MIRROR`] or the project file is ignored.
-pub(crate) const PROVENDER_NO_MIRROR: &str = "PROVENDER_NO_MIRROR";
+pub const PROVENDER_NO_MIRROR: &str = "PROVENDER_NO_MIRROR";
 
 /// The prefix of variables that set options of `serve`, e.g. `PROVENDER_SERVE_LISTEN`.
-pub(crate) const PROVENDER_SERVE_PREFIX: &str = "PROVENDER_SERVE_";
+pub const PROVENDER_SERVE_PREFIX: &str = "PROVENDER_SERVE_";
 
 /// The content of `--signing-secret-file`. No option takes it, since all users can read arguments.
-pub(crate) const PROVENDER_SERVE_SIGNING_SECRET: &str = "PROVENDER_SERVE_SIGNING_SECRET";
+pub const PROVENDER_SERVE_SIGNING_SECRET: &str = "PROVENDER_SERVE_SIGNING_SECRET";
 
 /// The content of `--oidc-client-secret-file`.
-pub(crate) const PROVENDER_SERVE_OIDC_CLIENT_SECRET: &str = "PROVENDER_SERVE_OIDC_CLIENT_SECRET";
+pub const PROVENDER_SERVE_OIDC_CLIENT_SECRET: &str = "PROVENDER_SERVE_OIDC_CLIENT_SECRET";
 
 /// The options of `provender exec`, for its shims. Ignored if empty.
-pub(crate) const PROVENDER_EXEC: &str = "PROVENDER_EXEC";
+pub const PROVENDER_EXEC: &str = "PROVENDER_EXEC";
 
 /// Names of variables, separated by commas, in addition to those of `--allow-env`.
-pub(crate) const PROVENDER_ALLOW_ENV: &str = "PROVENDER_ALLOW_ENV";
+pub const PROVENDER_ALLOW_ENV: &str = "PROVENDER_ALLOW_ENV";
 
 /// The minimum age of releases, like `--min-age`. Ignored if empty.
-pub(crate) const PROVENDER_MIN_AGE: &str = "PROVENDER_MIN_AGE";
+pub const PROVENDER_MIN_AGE: &str = "PROVENDER_MIN_AGE";
 
 /// The directory of the package cache, like `--cache-dir`. Ignored if empty.
-pub(crate) const PROVENDER_CACHE_DIR: &str = "PROVENDER_CACHE_DIR";
+pub const PROVENDER_CACHE_DIR: &str = "PROVENDER_CACHE_DIR";
 
 /// How providers are installed from the cache, like `--link-mode`. Ignored if empty.
-pub(crate) const PROVENDER_LINK_MODE: &str = "PROVENDER_LINK_MODE";
+pub const PROVENDER_LINK_MODE: &str = "PROVENDER_LINK_MODE";
 
 /// Whether to accept archives whose names do not match their packages, like `--trust-filenames`.
 /// Any value except an empty one and `0` means yes.
-pub(crate) const PROVENDER_TRUST_FILENAMES: &str = "PROVENDER_TRUST_FILENAMES";
+pub const PROVENDER_TRUST_FILENAMES: &str = "PROVENDER_TRUST_FILENAMES";
 
 /// The credentials of Amazon and of compatible stores. Ignored if empty.
-pub(crate) const AWS_ACCESS_KEY_ID: &str = "AWS_ACCESS_KEY_ID";
+pub const AWS_ACCESS_KEY_ID: &str = "AWS_ACCESS_KEY_ID";
 
 /// The secret that belongs to [`AWS_ACCESS_KEY_ID`].
-pub(crate) const AWS_SECRET_ACCESS_KEY: &str = "AWS_SECRET_ACCESS_KEY";
+pub const AWS_SECRET_ACCESS_KEY: &str = "AWS_SECRET_ACCESS_KEY";
 
 /// Set for temporary credentials.
-pub(crate) const AWS_SESSION_TOKEN: &str = "AWS_SESSION_TOKEN";
+pub const AWS_SESSION_TOKEN: &str = "AWS_SESSION_TOKEN";
 
 /// A file with a token, for which machines in a cluster get credentials. Ignored if empty.
-pub(crate) const AWS_WEB_IDENTITY_TOKEN_FILE: &str = "AWS_WEB_IDENTITY_TOKEN_FILE";
+pub const AWS_WEB_IDENTITY_TOKEN_FILE: &str = "AWS_WEB_IDENTITY_TOKEN_FILE";
 
 /// The region of buckets. Ignored if empty.
-pub(crate) const AWS_REGION: &str = "AWS_REGION";
+pub const AWS_REGION: &str = "AWS_REGION";
 
 /// Another name of [`AWS_REGION`].
-pub(crate) const AWS_DEFAULT_REGION: &str = "AWS_DEFAULT_REGION";
+pub const AWS_DEFAULT_REGION: &str = "AWS_DEFAULT_REGION";
 
 /// The server of buckets, if it is not Amazon's. Ignored if empty.
-pub(crate) const AWS_ENDPOINT_URL: &str = "AWS_ENDPOINT_URL";
+pub const AWS_ENDPOINT_URL: &str = "AWS_ENDPOINT_URL";
 
 /// The profile whose settings are read from files, instead of `default`. Ignored if empty.
-pub(crate) const AWS_PROFILE: &str = "AWS_PROFILE";
+pub const AWS_PROFILE: &str = "AWS_PROFILE";
 
 /// The file with the credentials of profiles, instead of `~/.aws/credentials`. Ignored if empty.
-pub(crate) const AWS_SHARED_CREDENTIALS_FILE: &str = "AWS_SHARED_CREDENTIALS_FILE";
+pub const AWS_SHARED_CREDENTIALS_FILE: &str = "AWS_SHARED_CREDENTIALS_FILE";
 
 /// The file with other settings of profiles, instead of `~/.aws/config`. Ignored if empty.
-pub(crate) const AWS_CONFIG_FILE: &str = "AWS_CONFIG_FILE";
+pub const AWS_CONFIG_FILE: &str = "AWS_CONFIG_FILE";
 
 /// The base of cache directories on Linux and similar systems. Ignored if empty.
 pub(crate) const XDG_CACHE_HOME: &str = "XDG_CACHE_HOME";
@@ -211,10 +211,10 @@ pub(crate) const XDG_CACHE_HOME: &str = "XDG_CACHE_HOME";
 pub(crate) const LOCALAPPDATA: &str = "LOCALAPPDATA";
 
 /// A token for Google Cloud Storage. Ignored if empty.
-pub(crate) const GOOGLE_OAUTH_ACCESS_TOKEN: &str = "GOOGLE_OAUTH_ACCESS_TOKEN";
+pub const GOOGLE_OAUTH_ACCESS_TOKEN: &str = "GOOGLE_OAUTH_ACCESS_TOKEN";
 
 /// Other credentials for Google Cloud Storage, or the files with them.
-pub(crate) const GOOGLE_CREDENTIALS: [&str; 4] = [
+pub const GOOGLE_CREDENTIALS: [&str; 4] = [
     "GOOGLE_APPLICATION_CREDENTIALS",
     "GOOGLE_SERVICE_ACCOUNT",
     "GOOGLE_SERVICE_ACCOUNT_PATH",
@@ -222,41 +222,40 @@ pub(crate) const GOOGLE_CREDENTIALS: [&str; 4] = [
 ];
 
 /// Other servers than Amazon's. The first one has precedence. Ignored if empty.
-pub(crate) const AWS_ENDPOINTS: [&str; 3] =
-    ["AWS_ENDPOINT_URL_S3", AWS_ENDPOINT_URL, "AWS_ENDPOINT"];
+pub const AWS_ENDPOINTS: [&str; 3] = ["AWS_ENDPOINT_URL_S3", AWS_ENDPOINT_URL, "AWS_ENDPOINT"];
 
 /// Whether buckets may be used over plain http.
-pub(crate) const AWS_ALLOW_HTTP: &str = "AWS_ALLOW_HTTP";
+pub const AWS_ALLOW_HTTP: &str = "AWS_ALLOW_HTTP";
 
 /// Another server than Google's.
-pub(crate) const GOOGLE_BASE_URL: &str = "GOOGLE_BASE_URL";
+pub const GOOGLE_BASE_URL: &str = "GOOGLE_BASE_URL";
 
 /// The web browser to start, with its arguments, instead of the system's default. Ignored if empty.
-pub(crate) const BROWSER: &str = "BROWSER";
+pub const BROWSER: &str = "BROWSER";
 
 /// The X display. On Linux and similar systems, no browser is started without X or Wayland.
-pub(crate) const DISPLAY: &str = "DISPLAY";
+pub const DISPLAY: &str = "DISPLAY";
 
 /// The Wayland display; see [`DISPLAY`].
-pub(crate) const WAYLAND_DISPLAY: &str = "WAYLAND_DISPLAY";
+pub const WAYLAND_DISPLAY: &str = "WAYLAND_DISPLAY";
 
 /// Set in SSH sessions, where the user's browser is on another machine.
-pub(crate) const SSH_CONNECTION: &str = "SSH_CONNECTION";
+pub const SSH_CONNECTION: &str = "SSH_CONNECTION";
 
 /// The directories that are searched for programs.
-pub(crate) const PATH: &str = "PATH";
+pub const PATH: &str = "PATH";
 
 /// The terminal type. `dumb` turns off colours and progress bars.
-pub(crate) const TERM: &str = "TERM";
+pub const TERM: &str = "TERM";
 
 /// Set by CI systems. Turns off progress bars unless empty.
-pub(crate) const CI: &str = "CI";
+pub const CI: &str = "CI";
 
 /// Turns off colours unless empty.
-pub(crate) const NO_COLOR: &str = "NO_COLOR";
+pub const NO_COLOR: &str = "NO_COLOR";
 
 /// Turns on colours unless empty or `0`.
-pub(crate) const CLICOLOR_FORCE: &str = "CLICOLOR_FORCE";
+pub const CLICOLOR_FORCE: &str = "CLICOLOR_FORCE";
 
 /// Whether a variable decides what the tools load, or where requests go. Ignoring one would make a
 /// check look elsewhere, or bypass a proxy.
@@ -329,22 +328,22 @@ impl Environment {
     }
 
     /// A variable that must not be ignored, but whose value is not Unicode.
-    pub(crate) fn non_unicode_variable(&self) -> Option<&str> {
+    pub fn non_unicode_variable(&self) -> Option<&str> {
         self.non_unicode_variable.as_deref()
     }
 
     /// The value of `name`, even if it is empty.
-    pub(crate) fn get(&self, name: &str) -> Option<&str> {
+    pub fn get(&self, name: &str) -> Option<&str> {
         self.variables.get(&*self.case.key(name)).map(String::as_str)
     }
 
     /// The value of `name`, unless it is empty.
-    pub(crate) fn non_empty(&self, name: &str) -> Option<&str> {
+    pub fn non_empty(&self, name: &str) -> Option<&str> {
         self.get(name).filter(|value| !value.is_empty())
     }
 
     /// The program `name` in the first directory of [`PATH`] that has it.
-    pub(crate) fn find_program(&self, name: &str) -> Option<PathBuf> {
+    pub fn find_program(&self, name: &str) -> Option<PathBuf> {
         let name = format!("{name}{}", std::env::consts::EXE_SUFFIX);
         let mut files = std::env::split_paths(self.get(PATH)?).map(|dir| dir.join(&name));
         files.find(|file| file.is_file())

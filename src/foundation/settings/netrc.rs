@@ -20,11 +20,11 @@ const MAX_FILE_BYTES: u64 = 1 << 20;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NetrcEntry {
     /// `HOST` or `HOST:PORT`, or `None` for the `default` entry.
-    pub(crate) machine: Option<String>,
+    pub machine: Option<String>,
     /// May be empty.
-    pub(crate) login: String,
+    pub login: String,
     /// May be empty.
-    pub(crate) password: Secret,
+    pub password: Secret,
 }
 
 /// Reads the file in `NETRC`, or `~/.netrc` (`_netrc` on Windows). A missing file has no entries.
@@ -38,7 +38,7 @@ pub fn read_netrc(environment: &Environment) -> Result<Vec<NetrcEntry>, Diagnost
 }
 
 /// The passwords that `git` may send, from the file in the home directory.
-pub(crate) fn netrc_passwords(environment: &Environment) -> Vec<Secret> {
+pub fn netrc_passwords(environment: &Environment) -> Vec<Secret> {
     // Git accepts files that the tools refuse, so this does not parse entries.
     let text = read_text(default_netrc_path(environment).as_deref()).unwrap_or_default();
     let words = || text.split_whitespace();

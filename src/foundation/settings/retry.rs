@@ -8,22 +8,22 @@ use crate::settings::environment::Environment;
 
 /// Retries and timeouts of requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct RetrySettings {
+pub struct RetrySettings {
     /// Retries of service discovery.
-    pub(crate) discovery_retries: u32,
+    pub discovery_retries: u32,
     /// Retries of a registry request.
-    pub(crate) registry_retries: u32,
+    pub registry_retries: u32,
     /// Retries of a package download.
-    pub(crate) package_retries: u32,
+    pub package_retries: u32,
     /// The total time that a registry request may take.
-    pub(crate) registry_timeout: Duration,
+    pub registry_timeout: Duration,
     /// The time without any data after which a transfer is stopped.
-    pub(crate) stall_timeout: Duration,
+    pub stall_timeout: Duration,
 }
 
 impl RetrySettings {
     /// Reads the variables. As in the tools, the `TF_*` variables accept only positive integers.
-    pub(crate) fn from_environment(environment: &Environment) -> Self {
+    pub fn from_environment(environment: &Environment) -> Self {
         let positive = |name, default| positive_integer(environment, name).unwrap_or(default);
         let seconds = |name, default| Duration::from_secs(positive(name, default).into());
 
@@ -39,7 +39,7 @@ impl RetrySettings {
 }
 
 /// The name of a `PROVENDER_*` timeout whose value is not a duration above 0.
-pub(crate) fn find_invalid_duration_variable(environment: &Environment) -> Option<&'static str> {
+pub fn find_invalid_duration_variable(environment: &Environment) -> Option<&'static str> {
     let name = environment::PROVENDER_STALL_TIMEOUT;
     let is_invalid = environment.non_empty(name).is_some() && stall_timeout(environment).is_none();
     is_invalid.then_some(name)

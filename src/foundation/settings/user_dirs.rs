@@ -6,7 +6,7 @@ use crate::settings::environment;
 use crate::settings::environment::Environment;
 
 /// The user's home directory from the environment, or else from the system.
-pub(crate) fn home_dir(environment: &Environment) -> Option<PathBuf> {
+pub fn home_dir(environment: &Environment) -> Option<PathBuf> {
     match environment.non_empty(environment::HOME) {
         Some(home) => Some(PathBuf::from(home)),
         None => dirs::home_dir(),
@@ -14,7 +14,7 @@ pub(crate) fn home_dir(environment: &Environment) -> Option<PathBuf> {
 }
 
 /// The system's directory for temporary files.
-pub(crate) fn temp_dir(environment: &Environment) -> PathBuf {
+pub fn temp_dir(environment: &Environment) -> PathBuf {
     let name = if cfg!(windows) { environment::TEMP } else { environment::TMPDIR };
     let configured = environment.non_empty(name).map(PathBuf::from);
     configured.filter(|dir| dir.is_absolute()).unwrap_or_else(|| {
@@ -69,7 +69,7 @@ pub(crate) fn implied_mirror_dir(environment: &Environment) -> Option<PathBuf> {
 
 /// The default directory of the package cache: `provender` in the user's cache directory, which is
 /// `$XDG_CACHE_HOME` or `~/.cache` on Linux, with equivalents on macOS and Windows.
-pub(crate) fn default_cache_dir(environment: &Environment) -> Option<PathBuf> {
+pub fn default_cache_dir(environment: &Environment) -> Option<PathBuf> {
     let dir = UserDir {
         windows: (environment::LOCALAPPDATA, dirs::cache_dir, "provender\\cache"),
         macos: "Library/Caches/provender",
@@ -80,7 +80,7 @@ pub(crate) fn default_cache_dir(environment: &Environment) -> Option<PathBuf> {
 
 /// The directory for this program's data about a user: `provender` in the user's data directory,
 /// which is `$XDG_DATA_HOME` or `~/.local/share` on Linux, with equivalents on macOS and Windows.
-pub(crate) fn user_data_dir(environment: &Environment) -> Option<PathBuf> {
+pub fn user_data_dir(environment: &Environment) -> Option<PathBuf> {
     let dir = UserDir {
         windows: (environment::LOCALAPPDATA, dirs::data_local_dir, "provender\\data"),
         macos: "Library/Application Support/provender",

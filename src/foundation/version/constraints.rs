@@ -30,7 +30,7 @@ const MAX_TERMS: usize = 1000;
 /// # Examples
 ///
 /// ```
-/// use provender::version::{Version, VersionConstraints};
+/// use provender_foundation::version::{Version, VersionConstraints};
 ///
 /// let constraints: VersionConstraints = "~> 5.1, != 5.3.0".parse()?;
 /// let available: [Version; 4] =
@@ -47,7 +47,7 @@ pub struct VersionConstraints {
 
 impl VersionConstraints {
     /// The constraint that only `version` satisfies, including its build metadata.
-    pub(crate) fn exactly(version: &Version) -> Self {
+    pub fn exactly(version: &Version) -> Self {
         let [major, minor, patch] = version.numbers();
         let term = Constraint {
             op: ConstraintOp::Equal,
@@ -60,7 +60,7 @@ impl VersionConstraints {
         Self { terms: vec![term] }
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.terms.is_empty()
     }
 
@@ -71,23 +71,23 @@ impl VersionConstraints {
 
     /// Adds the terms of another constraint, so that a version must satisfy all of them (facts
     /// 11.9).
-    pub(crate) fn add(&mut self, other: &Self) {
+    pub fn add(&mut self, other: &Self) {
         self.terms.extend_from_slice(&other.terms);
     }
 
     /// Whether `version` is allowed. 0.0.0 never is (facts/providers 11.9).
-    pub(crate) fn allows(&self, version: &Version, prereleases: Prereleases) -> bool {
+    pub fn allows(&self, version: &Version, prereleases: Prereleases) -> bool {
         self.matching([version], prereleases).next().is_some()
     }
 
     /// Whether `version` is 0.0.0, and only that keeps it from being allowed.
-    pub(crate) fn rejects_only_as_zero(&self, version: &Version) -> bool {
+    pub fn rejects_only_as_zero(&self, version: &Version) -> bool {
         let matches = |term: &Constraint| term.matches(version, Prereleases::ExactOnly);
         version.is_unspecified() && self.terms.iter().all(matches)
     }
 
     /// The allowed versions of `available`, in the same order.
-    pub(crate) fn matching<'v>(
+    pub fn matching<'v>(
         &self,
         available: impl IntoIterator<Item = &'v Version>,
         prereleases: Prereleases,

@@ -8,14 +8,14 @@ use crate::version::provider_version::Version;
 
 /// Selects the newest `count` versions of each group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct LatestVersions {
+pub struct LatestVersions {
     pub(crate) count: NonZeroUsize,
     pub(crate) per: VersionGrouping,
 }
 
 /// Which versions are counted together.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(crate) enum VersionGrouping {
+pub enum VersionGrouping {
     #[default]
     All,
     /// Versions with the same major number.
@@ -26,42 +26,42 @@ pub(crate) enum VersionGrouping {
 
 /// Counts the versions that have been taken.
 #[derive(Debug)]
-pub(crate) struct VersionQuota {
+pub struct VersionQuota {
     latest: LatestVersions,
     taken: BTreeMap<[u64; 2], usize>,
 }
 
 impl LatestVersions {
-    pub(crate) const ALL: Self = Self { count: NonZeroUsize::MAX, per: VersionGrouping::All };
-    pub(crate) const ONE: Self = Self { count: NonZeroUsize::MIN, per: VersionGrouping::All };
+    pub const ALL: Self = Self { count: NonZeroUsize::MAX, per: VersionGrouping::All };
+    pub const ONE: Self = Self { count: NonZeroUsize::MIN, per: VersionGrouping::All };
 
     /// The newest `count` versions of all.
-    pub(crate) fn new(count: NonZeroUsize) -> Self {
+    pub fn new(count: NonZeroUsize) -> Self {
         Self { count, per: VersionGrouping::All }
     }
 
     /// An empty counter. Pass versions to [`VersionQuota::try_take`] from the newest to the oldest.
-    pub(crate) fn quota(self) -> VersionQuota {
+    pub fn quota(self) -> VersionQuota {
         VersionQuota { latest: self, taken: BTreeMap::new() }
     }
 }
 
 impl VersionQuota {
     /// Whether the group of `version` is still below its limit.
-    pub(crate) fn has_room_for(&self, version: impl Into<MajorMinor>) -> bool {
+    pub fn has_room_for(&self, version: impl Into<MajorMinor>) -> bool {
         let taken = self.taken.get(&self.group_key(version.into()));
         taken.is_none_or(|taken| *taken < self.latest.count.get())
     }
 
     /// Whether all versions are chosen, so that older ones need no check.
-    pub(crate) fn is_full(&self) -> bool {
+    pub fn is_full(&self) -> bool {
         let taken = self.taken.get(&[0, 0]);
         self.latest.per == VersionGrouping::All
             && taken.is_some_and(|taken| *taken >= self.latest.count.get())
     }
 
     /// Counts `version` if its group is below the limit. Returns whether it was counted.
-    pub(crate) fn try_take(&mut self, version: impl Into<MajorMinor>) -> bool {
+    pub fn try_take(&mut self, version: impl Into<MajorMinor>) -> bool {
         let version = version.into();
         let has_room = self.has_room_for(version);
         if has_room {
@@ -81,7 +81,7 @@ impl VersionQuota {
 
 /// The first two numbers of a version.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct MajorMinor([u64; 2]);
+pub struct MajorMinor([u64; 2]);
 
 impl From<&Version> for MajorMinor {
     fn from(version: &Version) -> Self {

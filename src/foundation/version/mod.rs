@@ -21,12 +21,11 @@ mod tag;
 
 pub use constraint::{Constraint, ConstraintOp, Prereleases};
 pub use constraints::VersionConstraints;
-pub(crate) use constraints_error::ConstraintsError;
-pub(crate) use latest::{LatestVersions, MajorMinor, VersionGrouping};
+pub use constraints_error::ConstraintsError;
+pub use latest::{LatestVersions, MajorMinor, VersionGrouping};
 pub use module_constraints::{ModuleConstraints, PrereleaseSyntax};
-pub use module_version::ModuleVersion;
-pub(crate) use module_version::ModuleVersionError;
+pub use module_version::{ModuleVersion, ModuleVersionError};
 pub use provider_version::Version;
-pub(crate) use rewrite::{UpperBounds, lower_bound, rewrite_constraint};
-pub(crate) use sort_key::VersionSortKey;
-pub(crate) use tag::VersionTag;
+pub use rewrite::{UpperBounds, lower_bound, rewrite_constraint};
+pub use sort_key::VersionSortKey;
+pub use tag::VersionTag;

@@ -66,7 +66,7 @@ impl ModuleConstraints {
     }
 
     /// Whether any release with three numbers could satisfy `all`.
-    pub(crate) fn have_common_version(all: &[Self]) -> bool {
+    pub fn have_common_version(all: &[Self]) -> bool {
         // The lowest such release is 0.0.0, the version in a term, or the next patch version.
         let mut candidates = BTreeSet::from([[0; 3]]);
         for term in all.iter().flat_map(|constraints| &constraints.terms) {
@@ -80,7 +80,7 @@ impl ModuleConstraints {
 
     /// The versions of `available` that satisfy the terms, in the same order. Prereleases only
     /// match with [`Prereleases::Included`], or if the constraint is exactly that version.
-    pub(crate) fn matching<'v>(
+    pub fn matching<'v>(
         &self,
         available: impl IntoIterator<Item = &'v ModuleVersion>,
         prereleases: Prereleases,

@@ -31,23 +31,23 @@ pub struct ModuleVersion {
 }
 
 impl ModuleVersion {
-    pub(crate) fn from_numbers(numbers: [u64; MIN_SEGMENTS]) -> Self {
+    pub fn from_numbers(numbers: [u64; MIN_SEGMENTS]) -> Self {
         let numbers = numbers.to_vec();
         Self { numbers, segment_count: MIN_SEGMENTS, pre: String::new(), meta: String::new() }
     }
 
     /// Whether both have the same major version, and below 1.0, the same minor version.
-    pub(crate) fn is_compatible_with(&self, other: &Self) -> bool {
+    pub fn is_compatible_with(&self, other: &Self) -> bool {
         let fixed = if self.numbers[0] == 0 { 2 } else { 1 };
         self.numbers[..fixed] == other.numbers[..fixed]
     }
 
-    pub(crate) fn is_prerelease(&self) -> bool {
+    pub fn is_prerelease(&self) -> bool {
         !self.pre.is_empty()
     }
 
     /// At least three numbers.
-    pub(crate) fn numbers(&self) -> &[u64] {
+    pub fn numbers(&self) -> &[u64] {
         &self.numbers
     }
 
@@ -58,14 +58,14 @@ impl ModuleVersion {
 
     /// The version as parsed from its normal form, as in the names and lists of a mirror.
     #[must_use]
-    pub(crate) fn normalized(&self) -> Self {
+    pub fn normalized(&self) -> Self {
         Self { segment_count: self.numbers.len(), ..self.clone() }
     }
 
     /// Compares by precedence, which ignores build metadata. As in the tools, versions with
     /// different counts of numbers that differ only in trailing zeros are equal, whatever their
     /// prereleases.
-    pub(crate) fn cmp_precedence(&self, other: &Self) -> Ordering {
+    pub fn cmp_precedence(&self, other: &Self) -> Ordering {
         if self.numbers == other.numbers {
             return compare_prereleases(&self.pre, &other.pre);
         }
@@ -80,7 +80,7 @@ impl ModuleVersion {
 
     /// A total order for sorting, which follows precedence. The tools' own comparison cannot sort,
     /// because three prereleases or versions with different counts of numbers can form a cycle.
-    pub(crate) fn total_cmp(&self, other: &Self) -> Ordering {
+    pub fn total_cmp(&self, other: &Self) -> Ordering {
         let releases_are_higher = other.is_prerelease().cmp(&self.is_prerelease());
         let numbers = trim_trailing_zeros(&self.numbers).cmp(trim_trailing_zeros(&other.numbers));
         numbers

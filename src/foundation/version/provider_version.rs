@@ -19,7 +19,7 @@ use crate::version::scan::ScanError;
 /// # Examples
 ///
 /// ```
-/// use provender::version::Version;
+/// use provender_foundation::version::Version;
 ///
 /// let release: Version = "1.10".parse()?;
 /// assert_eq!(release.to_string(), "1.10.0");
@@ -67,13 +67,13 @@ impl Version {
         &self.0.build
     }
 
-    pub(crate) fn is_prerelease(&self) -> bool {
+    pub fn is_prerelease(&self) -> bool {
         !self.0.pre.is_empty()
     }
 
     /// Whether this is exactly 0.0.0, which the tools treat as "no version" and never select (facts
     /// 11.9).
-    pub(crate) fn is_unspecified(&self) -> bool {
+    pub fn is_unspecified(&self) -> bool {
         *self == Self::new(0, 0, 0)
     }
 

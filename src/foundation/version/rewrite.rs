@@ -4,14 +4,14 @@ use crate::version::module_version::ModuleVersion;
 
 /// Whether `<` and `<=` terms may be raised.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum UpperBounds {
+pub enum UpperBounds {
     Keep,
     Raise,
 }
 
 /// The constraint `text` of a provider or module, moved to `target` in the same style. Lower bounds
 /// and exclusions stay, so the result may still not allow `target`.
-pub(crate) fn rewrite_constraint(text: &str, target: &ModuleVersion, upper: UpperBounds) -> String {
+pub fn rewrite_constraint(text: &str, target: &ModuleVersion, upper: UpperBounds) -> String {
     let rewrite = |term: &str| {
         let (operator, number, written) = split_term(term)?;
         Some(term.replacen(number, &new_number(operator, &written, target, upper)?, 1))
@@ -22,7 +22,7 @@ pub(crate) fn rewrite_constraint(text: &str, target: &ModuleVersion, upper: Uppe
 }
 
 /// The highest version that `text` names as a minimum.
-pub(crate) fn lower_bound(text: &str) -> Option<ModuleVersion> {
+pub fn lower_bound(text: &str) -> Option<ModuleVersion> {
     let terms = text.split(',').filter_map(split_term);
     let bounds = terms.filter(|(operator, ..)| !operator.starts_with(['<', '!']));
     bounds.map(|(_, _, version)| version).max_by(ModuleVersion::total_cmp)

@@ -7,14 +7,14 @@ use crate::version::module_version::ModuleVersion;
 /// Sorts any text by the version at its end: `v1.9.0` before `v1.10.0-rc1` before `v1.10.0`. The
 /// text before the version counts first, except for a `v`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct VersionSortKey {
+pub struct VersionSortKey {
     prefix: String,
     version: Option<ModuleVersion>,
     text: String,
 }
 
 impl VersionSortKey {
-    pub(crate) fn new(text: &str) -> Self {
+    pub fn new(text: &str) -> Self {
         // The first number of a version is followed by a dot, unlike the `3` in `s3-v1.0.0`.
         let head = text.split('.').next().unwrap_or(text);
         let prefix = head.trim_end_matches(|c: char| c.is_ascii_digit());

@@ -12,7 +12,7 @@ const PRERELEASE_WORDS: [&str; 7] = ["alpha", "beta", "dev", "pre", "preview", "
 /// A tag with a version. Its pattern is the text around the version, and the count of numbers.
 /// `Display` prints the whole tag.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct VersionTag {
+pub struct VersionTag {
     text: String,
     /// Where `text` has the numbers and the prerelease.
     span: Range<usize>,
@@ -21,7 +21,7 @@ pub(crate) struct VersionTag {
 
 impl VersionTag {
     /// Finds the version in a tag: numbers with dots, or a single number after `v`.
-    pub(crate) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let starts = text.match_indices(|c: char| c.is_ascii_digit()).map(|(start, _)| start);
         let tags = starts.filter_map(|start| Self::parse_at(text, start));
         tags.max_by_key(Self::likelihood)
@@ -41,12 +41,12 @@ impl VersionTag {
     }
 
     /// The text before the version, with its `v`.
-    pub(crate) fn prefix(&self) -> &str {
+    pub fn prefix(&self) -> &str {
         &self.text[..self.span.start]
     }
 
     /// The text after the version.
-    pub(crate) fn suffix(&self) -> &str {
+    pub fn suffix(&self) -> &str {
         &self.text[self.span.end..]
     }
 
@@ -68,18 +68,18 @@ impl VersionTag {
         is_version.then(|| Self { text: text.to_owned(), span, version })
     }
 
-    pub(crate) fn version(&self) -> &ModuleVersion {
+    pub fn version(&self) -> &ModuleVersion {
         &self.version
     }
 
     /// The characters in which tags of one pattern differ: `1.2.3-rc1` in `vpc/v1.2.3-rc1`.
-    pub(crate) fn version_text(&self) -> &str {
+    pub fn version_text(&self) -> &str {
         &self.text[self.span.clone()]
     }
 
     /// The tags of this pattern among a repository's tags `names`, newest first. The result is
     /// empty if `names` lacks this tag, since it may then be a branch.
-    pub(crate) fn matching(&self, names: &[String]) -> Vec<Self> {
+    pub fn matching(&self, names: &[String]) -> Vec<Self> {
         let tags = ["", "tags/", "refs/tags/"].into_iter().find_map(|qualifier| {
             let name = self.text.strip_prefix(qualifier)?;
             let tags =

@@ -20,21 +20,22 @@ use object_store::{
 };
 use tokio::sync::OnceCell;
 
-use crate::bucket::{
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::{LocalCopy, RootedPath, TempFile};
+use provender_foundation::hash::Sha256Digest;
+use provender_protocols::bucket::{
     BucketKind, BucketLocation, BucketSettings, TransferError, Uploader, config_error, download,
     is_not_found, is_not_implemented, store_error, transfer_error,
 };
-use crate::diagnostic::Diagnostic;
-use crate::fs::{LocalCopy, RootedPath, TempFile};
-use crate::hash::Sha256Digest;
-use crate::http::Client;
-use crate::mirror::backend::files::{FileStore, ListedFile, Listing};
-use crate::mirror::backend::local::ScratchDir;
-use crate::mirror::backend::{ByteStream, MAX_CONCURRENT_REQUESTS, MAX_PACKAGE_LEN, Revision};
-use crate::mirror::catalog::MAX_CATALOG_LEN;
-use crate::mirror::index::IndexFile;
-use crate::mirror::layout::{CATALOGS_DIR, MirrorPath};
-use crate::mirror::overwrite::Overwrite;
+use provender_protocols::http::Client;
+
+use crate::backend::files::{FileStore, ListedFile, Listing};
+use crate::backend::local::ScratchDir;
+use crate::backend::{ByteStream, MAX_CONCURRENT_REQUESTS, MAX_PACKAGE_LEN, Revision};
+use crate::catalog::MAX_CATALOG_LEN;
+use crate::index::IndexFile;
+use crate::layout::{CATALOGS_DIR, MirrorPath};
+use crate::overwrite::Overwrite;
 
 /// The empty object that tests conditional puts. It stays, so later runs need only one request.
 const PROBE_FILE: &str = ".probe";

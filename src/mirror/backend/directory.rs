@@ -10,20 +10,21 @@ use std::time::{Duration, SystemTime};
 use futures_util::future::BoxFuture;
 use futures_util::future::join_all;
 
-use crate::diagnostic::{Diagnostic, UserDisplay};
-use crate::fs::{
+use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
+use provender_foundation::fs::{
     self, DirWalk, DiskError, FileFingerprint, FileLock, LocalCopy, RootedPath, TempDir, TempFile,
     WalkLimits, run_blocking,
 };
-use crate::hash::Sha256Digest;
-use crate::mirror::backend::files::{FileBackend, FileStore, ListedFile, Listing};
-use crate::mirror::backend::local::stream_file;
-use crate::mirror::backend::{ByteStream, Revision};
-use crate::mirror::catalog::{CatalogId, MAX_CATALOG_LEN};
-use crate::mirror::index::IndexFile;
-use crate::mirror::layout::{CATALOGS_DIR, MirrorPath};
-use crate::mirror::overwrite::Overwrite;
-use crate::mirror::store::Mirror;
+use provender_foundation::hash::Sha256Digest;
+
+use crate::backend::files::{FileBackend, FileStore, ListedFile, Listing};
+use crate::backend::local::stream_file;
+use crate::backend::{ByteStream, Revision};
+use crate::catalog::{CatalogId, MAX_CATALOG_LEN};
+use crate::index::IndexFile;
+use crate::layout::{CATALOGS_DIR, MirrorPath};
+use crate::overwrite::Overwrite;
+use crate::store::Mirror;
 
 /// Locked while a catalog is compared and replaced.
 const LOCK_FILE: &str = ".lock";

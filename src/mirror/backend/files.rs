@@ -10,17 +10,18 @@ use futures_util::future::BoxFuture;
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 use md5::{Digest, Md5};
 
-use crate::diagnostic::Diagnostic;
-use crate::fs::{FileLock, LocalCopy, RootedPath, TempFile, run_blocking};
-use crate::hash::Sha256Digest;
-use crate::mirror::backend::{
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::{FileLock, LocalCopy, RootedPath, TempFile, run_blocking};
+use provender_foundation::hash::Sha256Digest;
+
+use crate::backend::{
     ByteStream, MAX_CONCURRENT_REQUESTS, MirrorRead, MirrorWrite, Revision, StoredFile, unpacked,
 };
-use crate::mirror::catalog::{Catalog, CatalogId, Entry};
-use crate::mirror::index::{IndexFile, entry_files, list_files, list_paths};
-use crate::mirror::layout::{CATALOGS_DIR, MirrorPath, PackageFile};
-use crate::mirror::overwrite::Overwrite;
-use crate::mirror::plan::{IndexCheck, MirrorPlan, Observation, ObservedFile};
+use crate::catalog::{Catalog, CatalogId, Entry};
+use crate::index::{IndexFile, entry_files, list_files, list_paths};
+use crate::layout::{CATALOGS_DIR, MirrorPath, PackageFile};
+use crate::overwrite::Overwrite;
+use crate::plan::{IndexCheck, MirrorPlan, Observation, ObservedFile};
 
 /// How many index files are in memory, and open, at once.
 const WRITE_BATCH_LEN: usize = 64;

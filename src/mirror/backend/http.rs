@@ -7,17 +7,20 @@ use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use url::Url;
 
-use crate::credentials::Credentials;
-use crate::diagnostic::Diagnostic;
-use crate::fs::LocalCopy;
-use crate::hash::Sha256Digest;
-use crate::http::{Client, DocumentRequest, DownloadRequest, NoProgress, Response, RetryPolicy};
-use crate::mirror::backend::local::ScratchDir;
-use crate::mirror::backend::{MAX_PACKAGE_LEN, MirrorRead, PULL_THROUGH_HEADER, Revision};
-use crate::mirror::catalog::{CatalogId, MAX_CATALOG_LEN};
-use crate::mirror::layout::{MirrorPath, PackageFile};
-use crate::registry::{mirror_host, require_mirror_success};
-use crate::secret::{RedactedUrl, Secret, register_path_tokens};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::LocalCopy;
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::secret::{RedactedUrl, Secret, register_path_tokens};
+use provender_protocols::credentials::Credentials;
+use provender_protocols::http::{
+    Client, DocumentRequest, DownloadRequest, NoProgress, Response, RetryPolicy,
+};
+use provender_protocols::registry::{mirror_host, require_mirror_success};
+
+use crate::backend::local::ScratchDir;
+use crate::backend::{MAX_PACKAGE_LEN, MirrorRead, PULL_THROUGH_HEADER, Revision};
+use crate::catalog::{CatalogId, MAX_CATALOG_LEN};
+use crate::layout::{MirrorPath, PackageFile};
 
 const MAX_REDIRECTS: usize = 10;
 

@@ -6,10 +6,13 @@ use std::path::Path;
 
 use futures_util::{StreamExt, stream};
 
-use crate::diagnostic::Diagnostic;
-use crate::fs::{ChunkReader, DiskError, LocalCopy, RootedPath, TempDir, TempFile, run_blocking};
-use crate::mirror::backend::ByteStream;
-use crate::mirror::layout::MirrorPath;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::{
+    ChunkReader, DiskError, LocalCopy, RootedPath, TempDir, TempFile, run_blocking,
+};
+
+use crate::backend::ByteStream;
+use crate::layout::MirrorPath;
 
 /// The private directory in which a remote backend keeps packages during uploads and downloads.
 #[derive(Debug)]

@@ -31,13 +31,14 @@ pub(crate) use http::HttpBackend;
 pub(crate) use oci::OciBackend;
 pub(crate) use pull_client::PullClient;
 
-pub(crate) use pull_target::{PULL_PATH, PULL_THROUGH_HEADER, PullTarget};
+pub use pull_target::{PULL_PATH, PULL_THROUGH_HEADER, PullTarget};
 
-use crate::diagnostic::Diagnostic;
-use crate::fs::{FileLock, LocalCopy, RootedPath, TempFile};
-use crate::mirror::catalog::{Catalog, CatalogId};
-use crate::mirror::layout::{MirrorPath, PackageFile};
-use crate::mirror::plan::{IndexCheck, MirrorPlan};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::{FileLock, LocalCopy, RootedPath, TempFile};
+
+use crate::catalog::{Catalog, CatalogId};
+use crate::layout::{MirrorPath, PackageFile};
+use crate::plan::{IndexCheck, MirrorPlan};
 
 /// In bytes, as for packages from registries (promise 8).
 const MAX_PACKAGE_LEN: u64 = 8 << 30;
@@ -46,7 +47,7 @@ const MAX_PACKAGE_LEN: u64 = 8 << 30;
 const MAX_CONCURRENT_REQUESTS: usize = 16;
 
 /// The bytes of a package.
-pub(crate) type ByteStream = BoxStream<'static, Result<Bytes, Diagnostic>>;
+pub type ByteStream = BoxStream<'static, Result<Bytes, Diagnostic>>;
 
 /// Identifies one stored state of a catalog, like an entity tag.
 #[derive(Debug, Clone, PartialEq, Eq)]

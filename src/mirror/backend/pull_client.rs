@@ -2,13 +2,14 @@
 
 use std::fmt::Display;
 
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::http::Response;
-use crate::mirror::backend::{HttpBackend, MirrorRead, PULL_PATH, PullTarget};
-use crate::mirror::catalog::CatalogId;
-use crate::mirror::index;
-use crate::mirror::layout::MirrorPath;
-use crate::secret::excerpt;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::secret::excerpt;
+use provender_protocols::http::Response;
+
+use crate::backend::{HttpBackend, MirrorRead, PULL_PATH, PullTarget};
+use crate::catalog::CatalogId;
+use crate::index;
+use crate::layout::MirrorPath;
 
 /// A server holds each request for some seconds, so this is about an hour (promise 8).
 const MAX_PULL_REQUESTS: usize = 600;

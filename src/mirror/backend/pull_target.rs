@@ -7,18 +7,19 @@ use std::fmt;
 
 use url::form_urlencoded;
 
-use crate::address::{ModuleAddr, PackageId};
-use crate::mirror::CatalogId;
-use crate::version::ModuleVersion;
+use provender_foundation::address::{ModuleAddr, PackageId};
+use provender_foundation::version::ModuleVersion;
+
+use crate::CatalogId;
 
 /// The header of a pull-through server's responses for catalogs, even missing ones.
-pub(crate) const PULL_THROUGH_HEADER: &str = "provender-pull-through";
+pub const PULL_THROUGH_HEADER: &str = "provender-pull-through";
 /// The path of the request, below the server's URL.
-pub(crate) const PULL_PATH: &str = "pull";
+pub const PULL_PATH: &str = "pull";
 
 /// What a server should add to its mirror.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum PullTarget {
+pub enum PullTarget {
     Provider(PackageId),
     Module(ModuleAddr, ModuleVersion),
     /// `address` is `HOST/PATH`, and `reference` a branch, tag or commit.
@@ -54,7 +55,7 @@ impl PullTarget {
         query.finish()
     }
 
-    pub(crate) fn from_query(query: &str) -> Option<Self> {
+    pub fn from_query(query: &str) -> Option<Self> {
         let value = |name: &str| {
             let mut pairs = form_urlencoded::parse(query.as_bytes());
             pairs.find(|(key, _)| key == name).map(|(_, value)| value.into_owned())

@@ -6,15 +6,16 @@
 
 use std::collections::BTreeSet;
 
-use crate::address::PackageId;
-use crate::archive::{hash_directory, inspect, unpack};
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::fs::{
+use provender_foundation::address::PackageId;
+use provender_foundation::archive::{hash_directory, inspect, unpack};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::fs::{
     RootedPath, TempDir, TempFile, WalkLimits, fingerprint_files, run_cpu_bound, walk,
 };
-use crate::mirror::catalog::{Catalog, Entry};
-use crate::mirror::layout::{MirrorPath, PackageFile, unpacked_provider};
-use crate::mirror::plan::{IndexChange, IndexCheck, MirrorPlan};
+
+use crate::catalog::{Catalog, Entry};
+use crate::layout::{MirrorPath, PackageFile, unpacked_provider};
+use crate::plan::{IndexChange, IndexCheck, MirrorPlan};
 
 struct UnpackedCopy {
     id: PackageId,

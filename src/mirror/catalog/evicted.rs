@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use crate::mirror::catalog::{Catalog, Contents, Entry, EntryId, ModuleRelease};
+use crate::catalog::{Catalog, Contents, Entry, EntryId, ModuleRelease};
 
 impl Catalog {
     /// The evicted entries. Some of their packages may be in the mirror again.
@@ -12,12 +12,12 @@ impl Catalog {
     }
 
     /// The contents of an evicted entry, accumulated over all its evictions.
-    pub(crate) fn evicted(&self, id: &EntryId) -> Option<&Contents> {
+    pub fn evicted(&self, id: &EntryId) -> Option<&Contents> {
         self.evicted.get(id).map(|entry| &entry.contents)
     }
 
     /// Makes [`Self::merge`] refuse other contents for an entry, even after it is removed.
-    pub(in crate::mirror) fn keep_digests(&mut self, id: &EntryId) {
+    pub(crate) fn keep_digests(&mut self, id: &EntryId) {
         let Some(entry) = self.get(id) else { return };
 
         let mut contents = self.evicted(id).unwrap_or(&entry.contents).clone();
@@ -31,13 +31,13 @@ impl Catalog {
     }
 
     /// Drops all evicted and reserved entries, for an export.
-    pub(in crate::mirror) fn forget_evicted(&mut self) {
+    pub(crate) fn forget_evicted(&mut self) {
         self.evicted.clear();
         self.reserved.clear();
     }
 
     /// A copy of this catalog that is reduced to the entry `id`, and has no keys.
-    pub(in crate::mirror) fn only(&self, id: &EntryId) -> Self {
+    pub(crate) fn only(&self, id: &EntryId) -> Self {
         let pair = |entry: &Arc<Entry>| (id.clone(), Arc::clone(entry));
 
         let mut catalog = Self::new(self.id.clone());

@@ -3,9 +3,9 @@
 use std::fmt;
 use std::str::FromStr;
 
-use crate::address::{ModuleAddr, ProviderAddr, Tool};
-use crate::hash::Sha256Digest;
-use crate::version::{ModuleVersion, Version};
+use provender_foundation::address::{ModuleAddr, ProviderAddr, Tool};
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::version::{ModuleVersion, Version};
 
 /// What a catalog describes. The text form is a relative path that is safe to use:
 /// `providers/HOST/NAMESPACE/TYPE`, `modules/HOST/NAMESPACE/NAME/SYSTEM`, `git/DIGEST` or
@@ -40,7 +40,7 @@ pub enum EntryId {
 
 impl CatalogId {
     /// Whether this is a provider or module of another host than the two public registries.
-    pub(crate) fn may_have_own_releases(&self) -> bool {
+    pub fn may_have_own_releases(&self) -> bool {
         let host = match self {
             Self::Provider(addr) => addr.hostname(),
             Self::Module(addr) => addr.hostname(),
@@ -109,7 +109,7 @@ impl<'de> serde::Deserialize<'de> for CatalogId {
 
 impl EntryId {
     /// The version as text; `None` for a repository or an archive.
-    pub(crate) fn version(&self) -> Option<String> {
+    pub fn version(&self) -> Option<String> {
         match self {
             Self::Provider(version) => Some(version.to_string()),
             Self::Module(version) => Some(version.to_string()),

@@ -2,13 +2,14 @@
 
 use std::mem;
 
-use crate::address::Platform;
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::mirror::Overwrite;
-use crate::mirror::catalog::{
+use provender_foundation::address::Platform;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_protocols::signature::Shasums;
+
+use crate::Overwrite;
+use crate::catalog::{
     Catalog, Contents, Entry, ModulePackage, ProviderRelease, Status, UpstreamChanges,
 };
-use crate::signature::Shasums;
 
 impl Catalog {
     /// Adds verified `contents` to their entry, or creates it as listed. Returns whether the catalog
@@ -82,7 +83,7 @@ impl Catalog {
     }
 
     /// The address and version of an entry, or its source, for messages.
-    pub(crate) fn entry_name(&self, entry: &Entry) -> String {
+    pub fn entry_name(&self, entry: &Entry) -> String {
         match &entry.contents {
             Contents::Provider(release) => format!("{} {}", self.name(), release.version),
             Contents::Module(release) => format!("{} {}", self.name(), release.version),
@@ -221,10 +222,11 @@ fn unlisted(release: &ProviderRelease, other: &ProviderRelease) -> Vec<Platform>
 mod tests {
     use serde_json::{from_value, json};
 
+    use provender_foundation::hash::Sha256Digest;
+    use provender_protocols::signature::Verdict;
+
     use super::*;
-    use crate::hash::Sha256Digest;
-    use crate::mirror::catalog::{Checksums, ProviderPackage};
-    use crate::signature::Verdict;
+    use crate::catalog::{Checksums, ProviderPackage};
 
     fn digest(text: &str) -> Sha256Digest {
         Sha256Digest::compute(text.as_bytes())

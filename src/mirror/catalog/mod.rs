@@ -21,19 +21,17 @@ use jiff::civil::Date;
 use jiff::tz::Offset;
 use serde::{Deserialize, Serialize};
 
-pub use id::CatalogId;
-pub(crate) use id::EntryId;
-pub(crate) use module::{
-    Archive, Bundle, KEPT_TAG_PREFIX, ModulePackage, ModuleRelease, Repository,
-};
-pub(crate) use provider::{Checksums, PinnedKey, base64_bytes};
-pub use provider::{ProviderPackage, ProviderRelease};
-pub(crate) use status::Status;
-pub(crate) use upstream::UpstreamChanges;
+pub use id::{CatalogId, EntryId};
+pub(crate) use module::Bundle;
+pub use module::{Archive, KEPT_TAG_PREFIX, ModulePackage, ModuleRelease, Repository};
+pub(crate) use provider::base64_bytes;
+pub use provider::{Checksums, PinnedKey, ProviderPackage, ProviderRelease};
+pub use status::Status;
+pub use upstream::UpstreamChanges;
 
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::hash::Sha256Digest;
-use crate::json::JsonError;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::json::JsonError;
 
 /// The largest catalog that is read or written, in bytes (promise 8).
 /// 10,000 packages take about 6 MiB.
@@ -47,9 +45,9 @@ pub struct Catalog {
     /// Decides where the catalog is stored, and which kind of entries it may have.
     pub id: CatalogId,
     /// The keys that have signed a provider, by [`PinnedKey::digest`].
-    pub(crate) keys: BTreeMap<Sha256Digest, Arc<PinnedKey>>,
+    pub keys: BTreeMap<Sha256Digest, Arc<PinnedKey>>,
     /// Whether the registry's host is known to offer further services, such as `tfe.v2`.
-    pub(crate) host_has_other_services: bool,
+    pub host_has_other_services: bool,
     entries: BTreeMap<EntryId, Arc<Entry>>,
     /// The contents of the entries that a size limit has removed. Never served.
     evicted: BTreeMap<EntryId, Arc<Entry>>,
@@ -65,24 +63,24 @@ pub struct Entry {
     pub status: Status,
     /// When the denial was imported from another mirror. `None` if this mirror's project file denies it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) denial_imported: Option<Timestamp>,
+    pub denial_imported: Option<Timestamp>,
     /// The day of the last request, in UTC.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) requested: Option<Date>,
+    pub requested: Option<Date>,
     /// The root modules and files that needed it on that day. Never served.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub(crate) required_by: BTreeSet<String>,
+    pub required_by: BTreeSet<String>,
     /// When a client of a server last used it. Servers write it with a delay.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) used: Option<Timestamp>,
+    pub used: Option<Timestamp>,
     /// Whether a server has pulled it, and nobody has added or imported it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) pulled: bool,
+    pub pulled: bool,
     /// Whether it came from `publish`. It may be the only copy, so it stays and never changes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) published: bool,
+    pub published: bool,
     #[serde(default, skip_serializing_if = "UpstreamChanges::is_empty")]
-    pub(crate) upstream: UpstreamChanges,
+    pub upstream: UpstreamChanges,
     /// Must be of the same kind as the catalog.
     pub contents: Contents,
 }
@@ -217,7 +215,7 @@ impl Catalog {
     }
 
     /// The form that clients may read: without the days of requests and the names of root modules.
-    pub(crate) fn render_public(&self) -> Vec<u8> {
+    pub fn render_public(&self) -> Vec<u8> {
         #[derive(Serialize)]
         struct Public<'e> {
             #[serde(skip_serializing_if = "Status::is_listed")]
@@ -264,16 +262,16 @@ impl Catalog {
         self.entries.values().map(Arc::as_ref)
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
 
-    pub(crate) fn get(&self, id: &EntryId) -> Option<&Entry> {
+    pub fn get(&self, id: &EntryId) -> Option<&Entry> {
         self.entries.get(id).map(Arc::as_ref)
     }
 
     /// The caller must not change the version of the entry.
-    pub(crate) fn get_mut(&mut self, id: &EntryId) -> Option<&mut Entry> {
+    pub fn get_mut(&mut self, id: &EntryId) -> Option<&mut Entry> {
         self.entries.get_mut(id).map(Arc::make_mut)
     }
 
@@ -285,7 +283,7 @@ impl Catalog {
         self.entries.insert(entry.id(), Arc::new(entry));
     }
 
-    pub(crate) fn remove(&mut self, id: &EntryId) {
+    pub fn remove(&mut self, id: &EntryId) {
         self.entries.remove(id);
     }
 
@@ -309,7 +307,7 @@ impl Catalog {
     }
 
     /// Records that a client of a server has used an entry, if it exists and was not pruned since.
-    pub(crate) fn record_use(&mut self, id: &EntryId, time: Timestamp) {
+    pub fn record_use(&mut self, id: &EntryId, time: Timestamp) {
         if self
             .get(id)
             .is_none_or(|entry| matches!(entry.status, Status::Pruned { at } if at > time))
@@ -360,7 +358,7 @@ impl Catalog {
     }
 
     /// The address or source, for messages.
-    pub(crate) fn name(&self) -> String {
+    pub fn name(&self) -> String {
         match (&self.id, self.get(&EntryId::Source).map(|entry| &entry.contents)) {
             (CatalogId::Provider(addr), _) => addr.to_string(),
             (CatalogId::Module(addr), _) => addr.to_string(),
@@ -392,7 +390,7 @@ impl Entry {
         }
     }
 
-    pub(crate) fn id(&self) -> EntryId {
+    pub fn id(&self) -> EntryId {
         match &self.contents {
             Contents::Provider(release) => EntryId::Provider(release.version.clone()),
             Contents::Module(release) => EntryId::Module(release.version.normalized()),

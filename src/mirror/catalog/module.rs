@@ -4,33 +4,33 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::hash::{CommitId, PackageIdentity, Sha256Digest};
-use crate::version::ModuleVersion;
+use provender_foundation::hash::{CommitId, PackageIdentity, Sha256Digest};
+use provender_foundation::version::ModuleVersion;
 
 /// The start of the tags that a mirror adds. The id of the object follows.
-pub(crate) const KEPT_TAG_PREFIX: &str = "refs/tags/provender-kept-";
+pub const KEPT_TAG_PREFIX: &str = "refs/tags/provender-kept-";
 
 /// A version of a registry module.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ModuleRelease {
-    pub(crate) version: ModuleVersion,
+    pub version: ModuleVersion,
     /// `None` for a version that was denied or held back before it was mirrored.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) package: Option<ModulePackage>,
+    pub package: Option<ModulePackage>,
 }
 
 /// A module package as one archive.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct ModulePackage {
-    pub(crate) sha256: Sha256Digest,
+pub struct ModulePackage {
+    pub sha256: Sha256Digest,
     /// In bytes.
     pub(crate) size: u64,
     /// The directory of the module in the package, if the origin names one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) subdir: Option<String>,
+    pub subdir: Option<String>,
     /// The commit that the origin served, if it was a repository.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) commit: Option<CommitId>,
+    pub commit: Option<CommitId>,
     /// The digest of what the origin served, if it was an archive.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) archive: Option<Sha256Digest>,
@@ -40,23 +40,23 @@ pub(crate) struct ModulePackage {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Archive {
     /// Its URL without secrets.
-    pub(crate) source: String,
-    pub(crate) package: ModulePackage,
+    pub source: String,
+    pub package: ModulePackage,
 }
 
 /// A git repository, as bundles that grow by appending.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Repository {
     /// `HOST/PATH`, which all spellings of its URL share.
-    pub(crate) source: String,
+    pub source: String,
     /// The spellings of its URL that were mirrored, without secrets.
     #[serde(default)]
-    pub(crate) urls: BTreeSet<String>,
+    pub urls: BTreeSet<String>,
     /// The default branch as `refs/heads/NAME`, or a commit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) head: Option<String>,
+    pub head: Option<String>,
     /// Object ids by full ref name.
-    pub(crate) refs: BTreeMap<String, CommitId>,
+    pub refs: BTreeMap<String, CommitId>,
     /// In the order of creation. A bundle depends only on earlier bundles.
     pub(crate) bundles: Vec<Bundle>,
 }
@@ -71,7 +71,7 @@ pub(crate) struct Bundle {
 
 impl ModulePackage {
     /// The commit or archive that the origin served, as a module lock records it.
-    pub(crate) fn identity(&self) -> PackageIdentity {
+    pub fn identity(&self) -> PackageIdentity {
         match &self.commit {
             Some(commit) => PackageIdentity::Commit(commit.clone()),
             None => PackageIdentity::Archive(self.archive.unwrap_or(self.sha256)),

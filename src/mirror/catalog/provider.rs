@@ -5,21 +5,21 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::address::Platform;
-use crate::hash::{PackageHash, Sha256Digest};
-use crate::signature::Verdict;
-use crate::version::Version;
+use provender_foundation::address::Platform;
+use provender_foundation::hash::{PackageHash, Sha256Digest};
+use provender_foundation::version::Version;
+use provender_protocols::signature::Verdict;
 
 /// The packages of a provider version, and the publisher's documents about them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProviderRelease {
-    pub(crate) version: Version,
+    pub version: Version,
     /// The plugin protocols that the registry lists.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) protocols: Vec<String>,
+    pub protocols: Vec<String>,
     /// `None` if the source had no SHA256SUMS document.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) checksums: Option<Checksums>,
+    pub checksums: Option<Checksums>,
     /// The mirrored platforms, which may be fewer than the publisher offers.
     #[serde(default)]
     pub packages: BTreeMap<Platform, ProviderPackage>,
@@ -45,25 +45,25 @@ pub struct ProviderPackage {
 
 /// The SHA256SUMS document of a version and its detached signature, as received.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Checksums {
+pub struct Checksums {
     #[serde(with = "base64_bytes")]
-    pub(crate) document: Vec<u8>,
+    pub document: Vec<u8>,
     #[serde(with = "base64_bytes")]
-    pub(crate) signature: Vec<u8>,
+    pub signature: Vec<u8>,
     /// The signer in [`Catalog::keys`](super::Catalog::keys); `None` if the registry lists no keys.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) key: Option<Sha256Digest>,
+    pub key: Option<Sha256Digest>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) signed_at: Option<Timestamp>,
+    pub signed_at: Option<Timestamp>,
 }
 
 /// A key that has signed the provider, and is therefore pinned for it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct PinnedKey {
+pub struct PinnedKey {
     /// The primary key's fingerprint, in upper-case hex digits. Readers must not trust it.
-    pub(crate) fingerprint: String,
+    pub fingerprint: String,
     /// The primary key's id, in 16 upper-case hex digits.
-    pub(crate) key_id: String,
+    pub key_id: String,
     pub(crate) ascii_armor: String,
 }
 
@@ -74,7 +74,7 @@ impl ProviderRelease {
     }
 
     /// The packages that the SHA256SUMS document lists, which the registry protocol can serve.
-    pub(crate) fn checksummed(&self) -> impl Iterator<Item = (&Platform, &ProviderPackage)> {
+    pub fn checksummed(&self) -> impl Iterator<Item = (&Platform, &ProviderPackage)> {
         let document =
             self.checksums.as_ref().map(|checksums| checksums.document.to_ascii_lowercase());
         let document = String::from_utf8_lossy(&document.unwrap_or_default()).into_owned();

@@ -3,20 +3,21 @@
 //! Not every store can create a large file conditionally. So a publisher first reserves its version
 //! in the catalog, then stores the packages, and then adds the entry. Clients see no reservation.
 
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::mirror::Overwrite;
-use crate::mirror::catalog::{
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+
+use crate::Overwrite;
+use crate::catalog::{
     Catalog, Contents, Entry, EntryId, ProviderRelease, Reservation, ReservationState,
     UpstreamChanges,
 };
 
 impl Catalog {
     /// Whether any version was ever published.
-    pub(crate) fn has_own_releases(&self) -> bool {
+    pub fn has_own_releases(&self) -> bool {
         self.immutable_entries().next().is_some()
     }
 
-    pub(crate) fn is_published(&self, id: &EntryId) -> bool {
+    pub fn is_published(&self, id: &EntryId) -> bool {
         self.get(id).is_some_and(|entry| entry.published)
     }
 
@@ -30,7 +31,7 @@ impl Catalog {
     }
 
     /// The contents of a version that is published, pending or deleted.
-    pub(in crate::mirror) fn immutable_entry(&self, id: &EntryId) -> Option<&Entry> {
+    pub(crate) fn immutable_entry(&self, id: &EntryId) -> Option<&Entry> {
         let published = self.get(id).filter(|entry| entry.published);
         published.or_else(|| self.reserved.get(id).map(|reserved| &reserved.entry))
     }
@@ -42,7 +43,7 @@ impl Catalog {
 
     /// Reserves the version of `entry`, so that it cannot be published with other content. The caller
     /// must have checked that [`Self::add_published`] accepts `entry`.
-    pub(in crate::mirror) fn reserve(&mut self, entry: &Entry) {
+    pub(crate) fn reserve(&mut self, entry: &Entry) {
         if self.immutable_entry(&entry.id()).is_none() {
             let state = ReservationState::Pending;
             self.reserved.insert(entry.id(), Reservation { state, entry: entry.clone() });
@@ -50,7 +51,7 @@ impl Catalog {
     }
 
     /// Adds `entry` as published. Fails, and changes nothing, if its version has other content.
-    pub(in crate::mirror) fn add_published(&mut self, entry: &Entry) -> Result<(), Diagnostic> {
+    pub(crate) fn add_published(&mut self, entry: &Entry) -> Result<(), Diagnostic> {
         let contents = self.unchanged_contents(entry)?.unwrap_or_else(|| entry.contents.clone());
 
         // Replace the hint of `merge`, because `--replace` does not apply to published versions.
@@ -62,7 +63,7 @@ impl Catalog {
         Ok(())
     }
 
-    pub(in crate::mirror) fn mark_published(&mut self, id: &EntryId) {
+    pub(crate) fn mark_published(&mut self, id: &EntryId) {
         let Some(entry) = self.get_mut(id) else { return };
 
         entry.published = true;
@@ -72,7 +73,7 @@ impl Catalog {
     }
 
     /// Removes a published or pending version, and keeps its digests.
-    pub(in crate::mirror) fn delete_published(&mut self, id: &EntryId) {
+    pub(crate) fn delete_published(&mut self, id: &EntryId) {
         let Some(published) = self.immutable_entry(id) else { return };
         let entry = Entry::new(published.contents.clone());
 

@@ -9,20 +9,20 @@ use serde::{Deserialize, Serialize};
 /// copy. No index file depends on it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct UpstreamChanges {
+pub struct UpstreamChanges {
     /// When the version or the repository was first missing at its origin.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) withdrawn: Option<Timestamp>,
+    pub withdrawn: Option<Timestamp>,
     /// The tags of a repository that its origin has moved or deleted, without `refs/tags/`.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    pub(crate) moved_tags: BTreeSet<String>,
+    pub moved_tags: BTreeSet<String>,
     /// Whether the origin has other content for this version.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) replaced: bool,
+    pub replaced: bool,
 }
 
 impl UpstreamChanges {
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         *self == Self::default()
     }
 }

@@ -5,15 +5,18 @@ use std::sync::Arc;
 
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::git::{CommitLookup, GitClient, GitError, GitRepository, GitSource, GitWorkspace};
-use crate::hash::{CommitId, Sha256Digest};
-use crate::mirror::catalog::Repository;
-use crate::mirror::{Catalog, CatalogId, Contents, EntryId, PackageFile, ReadOnlyMirror};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::hash::{CommitId, Sha256Digest};
+use provender_protocols::git::{
+    CommitLookup, GitClient, GitError, GitRepository, GitSource, GitWorkspace,
+};
+
+use crate::catalog::Repository;
+use crate::{Catalog, CatalogId, Contents, EntryId, PackageFile, ReadOnlyMirror};
 
 /// A repository in a temporary directory, with the refs of a catalog. It is deleted when dropped.
 #[derive(Debug)]
-pub(crate) struct RepositoryCopy {
+pub struct RepositoryCopy {
     pub(super) repository: GitRepository,
     /// The bundles whose objects it has.
     pub(super) bundles: Vec<Sha256Digest>,
@@ -21,20 +24,20 @@ pub(crate) struct RepositoryCopy {
 
 /// The copies that a run has made, so that it reads each bundle once.
 #[derive(Debug, Default)]
-pub(crate) struct RepositoryCopies(
+pub struct RepositoryCopies(
     parking_lot::Mutex<BTreeMap<CatalogId, Arc<Mutex<Option<RepositoryCopy>>>>>,
 );
 
 impl RepositoryCopies {
     /// Waits until no other task uses the copy of a repository. It is `None` at first.
-    pub(crate) async fn lock(&self, id: &CatalogId) -> OwnedMutexGuard<Option<RepositoryCopy>> {
+    pub async fn lock(&self, id: &CatalogId) -> OwnedMutexGuard<Option<RepositoryCopy>> {
         let copy = Arc::clone(self.0.lock().entry(id.clone()).or_default());
         copy.lock_owned().await
     }
 }
 
 /// The repository that a catalog describes, whatever its status.
-pub(crate) fn stored_repository(catalog: &Catalog) -> Option<&Repository> {
+pub fn stored_repository(catalog: &Catalog) -> Option<&Repository> {
     match &catalog.get(&EntryId::Source)?.contents {
         Contents::Repository(repository) => Some(repository),
         Contents::Provider(_) | Contents::Module(_) | Contents::Archive(_) => None,
@@ -60,7 +63,7 @@ impl RepositoryCopy {
     }
 
     /// Like [`Self::open`], but updates the copy in `slot` if there is one.
-    pub(crate) async fn open_in<'s>(
+    pub async fn open_in<'s>(
         slot: &'s mut Option<Self>,
         git: &GitClient,
         mirror: &ReadOnlyMirror,
@@ -134,10 +137,7 @@ impl RepositoryCopy {
     }
 
     /// Like [`Self::look_up`]; `None` if the copy lacks the ref or its locked commit.
-    pub(crate) async fn find_commit(
-        &self,
-        source: &GitSource,
-    ) -> Result<Option<CommitId>, GitError> {
+    pub async fn find_commit(&self, source: &GitSource) -> Result<Option<CommitId>, GitError> {
         Ok(match self.look_up(source).await? {
             CommitLookup::Found(commit) => Some(commit),
             CommitLookup::MissingLocked { .. } | CommitLookup::NoSuchRef => None,
@@ -148,7 +148,7 @@ impl RepositoryCopy {
         &self.repository
     }
 
-    pub(crate) fn workspace(&self) -> &GitWorkspace {
+    pub fn workspace(&self) -> &GitWorkspace {
         &self.repository.workspace
     }
 }

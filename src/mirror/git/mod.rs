@@ -8,6 +8,8 @@ mod copy;
 mod name;
 mod update;
 
-pub(crate) use copy::{RepositoryCopies, RepositoryCopy, stored_repository};
-pub(crate) use name::{repository_address, repository_id, source_id, url_prefix};
-pub(crate) use update::{RepositoryWriter, refresh_repository, repair_repository};
+pub use copy::{RepositoryCopies, RepositoryCopy, stored_repository};
+pub(crate) use name::{repository_address, source_id};
+pub use name::{repository_id, url_prefix};
+pub use update::refresh_repository;
+pub(crate) use update::{RepositoryWriter, repair_repository};

@@ -2,11 +2,12 @@
 
 use url::Url;
 
-use crate::address::unescape;
-use crate::diagnostic::Diagnostic;
-use crate::git::{GitSource, source_errors};
-use crate::hash::Sha256Digest;
-use crate::mirror::CatalogId;
+use provender_foundation::address::unescape;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::hash::Sha256Digest;
+use provender_protocols::git::{GitSource, source_errors};
+
+use crate::CatalogId;
 
 /// `HOST[:PORT]/PATH`, without the scheme, the user, a default port and `.git`. `url` may also be
 /// `USER@HOST:PATH`. The host of a repository on the local disk is `localhost`.
@@ -31,7 +32,7 @@ pub(crate) fn repository_name(url: &str) -> Option<String> {
 }
 
 /// The catalog of the repository at `url`.
-pub(crate) fn repository_id(url: &str) -> Option<CatalogId> {
+pub fn repository_id(url: &str) -> Option<CatalogId> {
     repository_name(url).map(|name| CatalogId::Repository(Sha256Digest::compute(name.as_bytes())))
 }
 
@@ -49,7 +50,7 @@ pub(crate) fn repository_address(url: &str) -> Option<String> {
 }
 
 /// The part of a URL before its path, for git's `insteadOf`: `https://HOST/` or `git@HOST:`.
-pub(crate) fn url_prefix(url: &str) -> Option<&str> {
+pub fn url_prefix(url: &str) -> Option<&str> {
     let end = match url.split_once("://") {
         Some((scheme, rest)) => scheme.len() + "://".len() + rest.find('/')?,
         None => url.find(':')?,

@@ -9,20 +9,21 @@ use std::path::Path;
 use jiff::Timestamp;
 use jiff::tz::Offset;
 
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::git::{
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::hash::CommitId;
+use provender_packages::report::{Action, WriteMode};
+use provender_protocols::git::{
     BRANCH_PREFIX, CheckoutJob, CommitLookup, GitClient, GitError, GitSource, Head, Refs,
     TAG_PREFIX, no_such_ref_error,
 };
-use crate::hash::CommitId;
-use crate::http::SpecifiedBy;
-use crate::mirror::catalog::{Bundle, KEPT_TAG_PREFIX, Repository};
-use crate::mirror::git::copy::{RepositoryCopy, bundle_files, stored_repository};
-use crate::mirror::git::name::source_id;
-use crate::mirror::{
+use provender_protocols::http::SpecifiedBy;
+
+use crate::catalog::{Bundle, KEPT_TAG_PREFIX, Repository};
+use crate::git::copy::{RepositoryCopy, bundle_files, stored_repository};
+use crate::git::name::source_id;
+use crate::{
     Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, Snapshot, StagedFile,
 };
-use crate::report::{Action, WriteMode};
 
 /// Adds repositories to a mirror.
 pub(crate) struct RepositoryWriter<'w> {
@@ -259,7 +260,7 @@ async fn find_stored_commit(
 
 /// Adds the branches and tags that `origin` lists, and the commit that `source` may name, and
 /// records a request. Reads no bundle if nothing is new.
-pub(crate) async fn refresh_repository(
+pub async fn refresh_repository(
     git: &GitClient,
     mirror: &Mirror,
     source: &GitSource,

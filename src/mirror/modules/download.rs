@@ -5,27 +5,26 @@
 
 use std::path::Path;
 
-use crate::address::{ModuleAddr, PackageDir, RemoteModule};
-use crate::archive::{check_size, pack_module};
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::fs;
-use crate::fs::{RootedPath, run_blocking};
-use crate::git::LockedCommit;
-use crate::hash::PackageIdentity;
-use crate::http::SpecifiedBy;
-use crate::mirror::catalog::{Archive, ModulePackage, ModuleRelease};
-use crate::mirror::git::repair_repository;
-use crate::mirror::modules::reader::stored_package;
-use crate::mirror::{
-    CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, PackageFile, StagedFile,
-};
-use crate::module::{
+use provender_foundation::address::{ModuleAddr, PackageDir, RemoteModule};
+use provender_foundation::archive::{check_size, pack_module};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::fs;
+use provender_foundation::fs::{RootedPath, run_blocking};
+use provender_foundation::hash::PackageIdentity;
+use provender_foundation::secret::redact_known_secrets;
+use provender_foundation::version::ModuleVersion;
+use provender_packages::module::{
     DownloadedModule, FetchedModule, ModuleFetchError, ModuleInstallError, ModulePackageSource,
     ModuleResolver, ScratchDir, Subdir, find_subdir, is_archive,
 };
-use crate::registry::SpecifiedModule;
-use crate::secret::redact_known_secrets;
-use crate::version::ModuleVersion;
+use provender_protocols::git::LockedCommit;
+use provender_protocols::http::SpecifiedBy;
+use provender_protocols::registry::SpecifiedModule;
+
+use crate::catalog::{Archive, ModulePackage, ModuleRelease};
+use crate::git::repair_repository;
+use crate::modules::reader::stored_package;
+use crate::{CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, PackageFile, StagedFile};
 
 /// A package that is ready to be stored.
 pub(super) struct Download {
@@ -178,7 +177,7 @@ fn resolve_prefix(
 
 /// The module's directory in the archive that a version will get, without downloading it. See
 /// [`resolve_prefix`].
-pub(crate) async fn release_subdir(
+pub async fn release_subdir(
     origins: &ModuleResolver,
     addr: &ModuleAddr,
     version: &ModuleVersion,
@@ -188,7 +187,7 @@ pub(crate) async fn release_subdir(
 }
 
 /// Downloads a version without storing it, and returns which commit or archive it is now.
-pub(crate) async fn release_identity(
+pub async fn release_identity(
     origins: &ModuleResolver,
     addr: &ModuleAddr,
     version: &ModuleVersion,

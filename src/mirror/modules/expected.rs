@@ -1,14 +1,14 @@
 //! Compares packages with the module locks of root modules before the mirror lists them. The rules
 //! are those of `install`, because behind an air gap nothing can be compared with the publisher.
 
-use crate::address::PackageDir;
-use crate::git::LockedCommit;
-use crate::hash::{CommitId, PackageIdentity};
-use crate::lockfile::LockedModule;
-use crate::module::{
+use provender_configuration::lockfile::LockedModule;
+use provender_foundation::address::PackageDir;
+use provender_foundation::hash::{CommitId, PackageIdentity};
+use provender_packages::module::{
     DownloadedModule, ModuleFetchError, ModuleInstallError, ModuleMismatch, check_directory,
     check_downloaded,
 };
+use provender_protocols::git::LockedCommit;
 
 /// The lock entries of all calls of one package.
 #[derive(Debug, Clone, Default)]

@@ -13,8 +13,10 @@ mod run;
 mod tree;
 mod writer;
 
-pub(crate) use download::{release_identity, release_subdir, repair_module};
-pub(crate) use reader::{ModuleReader, archive_id, stored_package, unpack_package};
+pub(crate) use download::repair_module;
+pub use download::{release_identity, release_subdir};
+pub(crate) use reader::{ModuleReader, unpack_package};
+pub use reader::{archive_id, stored_package};
 pub(crate) use request::{MirrorModulesRequest, ModuleMirrorRequirement};
 pub(crate) use run::{mirror_modules, needed_modules};
-pub(crate) use writer::mirror_release;
+pub use writer::mirror_release;

@@ -6,22 +6,25 @@ use std::sync::Arc;
 
 use url::Url;
 
-use crate::address::{RemoteModule, encode_pairs, query_pairs, split_query};
-use crate::archive::{ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, unpack_module};
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::fs::{DiskError, RootedPath, open_file, run_blocking};
-use crate::git::{
+use provender_foundation::address::{RemoteModule, encode_pairs, query_pairs, split_query};
+use provender_foundation::archive::{
+    ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, unpack_module,
+};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::fs::{DiskError, RootedPath, open_file, run_blocking};
+use provender_foundation::hash::{CommitId, PackageIdentity, Sha256Digest};
+use provender_packages::module::{ModuleFetchError, ModuleFetcher, verify_checksum};
+use provender_protocols::git::{
     CommitLookup, GitCheckout, GitSource, LockedCommit, Refs, no_such_ref_error, source_errors,
 };
-use crate::hash::{CommitId, PackageIdentity, Sha256Digest};
-use crate::mirror::backend::PullTarget;
-use crate::mirror::catalog::ModulePackage;
-use crate::mirror::git::{
+use provender_protocols::registry::SpecifiedModule;
+
+use crate::backend::PullTarget;
+use crate::catalog::ModulePackage;
+use crate::git::{
     RepositoryCopies, RepositoryCopy, repository_address, source_id, stored_repository,
 };
-use crate::mirror::{Catalog, CatalogId, Contents, EntryId, PackageFile, ReadOnlyMirror};
-use crate::module::{ModuleFetchError, ModuleFetcher, verify_checksum};
-use crate::registry::SpecifiedModule;
+use crate::{Catalog, CatalogId, Contents, EntryId, PackageFile, ReadOnlyMirror};
 
 /// The query keys that do not identify the package: options for the tools, and credentials for S3.
 const IGNORED_KEYS: [&str; 7] = [
@@ -36,7 +39,7 @@ const IGNORED_KEYS: [&str; 7] = [
 
 /// The catalog of a source that is not a repository. The user in `url` counts, since another user may
 /// get another package, but the password does not.
-pub(crate) fn archive_id(url: &str) -> Option<CatalogId> {
+pub fn archive_id(url: &str) -> Option<CatalogId> {
     let mut url = Url::parse(url).ok()?;
     let mut pairs = query_pairs(url.query().unwrap_or_default())?;
     pairs.retain(|(key, _)| !IGNORED_KEYS.contains(&key.as_str()));
@@ -182,7 +185,7 @@ impl ModuleReader {
 }
 
 /// The package of a registry version or an archive, and its file.
-pub(crate) fn stored_package<'c>(
+pub fn stored_package<'c>(
     catalog: &'c Catalog,
     id: &EntryId,
 ) -> Option<(&'c ModulePackage, PackageFile)> {

@@ -2,12 +2,13 @@
 
 use std::path::PathBuf;
 
-use crate::address::{ModuleRequest, Tool};
-use crate::configuration::RootModule;
-use crate::mirror::Overwrite;
-use crate::provider::VersionLimit;
-use crate::report::WriteMode;
-use crate::version::Prereleases;
+use provender_configuration::RootModule;
+use provender_foundation::address::{ModuleRequest, Tool};
+use provender_foundation::version::Prereleases;
+use provender_packages::provider::VersionLimit;
+use provender_packages::report::WriteMode;
+
+use crate::Overwrite;
 
 /// The modules to mirror, and how.
 #[derive(Debug, Clone)]

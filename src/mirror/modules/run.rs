@@ -6,27 +6,32 @@ use std::sync::Arc;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 
-use crate::address::{ModuleAddr, ModuleSource};
-use crate::diagnostic::{Diagnostic, Location};
-use crate::fs::run_blocking;
-use crate::hash::CommitId;
-use crate::lockfile::LockedModule;
-use crate::mirror::modules::expected::ExpectedModule;
-use crate::mirror::modules::reader::stored_package;
-use crate::mirror::modules::request::{MirrorModulesRequest, ModuleMirrorRequirement};
-use crate::mirror::modules::tree::{MirrorTree, Start};
-use crate::mirror::modules::writer::{ModuleWriter, StoredPackage};
-use crate::mirror::{CatalogId, Entry, EntryId, Mirror, Status};
-use crate::module::{
+use provender_configuration::lockfile::LockedModule;
+use provender_foundation::address::{ModuleAddr, ModuleSource};
+use provender_foundation::diagnostic::{Diagnostic, Location};
+use provender_foundation::fs::run_blocking;
+use provender_foundation::hash::CommitId;
+use provender_foundation::settings::ReleaseRules;
+use provender_foundation::version::{
+    LatestVersions, ModuleConstraints, ModuleVersion, VersionSortKey,
+};
+use provender_packages::module::{
     MirroredVersions, ModuleFetchError, ModuleInstallError, ModuleJob, ModulePackage,
     ModuleResolver, ModuleVisitor, OfflineVersions, ResolvedModuleJob, Subdir,
     module_versions_error, visit_modules,
 };
-use crate::project::Completeness;
-use crate::provider::{ProviderRequirement, ReleasePolicy, VersionLimit};
-use crate::report::{Action, ModuleOutcome, Reporter, SilentReporter, WriteMode, pluralize};
-use crate::settings::ReleaseRules;
-use crate::version::{LatestVersions, ModuleConstraints, ModuleVersion, VersionSortKey};
+use provender_packages::provider::{ProviderRequirement, ReleasePolicy, VersionLimit};
+use provender_packages::report::{
+    Action, ModuleOutcome, Reporter, SilentReporter, WriteMode, pluralize,
+};
+use provender_project::Completeness;
+
+use crate::modules::expected::ExpectedModule;
+use crate::modules::reader::stored_package;
+use crate::modules::request::{MirrorModulesRequest, ModuleMirrorRequirement};
+use crate::modules::tree::{MirrorTree, Start};
+use crate::modules::writer::{ModuleWriter, StoredPackage};
+use crate::{CatalogId, Entry, EntryId, Mirror, Status};
 
 /// The results of a run.
 pub(crate) struct MirroredModules {

@@ -3,19 +3,20 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use crate::address::{CallKey, ModuleAddr, ModuleSource, RegistryModule, Tool};
-use crate::configuration::{ModuleWalk, RootModule, UnresolvedCall};
-use crate::diagnostic::{Diagnostic, UserDisplay};
-use crate::fs::ReadRoot;
-use crate::http::SpecifiedBy;
-use crate::lockfile::{LockedModule, ModuleLock};
-use crate::mirror::providers::requirements_from_required;
-use crate::module::{find_lock_entry, read_module_lock, start_walk};
-use crate::project::{Completeness, RootRequirements};
-use crate::provider::{ProviderRequirement, VersionLimit};
-use crate::report::Warnings;
-use crate::settings::display_path_in_repository;
-use crate::version::ModuleVersion;
+use provender_configuration::lockfile::{LockedModule, ModuleLock};
+use provender_configuration::{ModuleWalk, RootModule, UnresolvedCall};
+use provender_foundation::address::{CallKey, ModuleAddr, ModuleSource, RegistryModule, Tool};
+use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
+use provender_foundation::fs::ReadRoot;
+use provender_foundation::settings::display_path_in_repository;
+use provender_foundation::version::ModuleVersion;
+use provender_packages::module::{find_lock_entry, read_module_lock, start_walk};
+use provender_packages::provider::{ProviderRequirement, VersionLimit};
+use provender_packages::report::Warnings;
+use provender_project::{Completeness, RootRequirements};
+use provender_protocols::http::SpecifiedBy;
+
+use crate::providers::requirements_from_required;
 
 /// The directory in registries' packages with the modules that callers can use directly.
 const SUBMODULES: &str = "modules";
@@ -229,7 +230,7 @@ impl MirrorTree {
             return;
         };
 
-        let mut names = crate::fs::file_names(&submodules).unwrap_or_default();
+        let mut names = provender_foundation::fs::file_names(&submodules).unwrap_or_default();
         names.sort_unstable();
 
         for name in names.iter().filter(|name| !name.starts_with('.')) {

@@ -6,29 +6,28 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use crate::address::{ModuleAddr, PackageDir};
-use crate::diagnostic::Diagnostic;
-use crate::fs;
-use crate::fs::{DiskError, RootedPath};
-use crate::git::{GitCheckout, GitSource, source_errors};
-use crate::hash::PackageIdentity;
-use crate::http::{SingleFlightCache, SpecifiedBy};
-use crate::mirror::git::{RepositoryCopies, RepositoryWriter, source_id};
-use crate::mirror::modules::download::{Download, Downloader};
-use crate::mirror::modules::expected::ExpectedModule;
-use crate::mirror::modules::reader::{archive_id, checksum, stored_package, unpack_checked};
-use crate::mirror::modules::request::MirrorModulesRequest;
-use crate::mirror::policy::check_denied;
-use crate::mirror::{
-    Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, Snapshot, today,
-};
-use crate::module::{
+use provender_foundation::address::{ModuleAddr, PackageDir};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs;
+use provender_foundation::fs::{DiskError, RootedPath};
+use provender_foundation::hash::PackageIdentity;
+use provender_foundation::version::ModuleVersion;
+use provender_packages::module::{
     DownloadedModule, FetchedModule, ModuleFetchError, ModuleInstallError, ModulePackage,
     ModuleResolver, ScratchDir,
 };
-use crate::registry::SpecifiedModule;
-use crate::report::{Action, WriteMode};
-use crate::version::ModuleVersion;
+use provender_packages::report::{Action, WriteMode};
+use provender_protocols::git::{GitCheckout, GitSource, source_errors};
+use provender_protocols::http::{SingleFlightCache, SpecifiedBy};
+use provender_protocols::registry::SpecifiedModule;
+
+use crate::git::{RepositoryCopies, RepositoryWriter, source_id};
+use crate::modules::download::{Download, Downloader};
+use crate::modules::expected::ExpectedModule;
+use crate::modules::reader::{archive_id, checksum, stored_package, unpack_checked};
+use crate::modules::request::MirrorModulesRequest;
+use crate::policy::check_denied;
+use crate::{Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, Snapshot, today};
 
 /// Adds packages to a mirror. Registry versions and archives are listed by [`Self::flush`].
 pub(crate) struct ModuleWriter<'w> {
@@ -307,7 +306,7 @@ impl<'w> ModuleWriter<'w> {
 }
 
 /// Adds one version of a registry module without what it calls, and records a request for it.
-pub(crate) async fn mirror_release(
+pub async fn mirror_release(
     origins: &ModuleResolver,
     mirror: &Mirror,
     addr: ModuleAddr,

@@ -5,18 +5,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 use std::sync::Arc;
 
-use crate::address::PackageId;
-use crate::diagnostic::Diagnostic;
-use crate::hash::Sha256Digest;
-use crate::mirror::catalog::{Checksums, PinnedKey, ProviderPackage, ProviderRelease};
-use crate::mirror::index::entry_files;
-use crate::mirror::policy::apply_rules;
-use crate::mirror::trust::{TrustPolicy, check_consistency};
-use crate::mirror::{
-    Catalog, Contents, Entry, EntryId, Mirror, MirrorPath, Overwrite, Snapshot, today,
-};
-use crate::provider::PackageSource;
-use crate::signature::Signer;
+use provender_foundation::address::PackageId;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::hash::Sha256Digest;
+use provender_packages::provider::PackageSource;
+use provender_protocols::signature::Signer;
+
+use crate::catalog::{Checksums, PinnedKey, ProviderPackage, ProviderRelease};
+use crate::index::entry_files;
+use crate::policy::apply_rules;
+use crate::trust::{TrustPolicy, check_consistency};
+use crate::{Catalog, Contents, Entry, EntryId, Mirror, MirrorPath, Overwrite, Snapshot, today};
 
 const MIN_BATCH_LEN: usize = 16;
 
@@ -225,7 +224,7 @@ pub(super) fn record_requests(catalog: &mut Catalog, requests: &Requests) {
 }
 
 /// A package in a catalog, with its version.
-pub(crate) fn find_package<'c>(
+pub fn find_package<'c>(
     catalog: &'c Catalog,
     id: &PackageId,
 ) -> Option<(&'c ProviderRelease, &'c ProviderPackage)> {

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use crate::address::{PackageId, ProviderAddr, Tool};
-use crate::hash::{HashScheme, PackageHash};
-use crate::provider::{ProviderRequirement, VersionChoice};
-use crate::version::Version;
+use provender_foundation::address::{PackageId, ProviderAddr, Tool};
+use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_foundation::version::Version;
+use provender_packages::provider::{ProviderRequirement, VersionChoice};
 
 /// The hashes in lock files, by version. A package has to match each of these lists.
 #[derive(Debug, Default)]

@@ -12,10 +12,11 @@ mod package;
 mod requirements;
 mod run;
 
-pub(crate) use batch::find_package;
-pub(crate) use package::preview_package;
+pub use batch::find_package;
+pub use package::preview_package;
 pub(crate) use requirements::{
     LockedHosts, requirements_from_lock_file, requirements_from_requests,
     requirements_from_required, requirements_from_root, requirements_without_catalog,
 };
-pub(crate) use run::{PresentCheck, ProviderMirror, ProviderOptions, mirrored_platforms};
+pub(crate) use run::mirrored_platforms;
+pub use run::{PresentCheck, ProviderMirror, ProviderOptions};

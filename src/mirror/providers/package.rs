@@ -6,23 +6,28 @@ use std::time::SystemTime;
 
 use jiff::Timestamp;
 
-use crate::address::PackageId;
-use crate::diagnostic::{Classify, Diagnostic, ExitCode};
-use crate::fs::{LocalCopy, run_cpu_bound, sha256_file};
-use crate::hash::{PackageHash, Sha256Digest};
-use crate::mirror::catalog::{Checksums, PinnedKey, ProviderPackage};
-use crate::mirror::layout::provider_archive;
-use crate::mirror::providers::batch::{Addition, find_package};
-use crate::mirror::providers::run::{FileState, Job, PresentCheck, ProviderMirror, Run};
-use crate::mirror::trust::{TrustError, TrustPolicy, verify_release};
-use crate::mirror::{Catalog, CatalogId, EntryId, Overwrite, PackageFile};
-use crate::package::{FetchedPackage, PackageExpectation, VerifiedPackage, authenticate};
-use crate::provider::{
+use provender_foundation::address::PackageId;
+use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode};
+use provender_foundation::fs::{LocalCopy, run_cpu_bound, sha256_file};
+use provender_foundation::hash::{PackageHash, Sha256Digest};
+use provender_packages::package::{
+    FetchedPackage, PackageExpectation, VerifiedPackage, authenticate,
+};
+use provender_packages::provider::{
     ExpectedChecksums, MissingPlatformPolicy, PackageLocation, PackageMeta, ReleaseChecksums,
     SourceError, SourceTrust, UnpackMode, VerifiedDownload, WorkerSlot, claim_download_file, today,
 };
-use crate::report::{Action, PackageOutcome, Stage};
-use crate::signature::{GpgEnforcement, Signer, SigningKey, Verdict, verify_detached};
+use provender_packages::report::{Action, PackageOutcome, Stage};
+use provender_protocols::signature::{
+    GpgEnforcement, Signer, SigningKey, Verdict, verify_detached,
+};
+
+use crate::catalog::{Checksums, PinnedKey, ProviderPackage};
+use crate::layout::provider_archive;
+use crate::providers::batch::{Addition, find_package};
+use crate::providers::run::{FileState, Job, PresentCheck, ProviderMirror, Run};
+use crate::trust::{TrustError, TrustPolicy, verify_release};
+use crate::{Catalog, CatalogId, EntryId, Overwrite, PackageFile};
 
 /// The outcome for a package, and the addition to its catalog, if any.
 type Mirrored = (PackageOutcome, Option<Addition>);
@@ -244,7 +249,7 @@ impl Run<'_> {
 /// Makes the checks for adding a registry's package to `catalog` that need no download. Returns a
 /// catalog with only this package, for its index files. It has neither size nor `h1:` hash, so it
 /// must not be stored.
-pub(crate) fn preview_package(
+pub fn preview_package(
     catalog: &Catalog,
     meta: &PackageMeta,
     trust: &TrustPolicy,

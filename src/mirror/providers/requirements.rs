@@ -4,21 +4,24 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::address::{PackageId, ProviderAddr, ProviderRequest, Tool};
-use crate::configuration::RootModule;
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::fs::{WalkLimits, run_blocking, walk};
-use crate::http::SpecifiedBy;
-use crate::lockfile::{ProviderLock, no_lock_file};
-use crate::mirror::providers::batch::find_package;
-use crate::mirror::{CatalogId, Mirror};
-use crate::project::{
+use provender_configuration::RootModule;
+use provender_configuration::lockfile::{ProviderLock, no_lock_file};
+use provender_foundation::address::{PackageId, ProviderAddr, ProviderRequest, Tool};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::fs::{WalkLimits, run_blocking, walk};
+use provender_foundation::settings::display_path_in_repository;
+use provender_foundation::version::{Prereleases, VersionConstraints};
+use provender_packages::provider::{
+    ProviderRequirement, VersionChoice, VersionLimit, find_packages,
+};
+use provender_packages::report::Warnings;
+use provender_project::{
     RootRequirements, adopt_terraform_locks, read_lock_file, read_locks, root_requirements,
 };
-use crate::provider::{ProviderRequirement, VersionChoice, VersionLimit, find_packages};
-use crate::report::Warnings;
-use crate::settings::display_path_in_repository;
-use crate::version::{Prereleases, VersionConstraints};
+use provender_protocols::http::SpecifiedBy;
+
+use crate::providers::batch::find_package;
+use crate::{CatalogId, Mirror};
 
 /// The requirements for addresses on the command line, or in the project file `by`.
 pub(crate) fn requirements_from_requests(

@@ -9,36 +9,39 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
 use tracing::Instrument;
 
-use crate::address::{PackageId, Platform, ProviderAddr, Tool, parse_packed_name};
-use crate::diagnostic::{Diagnostic, ExitCode, hint};
-use crate::fs::run_blocking;
-use crate::hash::PackageHash;
-use crate::mirror::layout::provider_archive;
-use crate::mirror::policy::{check_denied, warn_about_typos};
-use crate::mirror::providers::batch::{
-    Addition, BatchContext, CatalogBatch, Requests, find_package, record_requests,
-};
-use crate::mirror::providers::locks::LockedHashes;
-use crate::mirror::trust::{NewKeyPolicy, TrustPolicy, check_consistency};
-use crate::mirror::{
-    Catalog, CatalogId, Contents, Entry, EntryId, IndexCheck, Mirror, MirrorPath, MirrorPlan,
-    Overwrite, PackageFile, Snapshot,
-};
-use crate::package::TrustSource;
-use crate::provider::{
+use provender_foundation::address::{PackageId, Platform, ProviderAddr, Tool, parse_packed_name};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::fs::run_blocking;
+use provender_foundation::hash::PackageHash;
+use provender_foundation::version::Prereleases;
+use provender_packages::package::TrustSource;
+use provender_packages::provider::{
     MissingPlatformPolicy, PackageSource, PlatformChoice, Prepared, ProviderFetcher,
     ProviderRequirement, Resolution, resolve, run_largest_first,
 };
-use crate::report::{Action, PackageOutcome, Summary, WriteMode, package_span, provider_span};
-use crate::signature::KnownSigners;
-use crate::version::Prereleases;
+use provender_packages::report::{
+    Action, PackageOutcome, Summary, WriteMode, package_span, provider_span,
+};
+use provender_protocols::signature::KnownSigners;
+
+use crate::layout::provider_archive;
+use crate::policy::{check_denied, warn_about_typos};
+use crate::providers::batch::{
+    Addition, BatchContext, CatalogBatch, Requests, find_package, record_requests,
+};
+use crate::providers::locks::LockedHashes;
+use crate::trust::{NewKeyPolicy, TrustPolicy, check_consistency};
+use crate::{
+    Catalog, CatalogId, Contents, Entry, EntryId, IndexCheck, Mirror, MirrorPath, MirrorPlan,
+    Overwrite, PackageFile, Snapshot,
+};
 
 /// A dry run asks for the size of this many packages. Each takes up to four requests.
 const MAX_SIZE_REQUESTS: usize = 100;
 
 /// How closely to check the packages that a mirror already has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum PresentCheck {
+pub enum PresentCheck {
     /// The file has the size in its catalog.
     Size,
     /// The file is hashed, and compared with its origin (`mirror verify --fix`).
@@ -47,18 +50,18 @@ pub(crate) enum PresentCheck {
 
 /// How to mirror providers.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct ProviderOptions {
-    pub(crate) check: PresentCheck,
+pub struct ProviderOptions {
+    pub check: PresentCheck,
     /// Whether a release that its publisher has replaced is accepted.
-    pub(crate) overwrite: Overwrite,
-    pub(crate) missing_platform: MissingPlatformPolicy,
-    pub(crate) mode: WriteMode,
+    pub overwrite: Overwrite,
+    pub missing_platform: MissingPlatformPolicy,
+    pub mode: WriteMode,
     /// Whether to find out who signs the providers that the user's list of keys lacks.
-    pub(crate) collects_keys: bool,
+    pub collects_keys: bool,
     /// How many packages are processed at once.
-    pub(crate) jobs: usize,
+    pub jobs: usize,
     /// The tool that warnings mention.
-    pub(crate) tool: Tool,
+    pub tool: Tool,
 }
 
 impl Default for ProviderOptions {
@@ -76,12 +79,12 @@ impl Default for ProviderOptions {
 }
 
 /// Mirrors provider packages from one source into one mirror.
-pub(crate) struct ProviderMirror<'a> {
-    pub(crate) mirror: &'a Mirror,
-    pub(crate) source: &'a dyn PackageSource,
-    pub(crate) fetcher: &'a ProviderFetcher<'a>,
-    pub(crate) trust: &'a TrustPolicy,
-    pub(crate) options: ProviderOptions,
+pub struct ProviderMirror<'a> {
+    pub mirror: &'a Mirror,
+    pub source: &'a dyn PackageSource,
+    pub fetcher: &'a ProviderFetcher<'a>,
+    pub trust: &'a TrustPolicy,
+    pub options: ProviderOptions,
 }
 
 /// The state that the packages of a run share.
@@ -142,7 +145,7 @@ impl ProviderMirror<'_> {
     }
 
     /// Mirrors exactly these packages, unless the mirror has them.
-    pub(crate) async fn mirror_packages(&self, packages: BTreeSet<PackageId>) -> Summary {
+    pub async fn mirror_packages(&self, packages: BTreeSet<PackageId>) -> Summary {
         Run::new(self, &[]).run(Resolution { packages, ..Resolution::default() }).await.0
     }
 
@@ -428,7 +431,7 @@ impl<'a> Run<'a> {
         if is_requested || outcome.is_refused {
             self.report(outcome);
         } else if let Some(error) = &outcome.error {
-            let reason = crate::diagnostic::with_causes(error);
+            let reason = provender_foundation::diagnostic::with_causes(error);
             tracing::warn!("an archive in the mirror is not listed: {reason}");
         }
 

@@ -14,37 +14,38 @@ use futures_util::future::BoxFuture;
 use jiff::{SignedDuration, Timestamp};
 use serde::Serialize;
 
-use crate::context::MirrorAccess;
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::mirror::index::entry_files;
-use crate::mirror::list::{ListedEntry, Listing, no_catalogs};
-use crate::mirror::policy::is_old_enough;
-use crate::mirror::prune::needed::Needed;
-use crate::mirror::prune::retention::{Retention, Step};
-use crate::mirror::{
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_packages::context::MirrorAccess;
+use provender_packages::report::{Action, pluralize};
+
+use crate::index::entry_files;
+use crate::list::{ListedEntry, Listing, no_catalogs};
+use crate::policy::is_old_enough;
+use crate::prune::needed::Needed;
+use crate::prune::retention::{Retention, Step};
+use crate::{
     Catalog, CatalogId, Entry, EntryId, Mirror, MirrorContext, Snapshot, Status, Targets,
     UpdateMode, existing_mirror,
 };
-use crate::report::{Action, pluralize};
 
-pub(crate) struct PruneRequest<'a> {
+pub struct PruneRequest<'a> {
     /// `None` for the configured mirror.
-    pub(crate) mirror: Option<&'a str>,
+    pub mirror: Option<&'a str>,
     /// What to keep besides what the project file needs.
-    pub(crate) keep: Targets<'a>,
+    pub keep: Targets<'a>,
     /// How long an entry stays after its last request.
-    pub(crate) unused_for: Duration,
+    pub unused_for: Duration,
     /// How long the files of a pruned entry stay.
-    pub(crate) grace: Duration,
+    pub grace: Duration,
     /// Whether the mirror may become empty.
-    pub(crate) allow_empty: bool,
-    pub(crate) mode: UpdateMode,
-    pub(crate) confirmation: Confirmation<'a>,
+    pub allow_empty: bool,
+    pub mode: UpdateMode,
+    pub confirmation: Confirmation<'a>,
 }
 
 /// How the user agrees to a removal. A preview needs no confirmation.
 #[derive(Clone, Copy)]
-pub(crate) enum Confirmation<'a> {
+pub enum Confirmation<'a> {
     Given,
     /// Shows these entries to the user, and asks.
     Ask(&'a dyn Fn(&[ListedEntry]) -> BoxFuture<'static, bool>),
@@ -55,23 +56,23 @@ pub(crate) enum Confirmation<'a> {
 /// What `mirror prune` did, or would do.
 #[derive(Debug, Default, Serialize)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
-pub(crate) struct PruneReport {
-    pub(crate) dry_run: bool,
+pub struct PruneReport {
+    pub dry_run: bool,
     /// The entries that clients lose, and those pruned earlier whose files are deleted. Each has its
     /// status from before the run.
     #[serde(flatten)]
-    pub(crate) listing: Listing,
+    pub listing: Listing,
     /// Whether no listed entry remains.
     pub(crate) empties_mirror: bool,
     /// Whether the previewed command would fail for lack of `--allow-empty`.
     #[serde(skip)]
-    pub(crate) needs_allow_empty: bool,
+    pub needs_allow_empty: bool,
     /// Whether the confirmation prompt has already shown the entries.
     #[serde(skip)]
-    pub(crate) was_shown: bool,
+    pub was_shown: bool,
     /// The error of `--check`.
     #[serde(skip)]
-    pub(crate) difference: Option<Diagnostic>,
+    pub difference: Option<Diagnostic>,
 }
 
 #[derive(Default)]
@@ -85,7 +86,7 @@ struct PrunePlan {
 
 /// Prunes a mirror. Fails, and changes nothing, if a requirement is unknown, if the user does not
 /// confirm, or if the mirror would become empty by accident.
-pub(crate) async fn prune(
+pub async fn prune(
     context: &MirrorContext<'_>,
     request: &PruneRequest<'_>,
 ) -> Result<PruneReport, Diagnostic> {

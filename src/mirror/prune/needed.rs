@@ -2,15 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use crate::configuration::{RootModule, RootModulesError};
-use crate::context::RunContext;
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::lockfile::LOCK_FILE_NAME;
-use crate::mirror::modules::{MirrorModulesRequest, needed_modules};
-use crate::mirror::providers::{LockedHosts, requirements_from_lock_file, requirements_from_root};
-use crate::mirror::{CatalogId, EntryId, Mirror, Targets};
-use crate::project::{Completeness, SearchMode, search_directories};
-use crate::provider::{ProviderRequirement, VersionLimit};
+use provender_configuration::lockfile::LOCK_FILE_NAME;
+use provender_configuration::{RootModule, RootModulesError};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_packages::context::RunContext;
+use provender_packages::provider::{ProviderRequirement, VersionLimit};
+use provender_project::{Completeness, SearchMode, search_directories};
+
+use crate::modules::{MirrorModulesRequest, needed_modules};
+use crate::providers::{LockedHosts, requirements_from_lock_file, requirements_from_root};
+use crate::{CatalogId, EntryId, Mirror, Targets};
 
 #[derive(Default)]
 pub(super) struct Needed {

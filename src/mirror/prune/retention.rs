@@ -5,11 +5,12 @@ use std::collections::BTreeSet;
 use jiff::tz::Offset;
 use jiff::{SignedDuration, Timestamp};
 
-use crate::mirror::policy::is_old_enough;
-use crate::mirror::{Catalog, CatalogId, Entry, EntryId, Status};
-use crate::provider::{ProviderRequirement, VersionChoice};
-use crate::settings::ReleaseRules;
-use crate::version::{Prereleases, Version};
+use provender_foundation::settings::ReleaseRules;
+use provender_foundation::version::{Prereleases, Version};
+use provender_packages::provider::{ProviderRequirement, VersionChoice};
+
+use crate::policy::is_old_enough;
+use crate::{Catalog, CatalogId, Entry, EntryId, Status};
 
 /// What to keep in a mirror.
 #[derive(Debug)]
@@ -114,10 +115,11 @@ impl Retention<'_> {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::address::ProviderAddr;
+
     use super::*;
-    use crate::address::ProviderAddr;
-    use crate::mirror::Contents;
-    use crate::mirror::catalog::ProviderRelease;
+    use crate::Contents;
+    use crate::catalog::ProviderRelease;
 
     #[test]
     fn entries_are_hidden_first_and_deleted_after_the_grace_period() {

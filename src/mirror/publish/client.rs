@@ -7,18 +7,19 @@ use std::time::{Duration, Instant};
 use serde::de::DeserializeOwned;
 use url::Url;
 
-use crate::address::Hostname;
-use crate::context::RunContext;
-use crate::credentials::token_variable_name;
-use crate::diagnostic::{Diagnostic, ExitCode, Hint, hint};
-use crate::http::{DocumentRequest, Method, RequestBody, Response, RetryPolicy};
-use crate::mirror::publish::wire::{
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint};
+use provender_foundation::secret::sanitize_server_text;
+use provender_packages::context::RunContext;
+use provender_packages::report::format_bytes;
+use provender_protocols::credentials::token_variable_name;
+use provender_protocols::http::{DocumentRequest, Method, RequestBody, Response, RetryPolicy};
+use provender_protocols::registry::{ServiceId, Services};
+
+use crate::publish::wire::{
     HOST_PARAMETER, UPLOAD_SEGMENT, UploadError, UploadHeader, UploadLimits, UploadResult,
 };
-use crate::mirror::publish::{CheckedRelease, PublishAction, ReleaseId};
-use crate::registry::{ServiceId, Services};
-use crate::report::format_bytes;
-use crate::secret::sanitize_server_text;
+use crate::publish::{CheckedRelease, PublishAction, ReleaseId};
 
 const MAX_RESPONSE_LEN: u64 = 64 << 10;
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);

@@ -4,47 +4,48 @@ use std::path::Path;
 
 use serde::Serialize;
 
-use crate::context::RunContext;
-use crate::diagnostic::{Diagnostic, ExitCode, ResultExt as _};
-use crate::fs::{RootedPath, TempDir, run_blocking, run_cpu_bound};
-use crate::mirror::publish::client::upload;
-use crate::mirror::publish::dist::Dist;
-use crate::mirror::publish::id::ADDRESS_HINT;
-use crate::mirror::publish::links::check_links;
-use crate::mirror::publish::module_files::ModuleSelection;
-use crate::mirror::publish::release::LocalFiles;
-use crate::mirror::publish::{CheckedRelease, PublishAction, Release, ReleaseId, StoreError};
-use crate::mirror::trust::{NewKeyPolicy, TrustPolicy};
-use crate::mirror::{MirrorContext, MirrorLocation, open_mirror};
-use crate::report::WriteMode;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt as _};
+use provender_foundation::fs::{RootedPath, TempDir, run_blocking, run_cpu_bound};
+use provender_packages::context::{MirrorLocation, RunContext};
+use provender_packages::report::WriteMode;
 
-pub(crate) struct PublishRequest<'a> {
+use crate::publish::client::upload;
+use crate::publish::dist::Dist;
+use crate::publish::id::ADDRESS_HINT;
+use crate::publish::links::check_links;
+use crate::publish::module_files::ModuleSelection;
+use crate::publish::release::LocalFiles;
+use crate::publish::{CheckedRelease, PublishAction, Release, ReleaseId, StoreError};
+use crate::trust::{NewKeyPolicy, TrustPolicy};
+use crate::{MirrorContext, open_mirror};
+
+pub struct PublishRequest<'a> {
     /// `ADDRESS@VERSION`.
-    pub(crate) release: &'a str,
+    pub release: &'a str,
     /// `None` for `.` with a module, and `dist` with a provider.
-    pub(crate) dir: Option<&'a str>,
+    pub dir: Option<&'a str>,
     /// The file with the public key of a provider.
-    pub(crate) key: Option<&'a Path>,
+    pub key: Option<&'a Path>,
     /// `None` to upload to the host of the address.
-    pub(crate) mirror: Option<&'a str>,
-    pub(crate) new_keys: NewKeyPolicy,
-    pub(crate) mode: WriteMode,
+    pub mirror: Option<&'a str>,
+    pub new_keys: NewKeyPolicy,
+    pub mode: WriteMode,
 }
 
 #[derive(Debug, Serialize)]
-pub(crate) struct PublishReport {
-    pub(crate) address: String,
-    pub(crate) version: String,
-    pub(crate) action: PublishAction,
+pub struct PublishReport {
+    pub address: String,
+    pub version: String,
+    pub action: PublishAction,
     /// Relative to the published directory.
-    pub(crate) files: Vec<String>,
+    pub files: Vec<String>,
     /// The total size of the archives, in bytes.
-    pub(crate) size: u64,
+    pub size: u64,
 }
 
 /// Fails with exit code 10 if the release is invalid or its version has other content, and with 4
 /// if the server refuses the token. A dry run only reads the directory.
-pub(crate) async fn publish(
+pub async fn publish(
     context: &MirrorContext<'_>,
     request: &PublishRequest<'_>,
 ) -> Result<PublishReport, Diagnostic> {

@@ -2,34 +2,33 @@
 
 use serde::Serialize;
 
-use crate::context::MirrorAccess;
-use crate::diagnostic::{Diagnostic, ExitCode, hint};
-use crate::mirror::layout::unpacked_provider;
-use crate::mirror::list::ListedEntry;
-use crate::mirror::publish::ReleaseId;
-use crate::mirror::{
-    Catalog, CatalogId, Confirmation, Entry, Mirror, MirrorContext, MirrorLocation, existing_mirror,
-};
-use crate::report::WriteMode;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_packages::context::{MirrorAccess, MirrorLocation};
+use provender_packages::report::WriteMode;
 
-pub(crate) struct DeleteRequest<'a> {
+use crate::layout::unpacked_provider;
+use crate::list::ListedEntry;
+use crate::publish::ReleaseId;
+use crate::{Catalog, CatalogId, Confirmation, Entry, Mirror, MirrorContext, existing_mirror};
+
+pub struct DeleteRequest<'a> {
     /// `ADDRESS@VERSION`.
-    pub(crate) release: &'a str,
+    pub release: &'a str,
     /// `None` for the configured mirror.
-    pub(crate) mirror: Option<&'a str>,
-    pub(crate) mode: WriteMode,
-    pub(crate) confirmation: Confirmation<'a>,
+    pub mirror: Option<&'a str>,
+    pub mode: WriteMode,
+    pub confirmation: Confirmation<'a>,
 }
 
 #[derive(Debug, Serialize)]
-pub(crate) struct DeleteReport {
-    pub(crate) dry_run: bool,
-    pub(crate) address: String,
-    pub(crate) version: String,
+pub struct DeleteReport {
+    pub dry_run: bool,
+    pub address: String,
+    pub version: String,
 }
 
 /// Fails unless the version was published. A second run finishes an interrupted one (promise 10).
-pub(crate) async fn delete(
+pub async fn delete(
     context: &MirrorContext<'_>,
     request: &DeleteRequest<'_>,
 ) -> Result<DeleteReport, Diagnostic> {

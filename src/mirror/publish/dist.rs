@@ -4,18 +4,19 @@ use std::path::PathBuf;
 
 use serde::Deserialize;
 
-use crate::address::ProviderAddr;
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
-use crate::fs::{file_names, read_capped};
-use crate::hash::Sha256Digest;
-use crate::mirror::publish::error::invalid;
-use crate::mirror::publish::id::ADDRESS_HINT;
-use crate::mirror::publish::provider_check::{
+use provender_foundation::address::ProviderAddr;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
+use provender_foundation::fs::{file_names, read_capped};
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::version::Version;
+use provender_protocols::signature::Shasums;
+
+use crate::publish::error::invalid;
+use crate::publish::id::ADDRESS_HINT;
+use crate::publish::provider_check::{
     EXPORT_HINT, ProviderManifest, archive_platform, listed_archives,
 };
-use crate::mirror::publish::release::{LocalFiles, Manifest};
-use crate::signature::Shasums;
-use crate::version::Version;
+use crate::publish::release::{LocalFiles, Manifest};
 
 /// Where the files of one release are. Other files in the directory are ignored.
 pub(super) struct Dist {

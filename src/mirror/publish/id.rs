@@ -3,37 +3,38 @@
 use std::fmt;
 use std::str::FromStr;
 
-use crate::address::{Hostname, ModuleAddr, ProviderAddr, Tool};
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::mirror::{CatalogId, EntryId};
-use crate::version::{ModuleVersion, Version};
+use provender_foundation::address::{Hostname, ModuleAddr, ProviderAddr, Tool};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::version::{ModuleVersion, Version};
+
+use crate::{CatalogId, EntryId};
 
 pub(super) const ADDRESS_HINT: &str =
     "a module is `HOST/NAMESPACE/NAME/SYSTEM@1.2.3`, and a provider is `HOST/NAMESPACE/TYPE@1.2.3`";
 
 /// Identifies a release. Its version is a full semantic version, and its host is not a public registry.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum ReleaseId {
+pub enum ReleaseId {
     Module(ModuleAddr, ModuleVersion),
     Provider(ProviderAddr, Version),
 }
 
 impl ReleaseId {
-    pub(crate) fn host(&self) -> &Hostname {
+    pub fn host(&self) -> &Hostname {
         match self {
             Self::Module(addr, _) => addr.hostname(),
             Self::Provider(addr, _) => addr.hostname(),
         }
     }
 
-    pub(crate) fn namespace(&self) -> &str {
+    pub fn namespace(&self) -> &str {
         match self {
             Self::Module(addr, _) => addr.namespace(),
             Self::Provider(addr, _) => addr.namespace(),
         }
     }
 
-    pub(crate) fn catalog(&self) -> CatalogId {
+    pub fn catalog(&self) -> CatalogId {
         match self {
             Self::Module(addr, _) => CatalogId::Module(addr.clone()),
             Self::Provider(addr, _) => CatalogId::Provider(addr.clone()),

@@ -8,8 +8,8 @@ use std::path::Path;
 use ignore::gitignore::{Gitignore, GitignoreBuilder};
 use unicode_normalization::UnicodeNormalization as _;
 
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
-use crate::fs::read_capped;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
+use provender_foundation::fs::read_capped;
 
 const MAX_FILE_LEN: u64 = 1 << 20;
 

@@ -2,11 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::context::RunContext;
-use crate::diagnostic::{Diagnostic, UserDisplay as _};
-use crate::fs::{DiskError, canonicalize};
-use crate::mirror::publish::error::invalid;
-use crate::settings::{find_repository_root, home_dir};
+use provender_foundation::diagnostic::{Diagnostic, UserDisplay as _};
+use provender_foundation::fs::{DiskError, canonicalize};
+use provender_foundation::settings::{find_repository_root, home_dir};
+use provender_packages::context::RunContext;
+
+use crate::publish::error::invalid;
 
 /// Fails if a component of `path` is a symlink that is in a repository and leads out of it.
 pub(super) fn check_links(context: &RunContext<'_>, path: &Path) -> Result<(), Diagnostic> {

@@ -19,10 +19,10 @@ mod module_files;
 mod provider_check;
 mod release;
 mod store;
-pub(crate) mod wire;
+pub mod wire;
 
-pub(crate) use command::{PublishReport, PublishRequest, publish};
-pub(crate) use delete::{DeleteReport, DeleteRequest, delete};
-pub(crate) use id::ReleaseId;
-pub(crate) use release::{CheckedRelease, Release};
-pub(crate) use store::{PublishAction, StoreError};
+pub use command::{PublishReport, PublishRequest, publish};
+pub use delete::{DeleteReport, DeleteRequest, delete};
+pub use id::ReleaseId;
+pub use release::{CheckedRelease, Release};
+pub use store::{PublishAction, StoreError};

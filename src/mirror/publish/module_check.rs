@@ -5,23 +5,28 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-use crate::address::{ModuleSource, PackageDir, contains_git_dir, normalize_file_name};
-use crate::archive::{ModuleFormat, ModuleLimits, ZipReader, check_installable, unpack_module};
-use crate::configuration::{is_configuration_file, literal_call_sources};
-use crate::diagnostic::Diagnostic;
-use crate::fs::{DiskError, RootedPath, TempDir, file_names, sha256_file};
-use crate::hash::Sha256Digest;
-use crate::mirror::Contents;
-use crate::mirror::catalog::{ModulePackage, ModuleRelease};
-use crate::mirror::publish::error::invalid;
-use crate::version::ModuleVersion;
+use provender_configuration::{is_configuration_file, literal_call_sources};
+use provender_foundation::address::{
+    ModuleSource, PackageDir, contains_git_dir, normalize_file_name,
+};
+use provender_foundation::archive::{
+    ModuleFormat, ModuleLimits, ZipReader, check_installable, unpack_module,
+};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::{DiskError, RootedPath, TempDir, file_names, sha256_file};
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::version::ModuleVersion;
+
+use crate::Contents;
+use crate::catalog::{ModulePackage, ModuleRelease};
+use crate::publish::error::invalid;
 
 pub(super) const PARENT_HINT: &str =
     "to pack a parent directory, name the module in it after `//`, as in `modules//vpc`";
 pub(super) const SELECTION_HINT: &str = "in a repository, only the files that git tracks are published; check `git status` and `.terraformignore`";
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct ModuleManifest {
+pub struct ModuleManifest {
     pub(super) sha256: Sha256Digest,
     /// The directory of the module in the archive.
     #[serde(default)]

@@ -5,21 +5,24 @@ use std::path::{Path, PathBuf};
 
 use unicode_normalization::UnicodeNormalization as _;
 
-use crate::address::{PackageDir, normalize_file_name};
-use crate::archive::{ModuleLimits, PackedFiles};
-use crate::configuration::is_configuration_file;
-use crate::context::{RunContext, not_a_directory};
-use crate::diagnostic::{Diagnostic, ExitCode, ResultExt as _, UserDisplay as _};
-use crate::fs::{DiskError, RootedPath, canonicalize, is_temp_name, sha256_file, to_slash_string};
-use crate::git::GitClient;
-use crate::mirror::publish::error::invalid;
-use crate::mirror::publish::ignore_file::IgnoreFile;
-use crate::mirror::publish::links::check_links;
-use crate::mirror::publish::module_check::{
+use provender_configuration::is_configuration_file;
+use provender_foundation::address::{PackageDir, normalize_file_name};
+use provender_foundation::archive::{ModuleLimits, PackedFiles};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt as _, UserDisplay as _};
+use provender_foundation::fs::{
+    DiskError, RootedPath, canonicalize, is_temp_name, sha256_file, to_slash_string,
+};
+use provender_foundation::settings::{find_repository_root, home_dir};
+use provender_packages::context::{RunContext, not_a_directory};
+use provender_protocols::git::GitClient;
+
+use crate::publish::error::invalid;
+use crate::publish::ignore_file::IgnoreFile;
+use crate::publish::links::check_links;
+use crate::publish::module_check::{
     ModuleManifest, PARENT_HINT, SELECTION_HINT, is_never_published, no_configuration, parse_subdir,
 };
-use crate::mirror::publish::release::{LocalFiles, Manifest};
-use crate::settings::{find_repository_root, home_dir};
+use crate::publish::release::{LocalFiles, Manifest};
 
 /// Decides which files below a directory are published. Names are relative, with `/`, and in NFC.
 pub(super) struct ModuleSelection {

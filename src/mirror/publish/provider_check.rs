@@ -7,24 +7,25 @@ use std::time::SystemTime;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::address::{PackageId, Platform, ProviderAddr};
-use crate::archive::inspect;
-use crate::diagnostic::{Diagnostic, ResultExt as _};
-use crate::fs::{DiskError, sha256_file};
-use crate::hash::Sha256Digest;
-use crate::mirror::Contents;
-use crate::mirror::catalog::{
-    Checksums, PinnedKey, ProviderPackage, ProviderRelease, base64_bytes,
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
+use provender_foundation::archive::inspect;
+use provender_foundation::diagnostic::{Diagnostic, ResultExt as _};
+use provender_foundation::fs::{DiskError, sha256_file};
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::version::Version;
+use provender_protocols::registry::is_supported_protocol;
+use provender_protocols::signature::{
+    Shasums, SignatureError, Signer, SigningKey, Verdict, verify_detached,
 };
-use crate::mirror::publish::error::invalid;
-use crate::registry::is_supported_protocol;
-use crate::signature::{Shasums, SignatureError, Signer, SigningKey, Verdict, verify_detached};
-use crate::version::Version;
+
+use crate::Contents;
+use crate::catalog::{Checksums, PinnedKey, ProviderPackage, ProviderRelease, base64_bytes};
+use crate::publish::error::invalid;
 
 pub(super) const EXPORT_HINT: &str = "export the public key with `gpg --armor --export KEY_ID > release.asc`, and pass `--key release.asc`";
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct ProviderManifest {
+pub struct ProviderManifest {
     #[serde(with = "base64_bytes")]
     pub(super) shasums: Vec<u8>,
     #[serde(with = "base64_bytes")]

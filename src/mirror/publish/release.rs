@@ -4,20 +4,21 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-use crate::diagnostic::Diagnostic;
-use crate::fs::{TempDir, run_cpu_bound};
-use crate::mirror::Entry;
-use crate::mirror::catalog::PinnedKey;
-use crate::mirror::publish::ReleaseId;
-use crate::mirror::publish::error::invalid;
-use crate::mirror::publish::module_check::{ModuleManifest, check_module};
-use crate::mirror::publish::provider_check::{ProviderManifest, check_provider};
-use crate::signature::Signer;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::{TempDir, run_cpu_bound};
+use provender_protocols::signature::Signer;
+
+use crate::Entry;
+use crate::catalog::PinnedKey;
+use crate::publish::ReleaseId;
+use crate::publish::error::invalid;
+use crate::publish::module_check::{ModuleManifest, check_module};
+use crate::publish::provider_check::{ProviderManifest, check_provider};
 
 /// What a publisher says about its archives.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Manifest {
+pub enum Manifest {
     Module(ModuleManifest),
     Provider(ProviderManifest),
 }
@@ -31,17 +32,17 @@ pub(super) struct LocalFiles {
 }
 
 /// Untrusted files on this machine's disk.
-pub(crate) struct Release {
-    pub(crate) id: ReleaseId,
-    pub(crate) manifest: Manifest,
+pub struct Release {
+    pub id: ReleaseId,
+    pub manifest: Manifest,
     /// A module has one archive. A provider's archives are sorted by platform.
-    pub(crate) archives: Vec<PathBuf>,
+    pub archives: Vec<PathBuf>,
     /// A private directory for the checks, which may also hold the archives.
-    pub(crate) scratch: TempDir,
+    pub scratch: TempDir,
 }
 
 /// A release that the tools can install. Only [`Release::check`] creates one.
-pub(crate) struct CheckedRelease {
+pub struct CheckedRelease {
     pub(super) files: Release,
     /// Its packages have the order of the archives.
     pub(super) entry: Entry,
@@ -51,7 +52,7 @@ pub(crate) struct CheckedRelease {
 
 impl Release {
     /// Makes all checks that need no mirror. Fails with exit code 10 if the release is at fault.
-    pub(crate) async fn check(self) -> Result<CheckedRelease, Diagnostic> {
+    pub async fn check(self) -> Result<CheckedRelease, Diagnostic> {
         run_cpu_bound(move || self.check_blocking()).await
     }
 

@@ -4,19 +4,20 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::mirror::publish::CheckedRelease;
-use crate::mirror::publish::delete::delete_files;
-use crate::mirror::publish::error::invalid;
-use crate::mirror::trust::{TrustError, TrustPolicy};
-use crate::mirror::{
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+
+use crate::publish::CheckedRelease;
+use crate::publish::delete::delete_files;
+use crate::publish::error::invalid;
+use crate::trust::{TrustError, TrustPolicy};
+use crate::{
     Catalog, CatalogId, Entry, Mirror, Overwrite, PackageFile, Snapshot, StagedFile, today,
 };
 
 /// What publishing did.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum PublishAction {
+pub enum PublishAction {
     Published,
     /// The mirror had the same content.
     Kept,
@@ -25,7 +26,7 @@ pub(crate) enum PublishAction {
     WouldPublish,
 }
 
-pub(crate) enum StoreError {
+pub enum StoreError {
     /// The release contradicts the mirror. Names no storage, so a client may see it.
     Conflict(Diagnostic),
     Storage(Diagnostic),
@@ -40,7 +41,7 @@ impl From<Diagnostic> for StoreError {
 impl CheckedRelease {
     /// Of several writers with different content, exactly one succeeds. After an interruption, the
     /// same content finishes the job (promise 10).
-    pub(crate) async fn store(
+    pub async fn store(
         &self,
         mirror: &Mirror,
         trust: &TrustPolicy,

@@ -6,34 +6,34 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::mirror::publish::PublishAction;
-use crate::mirror::publish::release::Manifest;
+use crate::publish::PublishAction;
+use crate::publish::release::Manifest;
 
 /// The last segment of the path.
-pub(crate) const UPLOAD_SEGMENT: &str = "upload";
+pub const UPLOAD_SEGMENT: &str = "upload";
 /// The query parameter with the host of the address, which the URL of a service need not show.
-pub(crate) const HOST_PARAMETER: &str = "host";
+pub const HOST_PARAMETER: &str = "host";
 
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct UploadLimits {
+pub struct UploadLimits {
     /// The size limit for the whole body, in bytes.
-    pub(crate) max_size: u64,
+    pub max_size: u64,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct UploadHeader {
-    pub(crate) manifest: Manifest,
+pub struct UploadHeader {
+    pub manifest: Manifest,
     /// The sizes of the archives that follow, in bytes.
-    pub(crate) sizes: Vec<u64>,
+    pub sizes: Vec<u64>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct UploadResult {
-    pub(crate) action: PublishAction,
+pub struct UploadResult {
+    pub action: PublishAction,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct UploadError {
-    pub(crate) error: String,
-    pub(crate) hints: Vec<String>,
+pub struct UploadError {
+    pub error: String,
+    pub hints: Vec<String>,
 }

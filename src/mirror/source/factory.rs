@@ -4,17 +4,20 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use crate::context::{MirrorSourceFactory, NetworkMode, PackageSources, Sources};
-use crate::diagnostic::UserDisplay;
-use crate::mirror::layout::CATALOGS_DIR;
-use crate::mirror::source::{
-    ListedArchives, MirrorModules, MirrorReader, MirrorSource, SourceOptions, Uncataloged,
+use provender_foundation::diagnostic::UserDisplay;
+use provender_packages::context::{
+    MirrorLocation, MirrorSourceFactory, NetworkMode, PackageSources, Sources,
 };
-use crate::mirror::trust::TrustPolicy;
-use crate::mirror::{Mirror, MirrorLocation, OpenMirrors};
-use crate::provider::{
+use provender_packages::provider::{
     AcceptedLayouts, FilesystemMirrorSource, HashTrust, OfflineSource, PackageSource,
 };
+
+use crate::layout::CATALOGS_DIR;
+use crate::source::{
+    ListedArchives, MirrorModules, MirrorReader, MirrorSource, SourceOptions, Uncataloged,
+};
+use crate::trust::TrustPolicy;
+use crate::{Mirror, OpenMirrors};
 
 impl MirrorSourceFactory for OpenMirrors {
     fn mirror(

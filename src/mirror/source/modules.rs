@@ -6,19 +6,20 @@ use std::sync::Arc;
 use futures_util::future::BoxFuture;
 use tokio::sync::OnceCell;
 
-use crate::address::{ModuleAddr, PackageDir};
-use crate::diagnostic::{Diagnostic, ExitCode, hint};
-use crate::fs::RootedPath;
-use crate::git::{GitSource, LockedCommit, Refs};
-use crate::hash::PackageIdentity;
-use crate::mirror::backend::PullTarget;
-use crate::mirror::catalog::{Catalog, CatalogId, Contents, Entry, EntryId, ModulePackage};
-use crate::mirror::layout::PackageFile;
-use crate::mirror::modules::{ModuleReader, stored_package, unpack_package};
-use crate::mirror::source::reader::MirrorReader;
-use crate::module::{MirroredRelease, ModuleFetchError, ModuleFetcher, ModuleMirror};
-use crate::registry::{AvailableModuleVersions, SpecifiedModule};
-use crate::version::ModuleVersion;
+use provender_foundation::address::{ModuleAddr, PackageDir};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::fs::RootedPath;
+use provender_foundation::hash::PackageIdentity;
+use provender_foundation::version::ModuleVersion;
+use provender_packages::module::{MirroredRelease, ModuleFetchError, ModuleFetcher, ModuleMirror};
+use provender_protocols::git::{GitSource, LockedCommit, Refs};
+use provender_protocols::registry::{AvailableModuleVersions, SpecifiedModule};
+
+use crate::backend::PullTarget;
+use crate::catalog::{Catalog, CatalogId, Contents, Entry, EntryId, ModulePackage};
+use crate::layout::PackageFile;
+use crate::modules::{ModuleReader, stored_package, unpack_package};
+use crate::source::reader::MirrorReader;
 
 /// Reads registry modules, repositories and archives from the catalogs of a mirror.
 #[derive(Debug)]

@@ -6,28 +6,29 @@ use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, FutureExt};
 
-use crate::address::{PackageId, ProviderAddr};
-use crate::diagnostic::Diagnostic;
-use crate::fs::run_cpu_bound;
-use crate::hash::PackageHash;
-use crate::mirror::backend::PullTarget;
-use crate::mirror::catalog::{
-    Catalog, CatalogId, Contents, Entry, EntryId, ProviderPackage, ProviderRelease,
-};
-use crate::mirror::layout::PackageFile;
-use crate::mirror::policy::check_denied;
-use crate::mirror::source::reader::{MirrorReader, MirroredArchive};
-use crate::mirror::source::uncataloged::Uncataloged;
-use crate::mirror::trust::{TrustError, TrustPolicy, verify_release};
-use crate::package::TrustSource;
-use crate::provider::{
+use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::run_cpu_bound;
+use provender_foundation::hash::PackageHash;
+use provender_foundation::settings::{BlockedRelease, ReleaseRules};
+use provender_foundation::version::Version;
+use provender_packages::package::TrustSource;
+use provender_packages::provider::{
     AcceptedLayouts, ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, PackageSource,
     ReleaseChecksums, SourceError, SourceTrust,
 };
-use crate::registry::{AvailableVersion, AvailableVersions};
-use crate::settings::{BlockedRelease, ReleaseRules};
-use crate::signature::Verdict;
-use crate::version::Version;
+use provender_protocols::registry::{AvailableVersion, AvailableVersions};
+use provender_protocols::signature::Verdict;
+
+use crate::backend::PullTarget;
+use crate::catalog::{
+    Catalog, CatalogId, Contents, Entry, EntryId, ProviderPackage, ProviderRelease,
+};
+use crate::layout::PackageFile;
+use crate::policy::check_denied;
+use crate::source::reader::{MirrorReader, MirroredArchive};
+use crate::source::uncataloged::Uncataloged;
+use crate::trust::{TrustError, TrustPolicy, verify_release};
 
 /// Decides which checksums a [`MirrorSource`] reports for its packages.
 #[derive(Debug, Clone, Copy)]

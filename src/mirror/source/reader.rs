@@ -5,16 +5,17 @@ use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, FutureExt, Shared};
 
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::fs::{TempFile, copy_hashed_to};
-use crate::hash::Sha256Digest;
-use crate::http::SingleFlightCache;
-use crate::json::JsonError;
-use crate::mirror::backend::PullTarget;
-use crate::mirror::catalog::{Catalog, CatalogId, Status};
-use crate::mirror::layout::PackageFile;
-use crate::mirror::read_only::ReadOnlyMirror;
-use crate::provider::StoredArchive;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::fs::{TempFile, copy_hashed_to};
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::json::JsonError;
+use provender_packages::provider::StoredArchive;
+use provender_protocols::http::SingleFlightCache;
+
+use crate::backend::PullTarget;
+use crate::catalog::{Catalog, CatalogId, Status};
+use crate::layout::PackageFile;
+use crate::read_only::ReadOnlyMirror;
 
 /// A mirror that is opened on first use, and whose catalogs are read once per run.
 #[derive(Debug)]

@@ -5,22 +5,23 @@ use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, FutureExt, Shared};
 
-use crate::address::{PackageId, Platform, ProviderAddr, parse_packed_name};
-use crate::diagnostic::{Diagnostic, ExitCode, hint};
-use crate::hash::Sha256Digest;
-use crate::http::SingleFlightCache;
-use crate::mirror::catalog::{Catalog, CatalogId, EntryId};
-use crate::mirror::layout::{MirrorPath, PackageFile};
-use crate::mirror::plan::IndexCheck;
-use crate::mirror::source::reader::{MirrorReader, MirroredArchive};
-use crate::mirror::store::Mirror;
-use crate::package::TrustSource;
-use crate::provider::{
+use provender_foundation::address::{PackageId, Platform, ProviderAddr, parse_packed_name};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::version::Version;
+use provender_packages::package::TrustSource;
+use provender_packages::provider::{
     ExpectedChecksums, PackageLocation, PackageMeta, PackageSource, SourceError, SourceTrust,
 };
-use crate::registry::AvailableVersions;
-use crate::signature::Verdict;
-use crate::version::Version;
+use provender_protocols::http::SingleFlightCache;
+use provender_protocols::registry::AvailableVersions;
+use provender_protocols::signature::Verdict;
+
+use crate::catalog::{Catalog, CatalogId, EntryId};
+use crate::layout::{MirrorPath, PackageFile};
+use crate::plan::IndexCheck;
+use crate::source::reader::{MirrorReader, MirroredArchive};
+use crate::store::Mirror;
 
 /// How to find packages without a catalog.
 #[derive(Debug)]

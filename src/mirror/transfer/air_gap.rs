@@ -7,41 +7,40 @@ use std::path::Path;
 use futures_util::future::BoxFuture;
 use serde::Serialize;
 
-use crate::context::{MirrorAccess, RunContext};
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use crate::fs::{RootedPath, TempDir, read_capped, run_blocking, write_atomically};
-use crate::hash::Sha256Digest;
-use crate::mirror::policy::PolicyRun;
-use crate::mirror::transfer::Receipt;
-use crate::mirror::transfer::export::{Export, write_export};
-use crate::mirror::transfer::export_file::ExportFile;
-use crate::mirror::transfer::import::Importer;
-use crate::mirror::trust::{NewKeyPolicy, TrustPolicy};
-use crate::mirror::update::Update;
-use crate::mirror::{
-    MirrorContext, Overwrite, UpdateMode, UpdateReport, existing_mirror, open_mirror,
-};
-use crate::provider::SignaturePolicy;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::fs::{RootedPath, TempDir, read_capped, run_blocking, write_atomically};
+use provender_foundation::hash::Sha256Digest;
+use provender_packages::context::{MirrorAccess, RunContext};
+use provender_packages::provider::SignaturePolicy;
+
+use crate::policy::PolicyRun;
+use crate::transfer::Receipt;
+use crate::transfer::export::{Export, write_export};
+use crate::transfer::export_file::ExportFile;
+use crate::transfer::import::Importer;
+use crate::trust::{NewKeyPolicy, TrustPolicy};
+use crate::update::Update;
+use crate::{MirrorContext, Overwrite, UpdateMode, UpdateReport, existing_mirror, open_mirror};
 
 const DIGEST_HINT: &str = "pass the digest that `mirror export` printed with `--digest sha256:…`; carry it separately from the file";
 
 #[derive(Debug)]
-pub(crate) struct ReceiptRequest<'a> {
-    pub(crate) mirror: Option<&'a str>,
+pub struct ReceiptRequest<'a> {
+    pub mirror: Option<&'a str>,
     /// `None` to return the receipt in the report.
-    pub(crate) file: Option<&'a Path>,
+    pub file: Option<&'a Path>,
 }
 
 /// Has either the name of the written file or the receipt itself.
 #[derive(Debug, Serialize)]
-pub(crate) struct ReceiptReport {
-    pub(crate) file: Option<String>,
-    pub(crate) packages: usize,
-    pub(crate) receipt: Option<Receipt>,
+pub struct ReceiptReport {
+    pub file: Option<String>,
+    pub packages: usize,
+    pub receipt: Option<Receipt>,
 }
 
 /// Describes what a mirror has. The mirror need not exist yet.
-pub(crate) async fn receipt(
+pub async fn receipt(
     context: &MirrorContext<'_>,
     request: &ReceiptRequest<'_>,
 ) -> Result<ReceiptReport, Diagnostic> {
@@ -60,23 +59,23 @@ pub(crate) async fn receipt(
 }
 
 #[derive(Debug)]
-pub(crate) struct ExportRequest<'a> {
-    pub(crate) mirror: Option<&'a str>,
-    pub(crate) file: &'a Path,
+pub struct ExportRequest<'a> {
+    pub mirror: Option<&'a str>,
+    pub file: &'a Path,
     /// The receipt of the mirror that will import the file.
-    pub(crate) since: Option<&'a Path>,
+    pub since: Option<&'a Path>,
 }
 
 #[derive(Debug, Serialize)]
-pub(crate) struct ExportReport {
+pub struct ExportReport {
     /// As in the request.
-    pub(crate) file: String,
+    pub file: String,
     #[serde(flatten)]
-    pub(crate) contents: Export,
+    pub contents: Export,
 }
 
 /// Writes the contents of a mirror into one file, unless the receipt has all of them.
-pub(crate) async fn export(
+pub async fn export(
     context: &MirrorContext<'_>,
     request: &ExportRequest<'_>,
 ) -> Result<ExportReport, Diagnostic> {
@@ -102,17 +101,17 @@ fn read_receipt(path: &Path) -> Result<Receipt, Diagnostic> {
     Receipt::parse(&document).map_err(|error| unusable().caused_by(&error))
 }
 
-pub(crate) struct ImportRequest<'a> {
-    pub(crate) mirror: Option<&'a str>,
-    pub(crate) file: &'a Path,
-    pub(crate) digest: DigestCheck<'a>,
-    pub(crate) overwrite: Overwrite,
-    pub(crate) mode: UpdateMode,
+pub struct ImportRequest<'a> {
+    pub mirror: Option<&'a str>,
+    pub file: &'a Path,
+    pub digest: DigestCheck<'a>,
+    pub overwrite: Overwrite,
+    pub mode: UpdateMode,
 }
 
 /// How an import learns that its file is unchanged (promise 7).
 #[derive(Clone, Copy)]
-pub(crate) enum DigestCheck<'a> {
+pub enum DigestCheck<'a> {
     Expect(Sha256Digest),
     /// Asks the user whether the file's digest is the right one.
     Ask(&'a dyn Fn(Sha256Digest) -> BoxFuture<'static, bool>),
@@ -121,7 +120,7 @@ pub(crate) enum DigestCheck<'a> {
 }
 
 /// Verifies an exported file, and adds all of its contents to a mirror, or none.
-pub(crate) async fn import(
+pub async fn import(
     context: &MirrorContext<'_>,
     request: &ImportRequest<'_>,
 ) -> Result<UpdateReport, Diagnostic> {

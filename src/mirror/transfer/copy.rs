@@ -1,27 +1,28 @@
 //! `mirror copy`: adds everything that another mirror has.
 
-use crate::context::RunContext;
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::mirror::destination::{PackageSelection, ProviderWriter};
-use crate::mirror::policy::PolicyRun;
-use crate::mirror::providers::requirements_without_catalog;
-use crate::mirror::transfer::import::{CopyFilter, Importer};
-use crate::mirror::update::Update;
-use crate::mirror::{Destination, MirrorContext, MirrorLocation, UpdateReport, existing_mirror};
-use crate::provider::{MissingPlatformPolicy, PlatformChoice};
-use crate::version::Prereleases;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::version::Prereleases;
+use provender_packages::context::{MirrorLocation, RunContext};
+use provender_packages::provider::{MissingPlatformPolicy, PlatformChoice};
+
+use crate::destination::{PackageSelection, ProviderWriter};
+use crate::policy::PolicyRun;
+use crate::providers::requirements_without_catalog;
+use crate::transfer::import::{CopyFilter, Importer};
+use crate::update::Update;
+use crate::{Destination, MirrorContext, UpdateReport, existing_mirror};
 
 /// Where to copy the source mirror of the run.
 #[derive(Debug)]
-pub(crate) struct CopyRequest<'a> {
-    pub(crate) destination: Destination<'a>,
+pub struct CopyRequest<'a> {
+    pub destination: Destination<'a>,
     /// Whether to take every platform instead of those of the run.
-    pub(crate) all_platforms: bool,
-    pub(crate) providers_only: bool,
+    pub all_platforms: bool,
+    pub providers_only: bool,
 }
 
 /// Verifies and copies the packages of a mirror. Fails if its files cannot be listed.
-pub(crate) async fn copy(
+pub async fn copy(
     context: &MirrorContext<'_>,
     request: &CopyRequest<'_>,
 ) -> Result<UpdateReport, Diagnostic> {

@@ -6,27 +6,28 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use jiff::Timestamp;
 use serde::Serialize;
 
-use crate::diagnostic::Diagnostic;
-use crate::fs::{DiskError, RootedPath, run_blocking};
-use crate::mirror::transfer::export_file::ExportWriter;
-use crate::mirror::transfer::receipt::{Difference, Inventory, Receipt};
-use crate::mirror::transfer::rules::outgoing;
-use crate::mirror::{Catalog, Mirror, PackageFile};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::{DiskError, RootedPath, run_blocking};
+
+use crate::transfer::export_file::ExportWriter;
+use crate::transfer::receipt::{Difference, Inventory, Receipt};
+use crate::transfer::rules::outgoing;
+use crate::{Catalog, Mirror, PackageFile};
 
 /// The result of an export.
 #[derive(Debug, Default, Serialize)]
-pub(crate) struct Export {
+pub struct Export {
     /// The file's digest, as `sha256:HEX`. `None` if nothing is new, so that no file was written.
-    pub(crate) digest: Option<String>,
+    pub digest: Option<String>,
     /// The packages of providers and modules.
     pub(crate) packages: usize,
-    pub(crate) provider_packages: usize,
+    pub provider_packages: usize,
     /// The module versions, repositories and archives that have one of the packages.
-    pub(crate) modules: usize,
+    pub modules: usize,
     /// The total size of the packages in the file. Identical packages are stored and counted once.
-    pub(crate) bytes: u64,
+    pub bytes: u64,
     /// The listed versions that were left out, because the mirror of the receipt denies them.
-    pub(crate) denied: Vec<String>,
+    pub denied: Vec<String>,
 }
 
 #[derive(Default)]

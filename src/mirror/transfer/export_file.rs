@@ -13,12 +13,13 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use sha2::Digest;
 
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use crate::fs::{DiskError, RootedPath, TempFile, open_file};
-use crate::hash::{Sha256Digest, Sha256Hasher};
-use crate::mirror::Catalog;
-use crate::mirror::catalog::MAX_CATALOG_LEN;
-use crate::mirror::transfer::receipt::ReceiptLabel;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::fs::{DiskError, RootedPath, TempFile, open_file};
+use provender_foundation::hash::{Sha256Digest, Sha256Hasher};
+
+use crate::Catalog;
+use crate::catalog::MAX_CATALOG_LEN;
+use crate::transfer::receipt::ReceiptLabel;
 
 const FORMAT: u32 = 1;
 const MANIFEST: &str = "export.json";

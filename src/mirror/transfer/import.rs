@@ -7,22 +7,25 @@ use futures_util::{StreamExt, stream};
 use jiff::Timestamp;
 use tokio::sync::Semaphore;
 
-use crate::address::Platform;
-use crate::archive::hash_zip;
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::fs::{RootedPath, TempFile, copy_hashed_to, run_blocking, run_cpu_bound};
-use crate::mirror::catalog::{ProviderPackage, ProviderRelease};
-use crate::mirror::policy::{apply_rules, outcome};
-use crate::mirror::transfer::export_file::ExportFile;
-use crate::mirror::transfer::receipt::Inventory;
-use crate::mirror::transfer::rules::{add_entry, lift_denials, outgoing};
-use crate::mirror::trust::{TrustPolicy, verify_release};
-use crate::mirror::{
+use provender_foundation::address::Platform;
+use provender_foundation::archive::hash_zip;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::fs::{RootedPath, TempFile, copy_hashed_to, run_blocking, run_cpu_bound};
+use provender_foundation::settings::ReleaseRules;
+use provender_packages::provider::{PackageError, SignaturePolicy};
+use provender_packages::report::{
+    Action, ModuleOutcome, PackageOutcome, Reporter, Summary, WriteMode,
+};
+
+use crate::catalog::{ProviderPackage, ProviderRelease};
+use crate::policy::{apply_rules, outcome};
+use crate::transfer::export_file::ExportFile;
+use crate::transfer::receipt::Inventory;
+use crate::transfer::rules::{add_entry, lift_denials, outgoing};
+use crate::trust::{TrustPolicy, verify_release};
+use crate::{
     Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, PackageFile, Snapshot, Status,
 };
-use crate::provider::{PackageError, SignaturePolicy};
-use crate::report::{Action, ModuleOutcome, PackageOutcome, Reporter, Summary, WriteMode};
-use crate::settings::ReleaseRules;
 
 const DAMAGED_SOURCE_HINT: &str = "the other mirror is damaged or was changed; after finding the cause, its operator can run `provender mirror verify --mirror MIRROR --fix`";
 

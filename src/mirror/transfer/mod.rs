@@ -14,9 +14,9 @@ mod import;
 mod receipt;
 mod rules;
 
-pub(crate) use air_gap::{
+pub use air_gap::{
     DigestCheck, ExportReport, ExportRequest, ImportRequest, ReceiptReport, ReceiptRequest, export,
     import, receipt,
 };
-pub(crate) use copy::{CopyRequest, copy};
+pub use copy::{CopyRequest, copy};
 pub use receipt::Receipt;

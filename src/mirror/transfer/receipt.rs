@@ -9,13 +9,14 @@ use jiff::civil::Date;
 use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::address::Platform;
-use crate::diagnostic::Diagnostic;
-use crate::hash::Sha256Digest;
-use crate::json::JsonError;
-use crate::mirror::catalog::{KEPT_TAG_PREFIX, ReservationState};
-use crate::mirror::{Catalog, CatalogId, Contents, Entry, IndexCheck, Mirror, PackageFile, Status};
-use crate::settings::format_utc_minute;
+use provender_foundation::address::Platform;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::json::JsonError;
+use provender_foundation::settings::format_utc_minute;
+
+use crate::catalog::{KEPT_TAG_PREFIX, ReservationState};
+use crate::{Catalog, CatalogId, Contents, Entry, IndexCheck, Mirror, PackageFile, Status};
 
 const FORMAT: u32 = 1;
 

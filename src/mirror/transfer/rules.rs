@@ -5,10 +5,11 @@ use std::collections::BTreeSet;
 use jiff::Timestamp;
 use jiff::tz::Offset;
 
-use crate::diagnostic::Diagnostic;
-use crate::mirror::catalog::{ModuleRelease, ProviderRelease};
-use crate::mirror::policy::is_old_enough;
-use crate::mirror::{Catalog, Contents, Entry, Overwrite, Status};
+use provender_foundation::diagnostic::Diagnostic;
+
+use crate::catalog::{ModuleRelease, ProviderRelease};
+use crate::policy::is_old_enough;
+use crate::{Catalog, Contents, Entry, Overwrite, Status};
 
 /// The part of a catalog that is transferred, with the keys that it needs. `select` may change an
 /// entry, and returns whether to take it.
@@ -143,9 +144,10 @@ fn is_earlier_state(entry: &Entry, stored: &Entry) -> bool {
 mod tests {
     use serde_json::{from_value, json};
 
+    use provender_foundation::hash::Sha256Digest;
+
     use super::*;
-    use crate::hash::Sha256Digest;
-    use crate::mirror::transfer::receipt::{Difference, Inventory};
+    use crate::transfer::receipt::{Difference, Inventory};
 
     /// A catalog with one module version, requested on a day of January.
     fn catalog(status: &str, day: u8) -> Catalog {

@@ -9,24 +9,25 @@ use futures_util::{StreamExt, stream};
 use tokio::sync::Semaphore;
 use tracing::Instrument;
 
-use crate::diagnostic::{Diagnostic, with_causes};
-use crate::fs::{run_blocking, run_cpu_bound};
-use crate::hash::PackageHash;
-use crate::mirror::catalog::{Catalog, CatalogId, Contents, Entry, EntryId, ProviderPackage};
-use crate::mirror::index::status_warnings;
-use crate::mirror::layout::{MirrorPath, PackageFile};
-use crate::mirror::plan::MirrorPlan;
-use crate::mirror::trust::{TrustError, TrustPolicy, verify_release};
-use crate::mirror::verify::hashes::ArchiveHashes;
-use crate::mirror::verify::input::VerifyMirrorRequest;
-use crate::mirror::verify::repairs::Repair;
-use crate::mirror::verify::uncataloged::is_leftover;
-use crate::project::VerifyResults;
-use crate::report::{
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::fs::{run_blocking, run_cpu_bound};
+use provender_foundation::hash::PackageHash;
+use provender_packages::report::{
     Action, CheckedDetails, Finding, FindingKind, FindingSubject, ModuleOutcome, ModuleSubject,
     labelled_span,
 };
-use crate::signature::{ExpiredKeyPolicy, Signer, Verdict};
+use provender_project::VerifyResults;
+use provender_protocols::signature::{ExpiredKeyPolicy, Signer, Verdict};
+
+use crate::catalog::{Catalog, CatalogId, Contents, Entry, EntryId, ProviderPackage};
+use crate::index::status_warnings;
+use crate::layout::{MirrorPath, PackageFile};
+use crate::plan::MirrorPlan;
+use crate::trust::{TrustError, TrustPolicy, verify_release};
+use crate::verify::hashes::ArchiveHashes;
+use crate::verify::input::VerifyMirrorRequest;
+use crate::verify::repairs::Repair;
+use crate::verify::uncataloged::is_leftover;
 
 /// How often a catalog with problems is verified while a writer keeps changing it.
 const MAX_ATTEMPTS: usize = 3;

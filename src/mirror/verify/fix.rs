@@ -7,20 +7,21 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::fs::{DiskError, run_blocking};
-use crate::hash::PackageHash;
-use crate::mirror::catalog::{Catalog, CatalogId, Contents};
-use crate::mirror::layout::PackageFile;
-use crate::mirror::modules::repair_module;
-use crate::mirror::plan::IndexCheck;
-use crate::mirror::providers::ProviderMirror;
-use crate::mirror::store::Mirror;
-use crate::mirror::trust::TrustPolicy;
-use crate::mirror::verify::catalog::signers;
-use crate::mirror::verify::repairs::{Repair, Repairs};
-use crate::mirror::verify::uncataloged::cataloged_dirs;
-use crate::module::ModuleResolver;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::fs::{DiskError, run_blocking};
+use provender_foundation::hash::PackageHash;
+use provender_packages::module::ModuleResolver;
+
+use crate::catalog::{Catalog, CatalogId, Contents};
+use crate::layout::PackageFile;
+use crate::modules::repair_module;
+use crate::plan::IndexCheck;
+use crate::providers::ProviderMirror;
+use crate::store::Mirror;
+use crate::trust::TrustPolicy;
+use crate::verify::catalog::signers;
+use crate::verify::repairs::{Repair, Repairs};
+use crate::verify::uncataloged::cataloged_dirs;
 
 const AIR_GAP_HINT: &str =
     "in an air gap, the next receipt asks for this package, and the next import restores it";

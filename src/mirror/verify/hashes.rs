@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
-use crate::archive::{PackageContents, inspect};
-use crate::diagnostic::{Classify, Diagnostic, ExitCode, with_causes};
-use crate::fs::sha256_file;
-use crate::hash::Sha256Digest;
+use provender_foundation::archive::{PackageContents, inspect};
+use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, with_causes};
+use provender_foundation::fs::sha256_file;
+use provender_foundation::hash::Sha256Digest;
 
 pub(super) struct ArchiveHashes {
     pub(super) sha256: Sha256Digest,

@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
-use crate::mirror::store::Mirror;
-use crate::mirror::trust::TrustPolicy;
-use crate::provider::SignaturePolicy;
+use provender_packages::provider::SignaturePolicy;
+
+use crate::store::Mirror;
+use crate::trust::TrustPolicy;
 
 /// A mirror to verify, and how.
 #[derive(Debug, Clone)]

@@ -4,18 +4,19 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use crate::address::{ModuleSource, ProviderAddr, Tool};
-use crate::diagnostic::{Diagnostic, UserDisplay};
-use crate::hash::{HashScheme, PackageHash};
-use crate::lockfile::{LockedModule, MODULE_LOCK_NAME, ProviderLock};
-use crate::mirror::catalog::{Catalog, CatalogId, Contents, EntryId};
-use crate::mirror::git::repository_id;
-use crate::mirror::modules::archive_id;
-use crate::mirror::store::Mirror;
-use crate::mirror::trust::{TrustPolicy, verify_release};
-use crate::module::read_module_lock_in;
-use crate::project::{LockFileLocation, LockFileSet, comparable_hashes};
-use crate::report::{Finding, FindingKind, FindingSubject};
+use provender_configuration::lockfile::{LockedModule, MODULE_LOCK_NAME, ProviderLock};
+use provender_foundation::address::{ModuleSource, ProviderAddr, Tool};
+use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
+use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_packages::module::read_module_lock_in;
+use provender_packages::report::{Finding, FindingKind, FindingSubject};
+use provender_project::{LockFileLocation, LockFileSet, comparable_hashes};
+
+use crate::catalog::{Catalog, CatalogId, Contents, EntryId};
+use crate::git::repository_id;
+use crate::modules::archive_id;
+use crate::store::Mirror;
+use crate::trust::{TrustPolicy, verify_release};
 
 /// Returns the locked hashes that are not published, and warns about missing modules.
 pub(super) async fn compare_with_catalogs(

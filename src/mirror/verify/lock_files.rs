@@ -13,31 +13,32 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use crate::address::{PackageId, Platform};
-use crate::archive::{PackageContents, inspect};
-use crate::diagnostic::{Classify, ExitCode, with_causes};
-use crate::fs;
-use crate::fs::{RootedPath, TempDir, run_blocking};
-use crate::hash::{HashScheme, PackageHash};
-use crate::http::SingleFlightCache;
-use crate::lockfile::ProviderLock;
-use crate::mirror::catalog::{CatalogId, EntryId};
-use crate::mirror::trust::TrustPolicy;
-use crate::mirror::verify::lock_catalogs::compare_with_catalogs;
-use crate::mirror::{Mirror, Snapshot};
-use crate::package::UnpackedPackage;
-use crate::project::{
-    LockFileSet, PackageLocks, ParsedLockFile, VerifyLocksRequest, VerifyResults,
-    comparable_hashes, finding_kind, format_hashes,
-};
-use crate::provider::{
+use provender_configuration::lockfile::ProviderLock;
+use provender_foundation::address::{PackageId, Platform};
+use provender_foundation::archive::{PackageContents, inspect};
+use provender_foundation::diagnostic::{Classify, ExitCode, with_causes};
+use provender_foundation::fs;
+use provender_foundation::fs::{RootedPath, TempDir, run_blocking};
+use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_packages::package::UnpackedPackage;
+use provender_packages::provider::{
     PackageError, PackageLocation, PackageMeta, PackageSource, Prepared, ProviderFetcher,
     SourceError, UnpackMode, WorkerSlot, open_download_file, run_largest_first,
 };
-use crate::report::{
+use provender_packages::report::{
     Action, CheckedDetails, Finding, FindingKind, PackageOutcome, VerifyReport, package_span,
 };
-use crate::signature::Verdict;
+use provender_project::{
+    LockFileSet, PackageLocks, ParsedLockFile, VerifyLocksRequest, VerifyResults,
+    comparable_hashes, finding_kind, format_hashes,
+};
+use provender_protocols::http::SingleFlightCache;
+use provender_protocols::signature::Verdict;
+
+use crate::catalog::{CatalogId, EntryId};
+use crate::trust::TrustPolicy;
+use crate::verify::lock_catalogs::compare_with_catalogs;
+use crate::{Mirror, Snapshot};
 
 /// The mirror that lock files are compared with.
 pub(crate) struct LockCheck<'a> {

@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use crate::hash::PackageHash;
-use crate::mirror::catalog::{CatalogId, EntryId};
-use crate::mirror::layout::{MirrorPath, PackageFile};
+use provender_foundation::hash::PackageHash;
+
+use crate::catalog::{CatalogId, EntryId};
+use crate::layout::{MirrorPath, PackageFile};
 
 /// What `--fix` does about the problems of a mirror.
 #[derive(Debug, Default)]

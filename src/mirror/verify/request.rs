@@ -3,31 +3,32 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::context::{Clients, MirrorAccess, Purpose};
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::mirror::providers::{PresentCheck, ProviderMirror, ProviderOptions};
-use crate::mirror::trust::TrustPolicy;
-use crate::mirror::verify::fix::MirrorRepairer;
-use crate::mirror::verify::input::VerifyMirrorRequest;
-use crate::mirror::verify::lock_files::{LockCheck, verify_mirrored};
-use crate::mirror::verify::repairs::Repairs;
-use crate::mirror::verify::run::verify_mirror;
-use crate::mirror::{Mirror, MirrorContext, MirrorLocation, existing_mirror};
-use crate::project::{LockFileLocation, find_lock_files, hashing_jobs, locks_request};
-use crate::provider::{ProviderFetcher, SignaturePolicy};
-use crate::report::{Finding, FixState, Fixability, Reporter, VerifyReport};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_packages::context::{Clients, MirrorAccess, MirrorLocation, Purpose};
+use provender_packages::provider::{ProviderFetcher, SignaturePolicy};
+use provender_packages::report::{Finding, FixState, Fixability, Reporter, VerifyReport};
+use provender_project::{LockFileLocation, find_lock_files, hashing_jobs, locks_request};
+
+use crate::providers::{PresentCheck, ProviderMirror, ProviderOptions};
+use crate::trust::TrustPolicy;
+use crate::verify::fix::MirrorRepairer;
+use crate::verify::input::VerifyMirrorRequest;
+use crate::verify::lock_files::{LockCheck, verify_mirrored};
+use crate::verify::repairs::Repairs;
+use crate::verify::run::verify_mirror;
+use crate::{Mirror, MirrorContext, existing_mirror};
 
 #[derive(Debug)]
-pub(crate) struct VerifyRequest<'a> {
+pub struct VerifyRequest<'a> {
     /// `None` for the configured mirror.
-    pub(crate) mirror: Option<&'a str>,
-    pub(crate) scope: VerifyScope<'a>,
-    pub(crate) fix: bool,
+    pub mirror: Option<&'a str>,
+    pub scope: VerifyScope<'a>,
+    pub fix: bool,
 }
 
 /// What to verify in a mirror.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum VerifyScope<'a> {
+pub enum VerifyScope<'a> {
     /// All files, against the catalogs and the signatures.
     Everything { signatures: SignaturePolicy, keys_file: Option<&'a Path> },
     /// The providers of these lock files, or if there are none, of the run's root modules.
@@ -35,7 +36,7 @@ pub(crate) enum VerifyScope<'a> {
 }
 
 /// Verifies a mirror. One on a web server can only be compared with lock files, and not repaired.
-pub(crate) async fn verify(
+pub async fn verify(
     context: &MirrorContext<'_>,
     request: &VerifyRequest<'_>,
 ) -> Result<VerifyReport, Diagnostic> {

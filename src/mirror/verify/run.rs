@@ -6,17 +6,18 @@ use std::path::Path;
 use futures_util::{StreamExt, stream};
 use tokio::sync::Semaphore;
 
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use crate::mirror::layout::CATALOGS_DIR;
-use crate::mirror::store::Mirror;
-use crate::mirror::verify::catalog::verify_catalog;
-use crate::mirror::verify::input::VerifyMirrorRequest;
-use crate::mirror::verify::repairs::Repairs;
-use crate::mirror::verify::uncataloged::verify_uncataloged;
-use crate::project::VerifyResults;
-use crate::provider::SignaturePolicy;
-use crate::report::{Finding, FindingKind, Reporter, VerifiedAgainst, VerifyReport};
-use crate::signature::Verdict;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_packages::provider::SignaturePolicy;
+use provender_packages::report::{Finding, FindingKind, Reporter, VerifiedAgainst, VerifyReport};
+use provender_project::VerifyResults;
+use provender_protocols::signature::Verdict;
+
+use crate::layout::CATALOGS_DIR;
+use crate::store::Mirror;
+use crate::verify::catalog::verify_catalog;
+use crate::verify::input::VerifyMirrorRequest;
+use crate::verify::repairs::Repairs;
+use crate::verify::uncataloged::verify_uncataloged;
 
 /// Verifies everything in a mirror, and says what `--fix` would do. Changes nothing, and asks no
 /// origin.

@@ -8,20 +8,23 @@ use std::path::{Path, PathBuf};
 
 use futures_util::{StreamExt, stream};
 
-use crate::address::{PackageId, ProviderAddr};
-use crate::diagnostic::{Diagnostic, with_causes};
-use crate::fs::{WalkLimits, is_temp_file, read_capped, run_blocking, run_cpu_bound, walk};
-use crate::hash::{HashScheme, PackageHash};
-use crate::json::JsonError;
-use crate::mirror::catalog::{CatalogId, MAX_CATALOG_LEN};
-use crate::mirror::layout::CATALOGS_DIR;
-use crate::mirror::verify::hashes::ArchiveHashes;
-use crate::mirror::verify::input::VerifyMirrorRequest;
-use crate::mirror::verify::repairs::Repairs;
-use crate::project::VerifyResults;
-use crate::registry::{MirrorIndex, VersionDocument};
-use crate::report::{CheckedDetails, Finding, FindingKind, FindingSubject};
-use crate::signature::Verdict;
+use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::fs::{
+    WalkLimits, is_temp_file, read_capped, run_blocking, run_cpu_bound, walk,
+};
+use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_foundation::json::JsonError;
+use provender_packages::report::{CheckedDetails, Finding, FindingKind, FindingSubject};
+use provender_project::VerifyResults;
+use provender_protocols::registry::{MirrorIndex, VersionDocument};
+use provender_protocols::signature::Verdict;
+
+use crate::catalog::{CatalogId, MAX_CATALOG_LEN};
+use crate::layout::CATALOGS_DIR;
+use crate::verify::hashes::ArchiveHashes;
+use crate::verify::input::VerifyMirrorRequest;
+use crate::verify::repairs::Repairs;
 
 /// The files without a catalog.
 #[derive(Default)]

@@ -4,35 +4,36 @@ use std::path::{Path, PathBuf};
 
 use serde::{Serialize, Serializer};
 
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+
 use crate::cache::contents::CacheContents;
 use crate::cache::gc::{CacheGcOutcome, CacheGcRequest, collect_cache_garbage};
 use crate::cache::modules::CachedModule;
 use crate::cache::packages::PackageCache;
 use crate::cache::verify::{CacheFinding, CacheVerification, verify_cache};
-use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::report::{Action, Summary, WriteMode, pluralize};
 
 /// The cache that a command works on.
-pub(crate) struct CacheDir {
-    pub(crate) dir: PathBuf,
+pub struct CacheDir {
+    pub dir: PathBuf,
     /// `None` if nothing has been cached yet.
-    pub(crate) packages: Option<PackageCache>,
+    pub packages: Option<PackageCache>,
 }
 
 /// The location and the size of a cache.
 #[derive(Debug, Serialize)]
-pub(crate) struct CacheTotals {
+pub struct CacheTotals {
     #[serde(serialize_with = "serialize_lossy")]
-    pub(crate) directory: PathBuf,
-    pub(crate) archives: usize,
-    pub(crate) archive_bytes: u64,
-    pub(crate) unpacked_bytes: u64,
-    pub(crate) module_bytes: u64,
-    pub(crate) modules: Vec<CachedModuleRow>,
+    pub directory: PathBuf,
+    pub archives: usize,
+    pub archive_bytes: u64,
+    pub unpacked_bytes: u64,
+    pub module_bytes: u64,
+    pub modules: Vec<CachedModuleRow>,
 }
 
 #[derive(Debug, Serialize)]
-pub(crate) struct CachedModuleRow {
+pub struct CachedModuleRow {
     source: String,
     /// The commit or the digest.
     package: String,
@@ -41,43 +42,43 @@ pub(crate) struct CachedModuleRow {
 
 /// The result of `cache info`.
 #[derive(Debug, Serialize)]
-pub(crate) struct CacheListing {
-    pub(crate) cache: CacheTotals,
+pub struct CacheListing {
+    pub cache: CacheTotals,
     /// Every package, with the action `Kept`.
     #[serde(flatten)]
     summary: Summary,
     #[serde(skip)]
-    pub(crate) contents: CacheContents,
+    pub contents: CacheContents,
 }
 
 /// The result of `cache verify`.
 #[derive(Debug, Serialize)]
-pub(crate) struct CacheVerifyReport {
+pub struct CacheVerifyReport {
     /// The entries that were checked.
-    pub(crate) cache: CacheTotals,
-    pub(crate) findings: Vec<CacheFinding>,
+    pub cache: CacheTotals,
+    pub findings: Vec<CacheFinding>,
     #[serde(skip)]
-    pub(crate) failure: Option<Diagnostic>,
+    pub failure: Option<Diagnostic>,
 }
 
 /// The result of `cache gc`.
 #[derive(Debug, Serialize)]
-pub(crate) struct CacheGcReport {
+pub struct CacheGcReport {
     /// The entries that remain.
-    pub(crate) cache: CacheTotals,
+    pub cache: CacheTotals,
     /// The packages that were deleted, or would be.
     #[serde(flatten)]
-    pub(crate) summary: Summary,
+    pub summary: Summary,
     #[serde(skip)]
-    pub(crate) removed: CacheContents,
+    pub removed: CacheContents,
     #[serde(skip)]
-    pub(crate) write_mode: WriteMode,
+    pub write_mode: WriteMode,
     #[serde(skip)]
-    pub(crate) failure: Option<Diagnostic>,
+    pub failure: Option<Diagnostic>,
 }
 
 impl CacheDir {
-    pub(crate) fn list(&self) -> Result<CacheListing, Diagnostic> {
+    pub fn list(&self) -> Result<CacheListing, Diagnostic> {
         let contents = match &self.packages {
             Some(packages) => packages.contents()?,
             None => CacheContents::default(),
@@ -88,7 +89,7 @@ impl CacheDir {
     }
 
     /// Hashes `jobs` entries at once, and deletes the damaged ones.
-    pub(crate) async fn verify(&self, jobs: usize) -> Result<CacheVerifyReport, Diagnostic> {
+    pub async fn verify(&self, jobs: usize) -> Result<CacheVerifyReport, Diagnostic> {
         let verified = match &self.packages {
             Some(packages) => verify_cache(packages, jobs).await?,
             None => CacheVerification { contents: CacheContents::default(), findings: Vec::new() },
@@ -101,7 +102,7 @@ impl CacheDir {
         })
     }
 
-    pub(crate) async fn collect_garbage(
+    pub async fn collect_garbage(
         &self,
         request: CacheGcRequest,
     ) -> Result<CacheGcReport, Diagnostic> {
@@ -150,7 +151,8 @@ impl CachedModuleRow {
 
 impl CacheGcReport {
     /// For `--check`: turns the deletions of a dry run into a failure.
-    pub(crate) fn checked(mut self) -> Self {
+    #[must_use]
+    pub fn checked(mut self) -> Self {
         let count = self.removed.archives.len() + self.removed.modules.len();
 
         if count > 0 {

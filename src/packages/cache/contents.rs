@@ -6,11 +6,11 @@ use crate::cache::packages::{CachedProvider, PackageCache};
 
 /// Entries of the cache, with their sizes and times of last use.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct CacheContents {
+pub struct CacheContents {
     /// Provider archives and their files, by digest.
-    pub(crate) archives: Vec<CachedProvider>,
+    pub archives: Vec<CachedProvider>,
     /// Module packages, by source and identity.
-    pub(crate) modules: Vec<CachedModule>,
+    pub modules: Vec<CachedModule>,
 }
 
 impl PackageCache {

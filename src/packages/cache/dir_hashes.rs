@@ -13,9 +13,9 @@ use std::sync::{Arc, Once, OnceLock};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
-use crate::archive::hash_directory;
-use crate::fs::{DiskError, FileFingerprint, RootedPath};
-use crate::hash::{PackageHash, Sha256Digest};
+use provender_foundation::archive::hash_directory;
+use provender_foundation::fs::{DiskError, FileFingerprint, RootedPath};
+use provender_foundation::hash::{PackageHash, Sha256Digest};
 
 const MAX_ENTRY_BYTES: u64 = 64 << 10;
 
@@ -41,7 +41,7 @@ impl DirHashCache {
         // Removes what a killed run has left. The directory may be missing or read-only.
         static CLEANUP: Once = Once::new();
         CLEANUP.call_once(|| {
-            if let Err(error) = crate::fs::remove_stale_temps(&dir) {
+            if let Err(error) = provender_foundation::fs::remove_stale_temps(&dir) {
                 tracing::debug!("{error}: {}", error.source);
             }
         });
@@ -75,13 +75,15 @@ impl DirHashCache {
 
     /// Stores the hash of `dir` under its fingerprint `key`. A failure is only logged.
     pub(crate) fn insert(&self, dir: &Path, key: Sha256Digest, h1: &PackageHash) {
-        let path = crate::fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned());
+        let path = provender_foundation::fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned());
         // Paths that are not text cannot be stored, and the cache may be read-only.
         let Ok(text) = serde_json::to_string(&DirHashEntry { path, h1: h1.to_string() }) else {
             return;
         };
 
-        if let Err(error) = crate::fs::write_atomically(&self.entry_path(key), text.as_bytes()) {
+        if let Err(error) =
+            provender_foundation::fs::write_atomically(&self.entry_path(key), text.as_bytes())
+        {
             tracing::debug!("{error}: {}", error.source);
         }
     }
@@ -93,21 +95,21 @@ impl DirHashCache {
         files: &BTreeMap<String, FileFingerprint>,
         h1: &PackageHash,
     ) {
-        if let Ok(dirs) = crate::fs::list_dirs_recursively(dir) {
+        if let Ok(dirs) = provender_foundation::fs::list_dirs_recursively(dir) {
             self.insert(dir, entry_key(files, &dirs), h1);
         }
     }
 
     /// Removes the entries of directories that have changed or no longer exist.
     pub(crate) fn remove_orphans(&self) {
-        for name in crate::fs::file_names(self.dir.unchecked()).unwrap_or_default() {
+        for name in provender_foundation::fs::file_names(self.dir.unchecked()).unwrap_or_default() {
             let entry_path = self.dir.join(&name);
             let is_current = |entry: DirHashEntry| {
                 fingerprint_dir(&entry.path)
                     .is_ok_and(|key| key.is_some_and(|key| self.entry_path(key) == entry_path))
             };
             if !read_entry(&entry_path).is_some_and(is_current)
-                && let Err(error) = crate::fs::remove_dir_all(&entry_path)
+                && let Err(error) = provender_foundation::fs::remove_dir_all(&entry_path)
             {
                 tracing::debug!("{error}: {}", error.source);
             }
@@ -117,8 +119,10 @@ impl DirHashCache {
     /// Removes all entries, so that each directory is read again.
     pub(crate) fn clear(&self) -> Result<(), DiskError> {
         self.hashes.lock().clear();
-        let names = crate::fs::file_names(self.dir.unchecked()).unwrap_or_default();
-        names.iter().try_for_each(|name| crate::fs::remove_dir_all(&self.dir.join(name)))
+        let names = provender_foundation::fs::file_names(self.dir.unchecked()).unwrap_or_default();
+        names
+            .iter()
+            .try_for_each(|name| provender_foundation::fs::remove_dir_all(&self.dir.join(name)))
     }
 
     fn entry_path(&self, key: Sha256Digest) -> RootedPath {
@@ -127,15 +131,16 @@ impl DirHashCache {
 }
 
 fn read_entry(entry_path: &RootedPath) -> Option<DirHashEntry> {
-    let bytes = crate::fs::read_capped(entry_path.unchecked(), MAX_ENTRY_BYTES).ok()?;
+    let bytes =
+        provender_foundation::fs::read_capped(entry_path.unchecked(), MAX_ENTRY_BYTES).ok()?;
     serde_json::from_slice(&bytes).ok()
 }
 
 /// Identifies the content of a directory without reading it; `None` if it could change without
 /// notice. Fails if it contains anything but files and directories.
 fn fingerprint_dir(dir: &Path) -> Result<Option<Sha256Digest>, DiskError> {
-    let files = crate::fs::fingerprint_files(dir)?;
-    let dirs = crate::fs::list_dirs_recursively(dir)?;
+    let files = provender_foundation::fs::fingerprint_files(dir)?;
+    let dirs = provender_foundation::fs::list_dirs_recursively(dir)?;
 
     let is_reliable = files.values().all(FileFingerprint::is_reliable);
     Ok(is_reliable.then(|| entry_key(&files, &dirs)))
@@ -152,7 +157,7 @@ fn has_fingerprint(dir: &Path, expected: Sha256Digest) -> bool {
 /// The fingerprint of a directory that was just written. Waits for the next clock tick, so that a
 /// later change gives another fingerprint. `None` if there is no reliable one.
 pub(crate) fn fingerprint_new_dir(dir: &Path) -> Option<Sha256Digest> {
-    crate::fs::wait_for_clock_tick();
+    provender_foundation::fs::wait_for_clock_tick();
     fingerprint_dir(dir).ok().flatten()
 }
 
@@ -184,7 +189,7 @@ mod tests {
 
         // The entry of the original file is stale now.
         cache().remove_orphans();
-        let count = || crate::fs::file_names(cache().dir.unchecked()).unwrap().len();
+        let count = || provender_foundation::fs::file_names(cache().dir.unchecked()).unwrap().len();
         assert!(count() <= 1);
 
         fs::remove_dir_all(&dir).unwrap();

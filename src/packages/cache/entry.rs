@@ -7,24 +7,25 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use crate::address::PackageId;
-use crate::archive::hash_directory;
+use provender_foundation::address::PackageId;
+use provender_foundation::archive::hash_directory;
+use provender_foundation::fs;
+use provender_foundation::fs::{DiskError, FileFingerprint, FileLock, TempDir, TempFile};
+use provender_foundation::hash::{PackageHash, Sha256Digest};
+use provender_protocols::signature::Verdict;
+
 use crate::cache::error::CacheError;
 use crate::cache::layout::CacheLayout;
 use crate::cache::packages::PackageCache;
 use crate::cache::record::CacheRecord;
-use crate::fs;
-use crate::fs::{DiskError, FileFingerprint, FileLock, TempDir, TempFile};
-use crate::hash::{PackageHash, Sha256Digest};
 use crate::package::{
     CachedArchive, CachedVerification, CheckLevel, ContentHashes, IntactArchive, PublishedHashes,
     VerifiedPackage,
 };
-use crate::signature::Verdict;
 
 /// The locked entry of one provider archive. No other process changes it while this value exists.
 #[derive(Debug)]
-pub(crate) struct CacheEntry {
+pub struct CacheEntry {
     cache: PackageCache,
     digest: Sha256Digest,
     /// `None` if the cache is read-only. Nothing in it is changed then.
@@ -33,7 +34,7 @@ pub(crate) struct CacheEntry {
 
 /// A provider package in the cache: its unpacked directory and that directory's `h1:` hash.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct CachedPackage {
+pub struct CachedPackage {
     /// The unpacked files; `None` if they were unpacked for another provider type, or if a
     /// read-only cache does not have them unchanged.
     pub(crate) unpacked: Option<PathBuf>,
@@ -42,11 +43,11 @@ pub(crate) struct CachedPackage {
 
 /// A damaged file or directory of an entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct CacheCorruption {
-    pub(crate) path: PathBuf,
+pub struct CacheCorruption {
+    pub path: PathBuf,
     /// The current hash; `None` if the file is missing or cannot be hashed.
-    pub(crate) actual: Option<String>,
-    pub(crate) expected: String,
+    pub actual: Option<String>,
+    pub expected: String,
 }
 
 impl PackageCache {
@@ -174,7 +175,7 @@ impl CacheEntry {
     ///
     /// After a failure, the entry is still as usable as before. `file` still holds the archive if
     /// it was not moved into the cache.
-    pub(crate) fn insert(
+    pub fn insert(
         &self,
         package: &VerifiedPackage,
         published: &PublishedHashes,
@@ -202,7 +203,7 @@ impl CacheEntry {
     /// Adds the archive and its verification without unpacking it, for callers that only need the
     /// hashes. As in [`CacheEntry::insert`], `file` is taken when it is moved into the cache.
     /// Blocks.
-    pub(crate) fn insert_archive(
+    pub fn insert_archive(
         &self,
         package: &VerifiedPackage,
         published: &PublishedHashes,

@@ -1,12 +1,12 @@
 //! The errors of the package cache and of install directories.
 
-use crate::archive::{ArchiveError, DirectoryHashError};
-use crate::diagnostic::{Classification, Classify, Diagnostic};
-use crate::fs::DiskError;
+use provender_foundation::archive::{ArchiveError, DirectoryHashError};
+use provender_foundation::diagnostic::{Classification, Classify, Diagnostic};
+use provender_foundation::fs::DiskError;
 
 /// Why a package cannot be put into a cache or an install directory, or taken from there.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum CacheError {
+pub enum CacheError {
     #[error(transparent)]
     Disk(#[from] DiskError),
     #[error(transparent)]
@@ -17,7 +17,7 @@ pub(crate) enum CacheError {
 
 impl CacheError {
     /// Whether a file or directory cannot be read or written, and the package itself is fine.
-    pub(crate) fn is_about_disk(&self) -> bool {
+    pub fn is_about_disk(&self) -> bool {
         matches!(self, Self::Disk(_) | Self::Archive(ArchiveError::Write { .. }))
     }
 }

@@ -3,12 +3,13 @@
 
 use std::time::{Duration, SystemTime};
 
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::run_blocking;
+
 use crate::cache::contents::CacheContents;
 use crate::cache::error::CacheError;
 use crate::cache::modules::CachedModule;
 use crate::cache::packages::{CachedProvider, PackageCache};
-use crate::diagnostic::Diagnostic;
-use crate::fs::run_blocking;
 use crate::report::{Action, Summary, WriteMode};
 
 /// The size limit of the cache in bytes: enough for several months of providers.
@@ -18,16 +19,16 @@ const DEFAULT_MAX_MODULE_BYTES: u64 = 1 << 30;
 
 /// The limits for `cache gc`. A limit of `None` does not apply.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct CacheGcRequest {
+pub struct CacheGcRequest {
     /// Size limit in bytes. The least recently used entries are deleted first.
-    pub(crate) max_size: Option<u64>,
+    pub max_size: Option<u64>,
     /// Size limit for modules, in bytes.
-    pub(crate) max_module_size: Option<u64>,
+    pub max_module_size: Option<u64>,
     /// Deletes entries that have not been used for this long.
-    pub(crate) unused_for: Option<Duration>,
+    pub unused_for: Option<Duration>,
     /// The time that `unused_for` is counted from.
-    pub(crate) now: SystemTime,
-    pub(crate) write_mode: WriteMode,
+    pub now: SystemTime,
+    pub write_mode: WriteMode,
 }
 
 /// The entries that `cache gc` removed, or would remove in a dry run, and those that stay.
@@ -174,9 +175,10 @@ fn summarize(removed: &CacheContents, write_mode: WriteMode) -> Summary {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::hash::{PackageIdentity, Sha256Digest};
+
     use super::*;
     use crate::cache::modules::ModuleCacheKey;
-    use crate::hash::{PackageIdentity, Sha256Digest};
 
     #[test]
     fn modules_have_their_own_size_limit() {

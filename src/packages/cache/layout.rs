@@ -15,11 +15,11 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::address::{PackageId, ProviderAddr};
-use crate::fs;
-use crate::fs::RootedPath;
-use crate::hash::Sha256Digest;
-use crate::version::Version;
+use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::fs;
+use provender_foundation::fs::RootedPath;
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::version::Version;
 
 /// The version of the layout. Other versions would use a directory of their own.
 const VERSION: &str = "v1";

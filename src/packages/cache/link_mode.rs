@@ -10,8 +10,8 @@
 
 use std::str::FromStr;
 
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::fs::CopyOptions;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::fs::CopyOptions;
 
 /// The value of `--link-mode`. Each mode falls back to a copy if the file system requires it.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

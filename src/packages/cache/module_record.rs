@@ -5,8 +5,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::fs::TreeDigest;
-use crate::hash::PackageIdentity;
+use provender_foundation::fs::TreeDigest;
+use provender_foundation::hash::PackageIdentity;
 
 const FORMAT_VERSION: &str = "1.0";
 const SUPPORTED_MAJOR_PREFIX: &str = "1.";
@@ -79,8 +79,9 @@ pub(crate) fn parse_identity(name: &str) -> Option<PackageIdentity> {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::hash::Sha256Digest;
+
     use super::*;
-    use crate::hash::Sha256Digest;
 
     fn record() -> ModuleCacheRecord {
         ModuleCacheRecord {

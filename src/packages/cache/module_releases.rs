@@ -10,14 +10,15 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::address::{ModuleAddr, PackageDir, Tool};
+use provender_foundation::address::{ModuleAddr, PackageDir, Tool};
+use provender_foundation::fs;
+use provender_foundation::fs::RootedPath;
+use provender_foundation::hash::PackageIdentity;
+use provender_foundation::version::ModuleVersion;
+
 use crate::cache::error::CacheError;
 use crate::cache::modules::ModuleCacheKey;
 use crate::cache::packages::PackageCache;
-use crate::fs;
-use crate::fs::RootedPath;
-use crate::hash::PackageIdentity;
-use crate::version::ModuleVersion;
 
 const FORMAT_VERSION: &str = "1.0";
 const SUPPORTED_MAJOR_PREFIX: &str = "1.";
@@ -36,7 +37,7 @@ pub(crate) struct CachedRelease {
 
 /// An index on disk from module address, tool and version to a `CachedRelease`.
 #[derive(Debug, Clone)]
-pub(crate) struct ModuleReleaseIndex {
+pub struct ModuleReleaseIndex {
     cache: PackageCache,
 }
 

@@ -23,14 +23,15 @@ use std::time::SystemTime;
 
 use sha2::{Digest as _, Sha256};
 
+use provender_foundation::fs;
+use provender_foundation::fs::{FileLock, RootedPath, TempDir};
+use provender_foundation::hash::{PackageIdentity, Sha256Digest};
+
 use crate::cache::entry::CacheCorruption;
 use crate::cache::error::CacheError;
 use crate::cache::layout::{CacheLayout, parse_digest};
 use crate::cache::module_record::{ModuleCacheRecord, format_identity, parse_identity};
 use crate::cache::packages::PackageCache;
-use crate::fs;
-use crate::fs::{FileLock, RootedPath, TempDir};
-use crate::hash::{PackageIdentity, Sha256Digest};
 
 /// A record is one line of text.
 const MAX_RECORD_BYTES: u64 = 1 << 20;
@@ -41,7 +42,7 @@ const RECORD_SUFFIX: &str = ".json";
 
 /// The SHA-256 of a module source's text. All cached packages of that source are stored under it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct ModuleCacheKey(Sha256Digest);
+pub struct ModuleCacheKey(Sha256Digest);
 
 impl ModuleCacheKey {
     /// The key for a source's exact text, including secrets.
@@ -68,13 +69,13 @@ pub(crate) struct ModuleCache {
 
 /// The metadata of a cached module package, from its record.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct CachedModule {
+pub struct CachedModule {
     pub(crate) key: ModuleCacheKey,
-    pub(crate) identity: PackageIdentity,
+    pub identity: PackageIdentity,
     /// As shown in messages.
-    pub(crate) source: String,
+    pub source: String,
     /// The total size of all files.
-    pub(crate) bytes: u64,
+    pub bytes: u64,
     /// When the package was last used, if known.
     pub(crate) last_used: Option<SystemTime>,
 }

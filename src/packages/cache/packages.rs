@@ -26,15 +26,16 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::SystemTime;
 
-use crate::address::{PackageId, Platform, ProviderAddr};
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
+use provender_foundation::fs::{DiskError, RootedPath, TempDir, TempFile};
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::version::Version;
+use provender_protocols::signature::{GpgEnforcement, RevokedKeys, Verdict};
+
 use crate::cache::dir_hashes::DirHashCache;
 use crate::cache::error::CacheError;
 use crate::cache::layout::{CacheLayout, parse_digest};
 use crate::cache::record::CacheRecord;
-use crate::fs::{DiskError, RootedPath, TempDir, TempFile};
-use crate::hash::Sha256Digest;
-use crate::signature::{GpgEnforcement, RevokedKeys, Verdict};
-use crate::version::Version;
 
 /// A record for thousands of files has a few hundred kilobytes.
 const MAX_RECORD_BYTES: u64 = 64 << 20;
@@ -71,12 +72,12 @@ enum CacheTrust {
 
 /// The metadata of a provider archive in the cache.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct CachedProvider {
-    pub(crate) digest: Sha256Digest,
+pub struct CachedProvider {
+    pub digest: Sha256Digest,
     /// The packages with this archive and their verdicts; empty if the record is missing.
-    pub(crate) packages: Vec<(PackageId, Verdict)>,
+    pub packages: Vec<(PackageId, Verdict)>,
     /// Includes a partial download.
-    pub(crate) archive_bytes: u64,
+    pub archive_bytes: u64,
     pub(crate) unpacked_bytes: u64,
     /// When the entry was last used, if known.
     pub(crate) last_used: Option<SystemTime>,
@@ -177,7 +178,7 @@ impl PackageCache {
     /// Creates a cache in a new hidden directory in `dir`, which is created if it is missing. It is
     /// deleted with the last handle to the cache or one of its entries. Partial downloads stay in
     /// `dir`. Blocks.
-    pub(crate) fn temporary_in(dir: &Path) -> Result<Self, CacheError> {
+    pub fn temporary_in(dir: &Path) -> Result<Self, CacheError> {
         let temporary = TempDir::create_private_in(&RootedPath::new(dir))?;
         let cache = Self::open(temporary.path().unchecked())?;
         Ok(Self { temporary: Some(Arc::new(temporary)), ..cache })
@@ -230,7 +231,7 @@ impl PackageCache {
         if !self.has_archive(digest) {
             let target = self.layout.archive(digest);
             let copy = TempFile::create_beside(&target)?;
-            crate::fs::copy_into(archive, &copy)?;
+            provender_foundation::fs::copy_into(archive, &copy)?;
             copy.persist(&target)?;
         }
         Ok(())
@@ -249,7 +250,9 @@ impl PackageCache {
         }
 
         let archives = list_names(self.layout.archives().unchecked())?;
-        digests.extend(archives.iter().filter_map(|name| crate::fs::parse_partial_name(name)));
+        digests.extend(
+            archives.iter().filter_map(|name| provender_foundation::fs::parse_partial_name(name)),
+        );
 
         digests.sort();
         digests.dedup();
@@ -273,7 +276,7 @@ impl PackageCache {
 
         let mut removed = 0;
         for dir in dirs {
-            removed += crate::fs::remove_stale_temps(&dir)?;
+            removed += provender_foundation::fs::remove_stale_temps(&dir)?;
         }
         Ok(removed)
     }
@@ -290,17 +293,20 @@ impl PackageCache {
     /// The record of an archive, trusted or not. A record that is damaged or about another archive
     /// is ignored.
     pub(crate) fn read_record(&self, digest: Sha256Digest) -> Option<CacheRecord> {
-        let bytes =
-            crate::fs::read_capped(self.layout.record(digest).unchecked(), MAX_RECORD_BYTES)
-                .ok()?;
+        let bytes = provender_foundation::fs::read_capped(
+            self.layout.record(digest).unchecked(),
+            MAX_RECORD_BYTES,
+        )
+        .ok()?;
         CacheRecord::parse(&bytes).filter(|record| record.digest == digest)
     }
 
     fn stat(&self, digest: Sha256Digest) -> CachedProvider {
         let size = |path: &Path| path.symlink_metadata().map_or(0, |metadata| metadata.len());
         let record = self.read_record(digest);
-        let files = crate::fs::fingerprint_files(self.layout.unpacked(digest).unchecked())
-            .unwrap_or_default();
+        let files =
+            provender_foundation::fs::fingerprint_files(self.layout.unpacked(digest).unchecked())
+                .unwrap_or_default();
         let modified = fs::metadata(self.layout.lock(digest).unchecked())
             .and_then(|metadata| metadata.modified());
 
@@ -322,20 +328,27 @@ fn create_layout(layout: &CacheLayout) -> Result<(), DiskError> {
     layout
         .subdirs()
         .iter()
-        .try_for_each(|dir| crate::fs::create_private_dir_all(dir.unchecked()))?;
+        .try_for_each(|dir| provender_foundation::fs::create_private_dir_all(dir.unchecked()))?;
 
     let tag = layout.root().join(CACHEDIR_TAG_NAME);
-    if tag.unchecked().exists() { Ok(()) } else { crate::fs::write_atomically(&tag, CACHEDIR_TAG) }
+    if tag.unchecked().exists() {
+        Ok(())
+    } else {
+        provender_foundation::fs::write_atomically(&tag, CACHEDIR_TAG)
+    }
 }
 
 fn detect_trust(layout: &CacheLayout) -> CacheTrust {
-    let is_shared = crate::fs::is_world_writable(layout.dir())
-        || crate::fs::is_world_writable(layout.root().unchecked())
-        || layout.subdirs().iter().any(|part| crate::fs::is_world_writable(part.unchecked()));
+    let is_shared = provender_foundation::fs::is_world_writable(layout.dir())
+        || provender_foundation::fs::is_world_writable(layout.root().unchecked())
+        || layout
+            .subdirs()
+            .iter()
+            .any(|part| provender_foundation::fs::is_world_writable(part.unchecked()));
     if is_shared { CacheTrust::Untrusted } else { CacheTrust::Trusted }
 }
 
 /// The names in a directory; empty if it does not exist.
 fn list_names(dir: &Path) -> Result<Vec<String>, DiskError> {
-    if dir.is_dir() { crate::fs::file_names(dir) } else { Ok(Vec::new()) }
+    if dir.is_dir() { provender_foundation::fs::file_names(dir) } else { Ok(Vec::new()) }
 }

@@ -4,12 +4,13 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use crate::address::{PackageId, Platform, ProviderAddr};
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
+use provender_foundation::hash::{PackageHash, Sha256Digest};
+use provender_foundation::version::Version;
+
 use crate::cache::error::CacheError;
 use crate::cache::packages::PackageCache;
-use crate::hash::{PackageHash, Sha256Digest};
 use crate::package::ContentHashes;
-use crate::version::Version;
 
 impl PackageCache {
     /// The known contents of all cached archives of package `id`, with the archives' digests.
@@ -26,7 +27,7 @@ impl PackageCache {
 
     /// The platforms that these locked `hashes` of a provider cover, as far as the cache knows its
     /// packages. Blocks.
-    pub(crate) fn locked_platforms(
+    pub fn locked_platforms(
         &self,
         addr: &ProviderAddr,
         version: &Version,
@@ -46,7 +47,7 @@ impl PackageCache {
 
     /// The `h1:` of an installed directory. Its files are read only if they changed since the last
     /// time. Returns `None` if the directory contains anything but files. Blocks.
-    pub(crate) fn hash_installed_dir(&self, dir: &Path) -> Option<PackageHash> {
+    pub fn hash_installed_dir(&self, dir: &Path) -> Option<PackageHash> {
         self.dir_hashes()?.hash_dir(dir)
     }
 }

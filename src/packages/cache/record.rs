@@ -7,13 +7,14 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::address::{PackageId, ProviderAddr};
-use crate::fs::FileFingerprint;
-use crate::hash::{PackageHash, Sha256Digest};
+use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::fs::FileFingerprint;
+use provender_foundation::hash::{PackageHash, Sha256Digest};
+use provender_protocols::signature::Verdict;
+
 use crate::package::{
     CachedVerification, ContentHashes, PublishedHashes, SignerIdentity, TrustSource,
 };
-use crate::signature::Verdict;
 
 const FORMAT_VERSION: &str = "1.0";
 const SUPPORTED_MAJOR_PREFIX: &str = "1.";

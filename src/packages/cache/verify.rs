@@ -5,29 +5,30 @@ use futures_util::{FutureExt, StreamExt, stream};
 use serde::{Serialize, Serializer};
 use serde_json::json;
 
-use crate::address::PackageId;
+use provender_foundation::address::PackageId;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::fs::run_blocking;
+
 use crate::cache::contents::CacheContents;
 use crate::cache::dir_hashes::DirHashCache;
 use crate::cache::entry::CacheCorruption;
 use crate::cache::error::CacheError;
 use crate::cache::modules::{CachedModule, ModuleCache};
 use crate::cache::packages::{CachedProvider, PackageCache};
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::fs::run_blocking;
 
 /// A problem in the cache, and the packages that it affects.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct CacheFinding {
+pub struct CacheFinding {
     /// Provider packages; empty if nothing is recorded about the archive.
-    pub(crate) packages: Vec<PackageId>,
+    pub packages: Vec<PackageId>,
     /// The source of a module package, without secrets.
-    pub(crate) module: Option<String>,
-    pub(crate) corruption: CacheCorruption,
+    pub module: Option<String>,
+    pub corruption: CacheCorruption,
 }
 
 impl CacheFinding {
     /// `mismatch` or `missing`, as in reports.
-    pub(crate) fn kind(&self) -> &'static str {
+    pub fn kind(&self) -> &'static str {
         match self.corruption.actual {
             Some(_) => "mismatch",
             None => "missing",
@@ -115,7 +116,7 @@ pub(crate) async fn verify_cache(
 
 /// Deletes the damaged cache files of `packages`, whose installed files were found damaged. The
 /// installed files may be hard links to the cache, with unchanged fingerprints. Blocks.
-pub(crate) fn remove_damaged_packages(
+pub fn remove_damaged_packages(
     cache: &PackageCache,
     packages: &[PackageId],
 ) -> Result<(), CacheError> {

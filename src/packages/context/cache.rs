@@ -3,20 +3,21 @@
 use std::cell::OnceCell;
 use std::path::{Path, PathBuf};
 
+use provender_foundation::diagnostic::{Diagnostic, ResultExt};
+use provender_foundation::settings::{Checkout, Environment, default_cache_dir, environment};
+
 use crate::cache::{LinkMode, PackageCache, trim_cache};
 use crate::context::options::RunOptions;
-use crate::diagnostic::{Diagnostic, ResultExt};
-use crate::settings::{Checkout, Environment, default_cache_dir, environment};
 
 #[derive(Clone)]
-pub(crate) struct RunCache {
+pub struct RunCache {
     /// `None` with `--no-cache`, or without a home directory.
     dir: Option<PathBuf>,
     /// Whether the cache is in the checkout. Some CI systems only keep files from there.
     is_in_checkout: bool,
     /// Whether the user named the directory.
     is_explicit: bool,
-    pub(crate) link_mode: LinkMode,
+    pub link_mode: LinkMode,
     /// Set when the cache is first opened for writing.
     writable: OnceCell<Option<PackageCache>>,
 }
@@ -53,12 +54,12 @@ impl RunCache {
     }
 
     /// The directory, which may not exist yet.
-    pub(crate) fn dir(&self) -> Option<&Path> {
+    pub fn dir(&self) -> Option<&Path> {
         self.dir.as_deref()
     }
 
     /// The cache if it exists.
-    pub(crate) fn open_existing(&self) -> Option<PackageCache> {
+    pub fn open_existing(&self) -> Option<PackageCache> {
         PackageCache::open_existing(self.dir()?).map(|cache| self.configure(cache))
     }
 
@@ -88,7 +89,7 @@ impl RunCache {
     }
 
     /// Keeps the cache from growing without limit.
-    pub(crate) async fn trim(&self) {
+    pub async fn trim(&self) {
         if let Some(Some(cache)) = self.writable.get()
             && let Err(error) = trim_cache(cache.clone()).await
         {

@@ -4,46 +4,47 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::address::{ProviderAddr, Tool};
-use crate::archive::ModuleLimits;
+use provender_configuration::plugin_dirs;
+use provender_foundation::address::{ProviderAddr, Tool};
+use provender_foundation::archive::ModuleLimits;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::RootedPath;
+use provender_foundation::settings::{CliConfig, environment, home_dir, netrc_passwords};
+use provender_protocols::git::{GitClient, LfsPointers, secrets_in_address};
+use provender_protocols::http::{AccessRules, Client, RetryPolicy};
+use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
+
 use crate::cache::PackageCache;
-use crate::configuration::plugin_dirs;
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::options::not_a_directory;
 use crate::context::package_sources::{PackageSources, Sources};
 use crate::context::purpose::{Purpose, SourceKind};
 use crate::context::run_context::RunContext;
-use crate::diagnostic::Diagnostic;
-use crate::fs::RootedPath;
-use crate::git::{GitClient, LfsPointers, secrets_in_address};
-use crate::http::{AccessRules, Client, RetryPolicy};
 use crate::module::{ModuleFetcher, ModuleMirror, ModuleResolver, ModuleVersionCache};
 use crate::provider::{
     PackageSizes, PackageSource, PluginCache, PolicySource, ProviderFetcher, SeenSigners,
     SignaturePolicy, UnlockedEntryPolicy,
 };
 use crate::report::Reporter;
-use crate::settings::{CliConfig, environment, home_dir, netrc_passwords};
-use crate::signature::{ExpiredKeyPolicy, GpgEnforcement};
 
 /// The clients that fetch providers and modules for one tool.
-pub(crate) struct Clients {
-    pub(crate) http: Client,
-    pub(crate) source: Box<dyn PackageSource>,
+pub struct Clients {
+    pub http: Client,
+    pub source: Box<dyn PackageSource>,
     /// Providers under development, with the directories of their plugins.
-    pub(crate) dev_overrides: BTreeMap<ProviderAddr, PathBuf>,
+    pub dev_overrides: BTreeMap<ProviderAddr, PathBuf>,
     /// The tools' plugin cache, if configured.
-    pub(crate) plugin_cache: Option<PluginCache>,
-    pub(crate) modules: ModuleResolver,
+    pub plugin_cache: Option<PluginCache>,
+    pub modules: ModuleResolver,
     package_retry: RetryPolicy,
-    pub(crate) expired_keys: ExpiredKeyPolicy,
+    pub expired_keys: ExpiredKeyPolicy,
     enforcement: GpgEnforcement,
     signers: SeenSigners,
 }
 
 impl Clients {
     /// A fetcher for providers, with the default signature policy of each source.
-    pub(crate) fn fetcher<'r>(
+    pub fn fetcher<'r>(
         &'r self,
         reporter: &'r dyn Reporter,
         cache: Option<&'r PackageCache>,
@@ -65,7 +66,7 @@ impl Clients {
 impl RunContext<'_> {
     /// Builds the sources of providers and modules from the settings and the tool's CLI
     /// configuration. Fails if a mirror that `purpose` needs is malformed or is a missing directory.
-    pub(crate) fn clients(&self, purpose: Purpose<'_>) -> Result<Clients, Diagnostic> {
+    pub fn clients(&self, purpose: Purpose<'_>) -> Result<Clients, Diagnostic> {
         let sources = &self.package_sources(purpose)?;
         let Sources { providers, modules } = sources.build()?;
 
@@ -109,7 +110,7 @@ impl RunContext<'_> {
         }
     }
 
-    pub(crate) fn module_resolver(
+    pub fn module_resolver(
         &self,
         sources: &PackageSources,
         mirror: Option<Arc<dyn ModuleMirror>>,
@@ -132,7 +133,7 @@ impl RunContext<'_> {
         }
     }
 
-    pub(crate) fn source_kind(&self, purpose: Purpose<'_>) -> Result<SourceKind, Diagnostic> {
+    pub fn source_kind(&self, purpose: Purpose<'_>) -> Result<SourceKind, Diagnostic> {
         let configured = self.settings.configured_mirror(&self.project);
         let configured = configured.map(|mirror| mirror.map(|setting| setting.value));
 
@@ -140,10 +141,7 @@ impl RunContext<'_> {
     }
 
     /// The first step of [`Self::clients`], for commands that need the parts.
-    pub(crate) fn package_sources(
-        &self,
-        purpose: Purpose<'_>,
-    ) -> Result<PackageSources, Diagnostic> {
+    pub fn package_sources(&self, purpose: Purpose<'_>) -> Result<PackageSources, Diagnostic> {
         let kind = self.source_kind(purpose)?;
         if let SourceKind::Mirror(MirrorLocation::Dir(dir), _) = &kind
             && purpose != Purpose::VerifyInstalled

@@ -1,11 +1,12 @@
 //! The interface through which a running command shows notes and progress.
 
-use crate::address::Tool;
-use crate::git::PromptTerminal;
+use provender_foundation::address::Tool;
+use provender_protocols::git::PromptTerminal;
+
 use crate::report::Reporter;
 
 /// Shows notes and progress. Warnings go through `tracing::warn!`.
-pub(crate) trait Console: Send + Sync {
+pub trait Console: Send + Sync {
     /// Shows a message at normal verbosity.
     fn note(&self, text: &str);
 

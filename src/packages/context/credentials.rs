@@ -1,19 +1,20 @@
 //! Gives the user's credentials to the registry clients, and to `login`, `logout` and `auth`.
 
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::settings::CliConfig;
+use provender_protocols::credentials::{Credentials, CredentialsPaths};
+use provender_protocols::login::AuthSession;
+
 use crate::context::run_context::RunContext;
-use crate::credentials::{Credentials, CredentialsPaths};
-use crate::diagnostic::Diagnostic;
-use crate::login::AuthSession;
-use crate::settings::CliConfig;
 
 impl RunContext<'_> {
     /// The tokens in variables, in `config` and in its helper.
-    pub(crate) fn credentials(&self, config: &CliConfig) -> Credentials {
+    pub fn credentials(&self, config: &CliConfig) -> Credentials {
         self.credentials_paths().credentials(self.environment, config)
     }
 
     /// Reads the CLI configuration and prints its warnings. Fails if the HTTP client cannot be built.
-    pub(crate) fn auth_session(&self) -> Result<AuthSession, Diagnostic> {
+    pub fn auth_session(&self) -> Result<AuthSession, Diagnostic> {
         let config = self.cli_config();
         for warning in &config.warnings {
             tracing::warn!("{warning}");

@@ -2,20 +2,21 @@
 
 use std::sync::Arc;
 
-use crate::address::Tool;
-use crate::context::run_context::RunContext;
-use crate::credentials::Credentials;
-use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
-use crate::http::{
+use provender_foundation::address::Tool;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt};
+use provender_foundation::settings::{CliConfig, NetrcEntry, environment, read_netrc};
+use provender_protocols::credentials::Credentials;
+use provender_protocols::http::{
     AccessRules, BasicCredentials, Client, ClientOptions, NoProxy, Proxies, ProxyUrl, RetryPolicy,
     TrustStore,
 };
-use crate::registry::DiscoveryClient;
-use crate::settings::{CliConfig, NetrcEntry, environment, read_netrc};
+use provender_protocols::registry::DiscoveryClient;
+
+use crate::context::run_context::RunContext;
 
 impl RunContext<'_> {
     /// A client for requests that need no passwords.
-    pub(crate) fn http_client(&self) -> Result<Client, Diagnostic> {
+    pub fn http_client(&self) -> Result<Client, Diagnostic> {
         self.build_http_client(Vec::new(), AccessRules::default())
     }
 
@@ -80,7 +81,7 @@ impl RunContext<'_> {
     }
 
     /// A service discovery client that obeys the `host` blocks of `config`.
-    pub(crate) fn discovery(
+    pub fn discovery(
         &self,
         tool: Tool,
         http: &Client,

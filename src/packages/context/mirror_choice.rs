@@ -2,25 +2,26 @@
 
 use std::path::{Path, PathBuf};
 
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::fs::ResolvedPath;
+use provender_foundation::settings::{find_repository_root, home_dir, temp_dir};
+
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::package_sources::is_same_dir;
 use crate::context::purpose::{Purpose, SourceKind};
 use crate::context::run_context::RunContext;
 use crate::context::settings::{Origin, Setting};
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use crate::fs::ResolvedPath;
-use crate::settings::{find_repository_root, home_dir, temp_dir};
 
 /// What a command does with a mirror.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum MirrorAccess {
+pub enum MirrorAccess {
     Read,
     Write,
 }
 
 impl RunContext<'_> {
     /// The mirror that an argument names, or else `PROVENDER_MIRROR`, or else the project file.
-    pub(crate) fn mirror_location(
+    pub fn mirror_location(
         &self,
         given: Option<&str>,
         access: MirrorAccess,
@@ -50,12 +51,12 @@ impl RunContext<'_> {
     }
 
     /// Whether a mirror replaces all other sources of `install`. Also true if its location is malformed.
-    pub(crate) fn installs_from_mirror(&self) -> bool {
+    pub fn installs_from_mirror(&self) -> bool {
         matches!(self.source_kind(Purpose::Install), Ok(SourceKind::Mirror(..)) | Err(_))
     }
 
     /// Prints a note if a configured mirror limits the search for newer versions.
-    pub(crate) fn note_configured_mirror(&self) {
+    pub fn note_configured_mirror(&self) {
         if self.settings.source.is_none() && self.installs_from_mirror() {
             self.note(
                 "note: using only the configured mirror; pass `--no-mirror` to ask the registries",
@@ -64,7 +65,7 @@ impl RunContext<'_> {
     }
 
     /// Fails if `--from` names the mirror that the command adds to.
-    pub(crate) fn reject_as_source(&self, destination: &MirrorLocation) -> Result<(), Diagnostic> {
+    pub fn reject_as_source(&self, destination: &MirrorLocation) -> Result<(), Diagnostic> {
         let is_same = match (self.settings.source_mirror(), destination) {
             (Some(MirrorLocation::Dir(source)), MirrorLocation::Dir(dir)) => {
                 is_same_dir(source, dir)
@@ -85,7 +86,7 @@ impl RunContext<'_> {
 
     /// Like [`Self::mirror_location`], but fails if nothing names a mirror. `option` is the
     /// command's option for it.
-    pub(crate) fn required_mirror(
+    pub fn required_mirror(
         &self,
         given: Option<&str>,
         access: MirrorAccess,
@@ -100,7 +101,7 @@ impl RunContext<'_> {
 
     /// Keeps temporary files on the disk of the mirror in `dir`, if that is safe. Fails if they
     /// would be in the mirror.
-    pub(crate) fn choose_temp_dir_for_mirror(&self, dir: &Path) -> Result<(), Diagnostic> {
+    pub fn choose_temp_dir_for_mirror(&self, dir: &Path) -> Result<(), Diagnostic> {
         let temp_dir = temp_dir(self.environment);
         if resolve(&temp_dir).starts_with(resolve(dir)) {
             return Err(ExitCode::Usage
@@ -153,7 +154,7 @@ impl RunContext<'_> {
 }
 
 /// The value of `--mirror` for a process in another directory than `base`.
-pub(crate) fn resolve_mirror(base: &Path, text: &str) -> String {
+pub fn resolve_mirror(base: &Path, text: &str) -> String {
     match MirrorLocation::parse(text, base) {
         Ok(MirrorLocation::Dir(dir)) => dir.display().to_string(),
         Ok(_) | Err(_) => text.to_owned(),

@@ -5,19 +5,19 @@ use std::path::{Path, PathBuf};
 
 use url::Url;
 
-use crate::address::OciNameError;
-use crate::bucket::{BucketLocation, BucketLocationError};
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use crate::http::is_https_or_loopback;
-use crate::oci::OciMirrorLocation;
-use crate::secret::RedactedUrl;
+use provender_foundation::address::OciNameError;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::secret::RedactedUrl;
+use provender_protocols::bucket::{BucketLocation, BucketLocationError};
+use provender_protocols::http::is_https_or_loopback;
+use provender_protocols::oci::OciMirrorLocation;
 
 /// How many characters of an invalid URL a message shows.
 const MAX_SHOWN_LEN: usize = 200;
 
 /// The location of a mirror. `Display` masks the secrets in a URL.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum MirrorLocation {
+pub enum MirrorLocation {
     Dir(PathBuf),
     Bucket(BucketLocation),
     Oci(Box<OciMirrorLocation>),
@@ -28,7 +28,7 @@ pub(crate) enum MirrorLocation {
 impl MirrorLocation {
     /// Parses `SCHEME://…` as a URL, and anything else as a directory relative to `base`. Fails for
     /// a malformed URL or an unknown scheme.
-    pub(crate) fn parse(text: &str, base: &Path) -> Result<Self, Diagnostic> {
+    pub fn parse(text: &str, base: &Path) -> Result<Self, Diagnostic> {
         match text.split_once("://") {
             None => Ok(Self::Dir(base.join(text))),
             Some(("oci", _)) => Ok(Self::Oci(Box::new(parse_oci_url(text)?))),
@@ -45,7 +45,7 @@ impl MirrorLocation {
     }
 
     /// Whether its files can be listed and written, which a web server does not allow.
-    pub(crate) fn has_file_access(&self) -> bool {
+    pub fn has_file_access(&self) -> bool {
         !matches!(self, Self::Http(_))
     }
 }

@@ -4,53 +4,54 @@ use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use crate::address::{DirPattern, Tool};
+use provender_configuration::VariableArg;
+use provender_foundation::address::{DirPattern, Tool};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_protocols::http::AllowedHost;
+use provender_protocols::signature::ExpiredKeyPolicy;
+
 use crate::cache::LinkMode;
-use crate::configuration::VariableArg;
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use crate::http::AllowedHost;
-use crate::signature::ExpiredKeyPolicy;
 
 /// The options of a run. `chdir` is relative to `working_dir`, and all other paths to `chdir`.
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of its own")]
-pub(crate) struct RunOptions<'a> {
+pub struct RunOptions<'a> {
     /// The absolute path of the directory in which the process runs.
-    pub(crate) working_dir: &'a Path,
-    pub(crate) chdir: Option<&'a Path>,
-    pub(crate) config: Option<&'a Path>,
-    pub(crate) ignores_project_file: bool,
+    pub working_dir: &'a Path,
+    pub chdir: Option<&'a Path>,
+    pub config: Option<&'a Path>,
+    pub ignores_project_file: bool,
     /// Empty without `--tool`, and two for `--tool both`.
-    pub(crate) tools: &'a [Tool],
+    pub tools: &'a [Tool],
 
     /// The root module that decides the tool, unless it is the one in `chdir`.
-    pub(crate) root_module: Option<&'a Path>,
-    pub(crate) roots: &'a [PathBuf],
-    pub(crate) recursion: Recursion,
-    pub(crate) excluded: &'a [DirPattern],
-    pub(crate) variables: &'a [VariableArg],
-    pub(crate) allowed_env: &'a [String],
+    pub root_module: Option<&'a Path>,
+    pub roots: &'a [PathBuf],
+    pub recursion: Recursion,
+    pub excluded: &'a [DirPattern],
+    pub variables: &'a [VariableArg],
+    pub allowed_env: &'a [String],
 
-    pub(crate) source: SourceArg<'a>,
-    pub(crate) platforms: &'a [String],
-    pub(crate) min_age: Option<Duration>,
-    pub(crate) expired_keys: Option<ExpiredKeyPolicy>,
-    pub(crate) trust_filenames: bool,
+    pub source: SourceArg<'a>,
+    pub platforms: &'a [String],
+    pub min_age: Option<Duration>,
+    pub expired_keys: Option<ExpiredKeyPolicy>,
+    pub trust_filenames: bool,
 
-    pub(crate) cache_dir: Option<&'a Path>,
-    pub(crate) no_cache: bool,
-    pub(crate) link_mode: Option<LinkMode>,
+    pub cache_dir: Option<&'a Path>,
+    pub no_cache: bool,
+    pub link_mode: Option<LinkMode>,
 
-    pub(crate) is_offline: bool,
-    pub(crate) jobs: Option<NonZeroUsize>,
-    pub(crate) ca_files: &'a [PathBuf],
-    pub(crate) client_cert: Option<&'a Path>,
-    pub(crate) client_key: Option<&'a Path>,
-    pub(crate) allowed_hosts: &'a [AllowedHost],
+    pub is_offline: bool,
+    pub jobs: Option<NonZeroUsize>,
+    pub ca_files: &'a [PathBuf],
+    pub client_cert: Option<&'a Path>,
+    pub client_key: Option<&'a Path>,
+    pub allowed_hosts: &'a [AllowedHost],
 }
 
 impl RunOptions<'_> {
     /// The absolute path of `--chdir`, or else the working directory.
-    pub(crate) fn dir(&self) -> PathBuf {
+    pub fn dir(&self) -> PathBuf {
         self.chdir.map_or_else(|| self.working_dir.to_owned(), |dir| self.working_dir.join(dir))
     }
 
@@ -62,7 +63,7 @@ impl RunOptions<'_> {
 
 /// Where the command line says that packages come from.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum SourceArg<'a> {
+pub enum SourceArg<'a> {
     /// Variables and project files decide.
     #[default]
     Configured,
@@ -74,7 +75,7 @@ pub(crate) enum SourceArg<'a> {
 
 impl<'a> SourceArg<'a> {
     /// From `--mirror` and `--no-mirror`.
-    pub(crate) fn new(mirror: Option<&'a str>, no_mirror: bool) -> Self {
+    pub fn new(mirror: Option<&'a str>, no_mirror: bool) -> Self {
         match mirror {
             Some(location) => Self::Mirror(location),
             None if no_mirror => Self::NoMirror,
@@ -85,7 +86,7 @@ impl<'a> SourceArg<'a> {
 
 /// Whether a command works on all root modules in `--chdir` and below.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum Recursion {
+pub enum Recursion {
     #[default]
     Off,
     On,
@@ -94,12 +95,12 @@ pub(crate) enum Recursion {
 }
 
 impl Recursion {
-    pub(crate) fn on_if(is_recursive: bool) -> Self {
+    pub fn on_if(is_recursive: bool) -> Self {
         if is_recursive { Self::On } else { Self::Off }
     }
 }
 
 /// The error for an argument that has to name a directory.
-pub(crate) fn not_a_directory(path: &Path) -> Diagnostic {
+pub fn not_a_directory(path: &Path) -> Diagnostic {
     ExitCode::Local.error(format!("`{}` is not a directory", path.user_display()))
 }

@@ -6,40 +6,41 @@ use std::sync::Arc;
 
 use url::Url;
 
-use crate::address::{ProviderAddr, RepositoryTemplate, Tool};
+use provender_foundation::address::{ProviderAddr, RepositoryTemplate, Tool};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::settings::{
+    Checkout, CliConfig, Environment, InstallationMethod, InstallationMethodKind,
+    ProviderInstallation, implied_mirror_dirs,
+};
+use provender_protocols::credentials::Credentials;
+use provender_protocols::http::{Client, RetryPolicy};
+use provender_protocols::registry::{
+    DiscoveryClient, ModuleRegistryClient, NetworkMirrorClient, ProviderRegistryClient,
+};
+use provender_protocols::signature::{
+    ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, KnownSigners, RevokedKeys,
+};
+
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::purpose::SourceKind;
 use crate::context::remote_access::RemoteAccess;
 use crate::context::settings::NetworkMode;
-use crate::credentials::Credentials;
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use crate::http::{Client, RetryPolicy};
 use crate::module::ModuleMirror;
 use crate::provider::{
     AcceptedLayouts, ChainedSource, HashTrust, NetworkMirrorSource, OciMirrorSource, OfflineSource,
     OriginPolicy, OriginSource, PackageSource, SourceChain, SourceFilter, SourceTrust,
 };
-use crate::registry::{
-    DiscoveryClient, ModuleRegistryClient, NetworkMirrorClient, ProviderRegistryClient,
-};
-use crate::settings::{
-    Checkout, CliConfig, Environment, InstallationMethod, InstallationMethodKind,
-    ProviderInstallation, implied_mirror_dirs,
-};
-use crate::signature::{
-    ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, KnownSigners, RevokedKeys,
-};
 
 /// Where providers and modules come from.
-pub(crate) struct Sources {
-    pub(crate) providers: Box<dyn PackageSource>,
+pub struct Sources {
+    pub providers: Box<dyn PackageSource>,
     /// `None` if modules come from their origins.
-    pub(crate) modules: Option<Arc<dyn ModuleMirror>>,
+    pub modules: Option<Arc<dyn ModuleMirror>>,
 }
 
 /// Builds the sources that read mirrors, with the clients and signature rules of `sources`.
 /// The `mirror` module implements it, because only that module knows the format of a mirror.
-pub(crate) trait MirrorSourceFactory: Send + Sync {
+pub trait MirrorSourceFactory: Send + Sync {
     /// The sources of the mirror at `location`, which is opened on first use.
     fn mirror(
         &self,
@@ -53,30 +54,30 @@ pub(crate) trait MirrorSourceFactory: Send + Sync {
 }
 
 /// Builds provider sources from the CLI configuration and the clients of one tool.
-pub(crate) struct PackageSources {
+pub struct PackageSources {
     pub(super) kind: SourceKind,
     /// Whether client settings that were downloaded from `provender serve` are ignored.
     pub(super) bypasses_servers: bool,
-    pub(crate) config: CliConfig,
-    pub(crate) http: Client,
-    pub(crate) credentials: Arc<Credentials>,
-    pub(crate) retry: RetryPolicy,
+    pub config: CliConfig,
+    pub http: Client,
+    pub credentials: Arc<Credentials>,
+    pub retry: RetryPolicy,
     /// Shared by all sources, so that each host is asked only once.
-    pub(crate) discovery: Arc<DiscoveryClient>,
-    pub(crate) tool: Tool,
-    pub(crate) enforcement: GpgEnforcement,
-    pub(crate) expired_keys: ExpiredKeyPolicy,
-    pub(crate) file_names: FilenamePolicy,
+    pub discovery: Arc<DiscoveryClient>,
+    pub tool: Tool,
+    pub enforcement: GpgEnforcement,
+    pub expired_keys: ExpiredKeyPolicy,
+    pub file_names: FilenamePolicy,
     /// The signers that packages from mirrors must have.
-    pub(crate) known_signers: KnownSigners,
-    pub(crate) revocations: RevokedKeys,
-    pub(crate) network_mode: NetworkMode,
+    pub known_signers: KnownSigners,
+    pub revocations: RevokedKeys,
+    pub network_mode: NetworkMode,
     /// Base of the relative paths in installation methods: the directory of the root module.
     pub(crate) dir: PathBuf,
     pub(crate) implied_dirs: Vec<PathBuf>,
     /// The directories of `-plugin-dir`, or the name of the variable that cannot be parsed.
     pub(crate) plugin_dirs: Result<Vec<PathBuf>, &'static str>,
-    pub(crate) remote: RemoteAccess,
+    pub remote: RemoteAccess,
     pub(super) mirrors: Arc<dyn MirrorSourceFactory>,
     pub(crate) checkout: Checkout,
 }
@@ -118,7 +119,7 @@ impl PackageSources {
     }
 
     /// The mirror, or else the installation methods in the order that the tools use.
-    pub(crate) fn chain(&self) -> Result<SourceChain, Diagnostic> {
+    pub fn chain(&self) -> Result<SourceChain, Diagnostic> {
         if let SourceKind::Mirror(location, _) = &self.kind {
             return Ok(self.mirror_chain(location));
         }
@@ -140,7 +141,7 @@ impl PackageSources {
     }
 
     /// The first `provider_installation` block; the tools ignore the others.
-    pub(crate) fn installation(&self) -> Option<&ProviderInstallation> {
+    pub fn installation(&self) -> Option<&ProviderInstallation> {
         self.config.provider_installations.first()
     }
 
@@ -152,7 +153,7 @@ impl PackageSources {
     }
 
     /// Providers under development, with the directories of their plugins.
-    pub(crate) fn dev_overrides(&self) -> BTreeMap<ProviderAddr, PathBuf> {
+    pub fn dev_overrides(&self) -> BTreeMap<ProviderAddr, PathBuf> {
         self.installation().map_or_else(BTreeMap::new, |block| block.dev_overrides.clone())
     }
 
@@ -183,7 +184,7 @@ impl PackageSources {
         Box::new(OriginSource::new(registry, rules))
     }
 
-    pub(crate) fn network_mirror(&self, url: Url, trust: HashTrust) -> Box<dyn PackageSource> {
+    pub fn network_mirror(&self, url: Url, trust: HashTrust) -> Box<dyn PackageSource> {
         if self.network_mode == NetworkMode::Offline {
             return Box::new(OfflineSource::for_network_mirror());
         }
@@ -193,7 +194,7 @@ impl PackageSources {
         Box::new(NetworkMirrorSource::new(client, trust))
     }
 
-    pub(crate) fn oci_mirror(&self, template: &RepositoryTemplate) -> Box<dyn PackageSource> {
+    pub fn oci_mirror(&self, template: &RepositoryTemplate) -> Box<dyn PackageSource> {
         if self.network_mode == NetworkMode::Offline {
             return Box::new(OfflineSource::for_network_mirror());
         }
@@ -293,7 +294,10 @@ impl PackageSources {
 
 /// Whether two paths lead to the same directory, following links. False if one of them is missing.
 pub(super) fn is_same_dir(one: &Path, other: &Path) -> bool {
-    match (crate::fs::canonicalize(one), crate::fs::canonicalize(other)) {
+    match (
+        provender_foundation::fs::canonicalize(one),
+        provender_foundation::fs::canonicalize(other),
+    ) {
         (Ok(one), Ok(other)) => one == other,
         (Ok(_) | Err(_), Ok(_) | Err(_)) => false,
     }

@@ -4,16 +4,17 @@ use std::path::{Path, PathBuf};
 
 use url::Url;
 
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::settings::TofuSetting;
+use provender_protocols::http::DownloadPurpose;
+
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::settings::SourceOption;
-use crate::diagnostic::Diagnostic;
-use crate::http::DownloadPurpose;
 use crate::provider::AcceptedLayouts;
-use crate::settings::TofuSetting;
 
 /// What a command needs packages for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Purpose<'a> {
+pub enum Purpose<'a> {
     /// To install them as `init` does.
     Install,
     /// To install providers into this filesystem mirror.
@@ -40,7 +41,7 @@ pub(crate) enum Purpose<'a> {
 
 /// Where packages come from.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum SourceKind {
+pub enum SourceKind {
     /// The directories of `-plugin-dir`, or else the methods of `provider_installation`, or else
     /// implied local mirrors and registries.
     InstallationMethods,
@@ -132,8 +133,9 @@ impl SourceKind {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::diagnostic::ExitCode;
+
     use super::*;
-    use crate::diagnostic::ExitCode;
 
     fn describe(kind: Result<SourceKind, Diagnostic>) -> String {
         match kind {

@@ -3,17 +3,18 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
-use crate::address::Tool;
+use provender_foundation::address::Tool;
+use provender_foundation::settings::{CliConfig, Environment, RetrySettings, home_dir};
+use provender_protocols::http::{Client, RetryPolicy};
+use provender_protocols::oci::{OciClient, OciCredentialStore};
+
 use crate::context::temp_dir::TempLocation;
-use crate::http::{Client, RetryPolicy};
-use crate::oci::{OciClient, OciCredentialStore};
-use crate::settings::{CliConfig, Environment, RetrySettings, home_dir};
 
 /// The logins of one tool, and the directory for downloads. Clones share the logins.
 #[derive(Clone)]
-pub(crate) struct RemoteAccess {
-    pub(crate) environment: Environment,
-    pub(crate) tool: Tool,
+pub struct RemoteAccess {
+    pub environment: Environment,
+    pub tool: Tool,
     working_dir: PathBuf,
     temp: Arc<TempLocation>,
     logins: Arc<OnceLock<Arc<OciCredentialStore>>>,
@@ -46,7 +47,7 @@ impl RemoteAccess {
     }
 
     /// A client for OCI registries with the user's logins.
-    pub(crate) fn registry(&self, http: &Client) -> OciClient {
+    pub fn registry(&self, http: &Client) -> OciClient {
         let logins = self.logins.get_or_init(|| {
             let home = home_dir(&self.environment);
             let config =
@@ -57,11 +58,11 @@ impl RemoteAccess {
         OciClient::new(http.clone(), self.retry(), Arc::clone(logins))
     }
 
-    pub(crate) fn retry(&self) -> RetryPolicy {
+    pub fn retry(&self) -> RetryPolicy {
         RetryPolicy::new(RetrySettings::from_environment(&self.environment).package_retries)
     }
 
-    pub(crate) fn temp_dir(&self) -> &Path {
+    pub fn temp_dir(&self) -> &Path {
         self.temp.dir()
     }
 }

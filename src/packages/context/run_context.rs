@@ -6,8 +6,15 @@ use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 
-use crate::address::{Hostname, ModuleRequest, Platform, ProviderRequest, Tool};
-use crate::configuration::{ChosenBy, RootModule, ToolChoice};
+use provender_configuration::{ChosenBy, RootModule, ToolChoice};
+use provender_foundation::address::{Hostname, ModuleRequest, Platform, ProviderRequest, Tool};
+use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
+use provender_foundation::fs::TempDir;
+use provender_foundation::settings::{
+    CliConfig, Environment, ProjectSettings, environment, home_dir,
+};
+use provender_protocols::signature::RevokedKeys;
+
 use crate::context::cache::RunCache;
 use crate::context::console::Console;
 use crate::context::options::{RunOptions, not_a_directory};
@@ -15,33 +22,29 @@ use crate::context::package_sources::MirrorSourceFactory;
 use crate::context::remote_access::RemoteAccess;
 use crate::context::settings::{NetworkMode, Settings};
 use crate::context::temp_dir::TempLocation;
-use crate::diagnostic::{Diagnostic, UserDisplay};
-use crate::fs::TempDir;
 use crate::provider::{ReleasePolicy, SeenSigners};
 use crate::report::Reporter;
-use crate::settings::{CliConfig, Environment, ProjectSettings, environment, home_dir};
-use crate::signature::RevokedKeys;
 
 /// The settings of a run for one directory and tool, and the factory for its clients and caches.
 #[derive(Clone)]
-pub(crate) struct RunContext<'e> {
-    pub(crate) settings: Arc<Settings>,
-    pub(crate) environment: &'e Environment,
+pub struct RunContext<'e> {
+    pub settings: Arc<Settings>,
+    pub environment: &'e Environment,
     pub(super) console: Arc<dyn Console>,
 
     /// Base of the relative paths in arguments, and the directory of the root module.
-    pub(crate) dir: PathBuf,
-    pub(crate) tool: Tool,
+    pub dir: PathBuf,
+    pub tool: Tool,
     chosen_by: ChosenBy,
-    pub(crate) project: ProjectSettings,
+    pub project: ProjectSettings,
 
-    pub(crate) cache: RunCache,
+    pub cache: RunCache,
     cache_dirs: OnceLock<Vec<PathBuf>>,
-    pub(crate) shared: Arc<SharedState>,
+    pub shared: Arc<SharedState>,
 }
 
 /// The state that all directories and tools of a run have in common.
-pub(crate) struct SharedState {
+pub struct SharedState {
     /// One policy for each distinct set of rules.
     policies: Mutex<Vec<Arc<ReleasePolicy>>>,
     /// The revoked keys that this run knows of.
@@ -49,14 +52,14 @@ pub(crate) struct SharedState {
     /// The signers of everything that this run installs or locks.
     pub(super) signers: SeenSigners,
     pub(super) temp: Arc<TempLocation>,
-    pub(crate) remote: RemoteAccess,
+    pub remote: RemoteAccess,
     pub(super) mirrors: Arc<dyn MirrorSourceFactory>,
 }
 
 impl<'e> RunContext<'e> {
     /// Resolves the options and reads the project file. Fails if `--chdir` is not a directory, a
     /// `--var-file` is missing, or the project file or a `PROVENDER_*` variable is invalid.
-    pub(crate) fn new(
+    pub fn new(
         options: &RunOptions<'_>,
         environment: &'e Environment,
         console: Arc<dyn Console>,
@@ -99,17 +102,17 @@ impl<'e> RunContext<'e> {
     }
 
     /// Shows the progress of a run until it is dropped.
-    pub(crate) fn reporter(&self) -> Box<dyn Reporter> {
+    pub fn reporter(&self) -> Box<dyn Reporter> {
         self.console.reporter(self.tool, self.settings.is_recursive)
     }
 
     /// Shows a message at normal verbosity.
-    pub(crate) fn note(&self, text: &str) {
+    pub fn note(&self, text: &str) {
         self.console.note(text);
     }
 
     /// Tells the console the tools of the run's root modules.
-    pub(crate) fn announce_tools(&self, tools: impl IntoIterator<Item = Tool>) {
+    pub fn announce_tools(&self, tools: impl IntoIterator<Item = Tool>) {
         let mut tools = tools.into_iter();
         let common = tools.next().filter(|first| tools.all(|tool| tool == *first));
 
@@ -117,34 +120,36 @@ impl<'e> RunContext<'e> {
     }
 
     /// Resolves the path of an argument relative to `--chdir`.
-    pub(crate) fn resolve_path(&self, path: &Path) -> PathBuf {
+    pub fn resolve_path(&self, path: &Path) -> PathBuf {
         self.dir.join(path)
     }
 
     /// The tool of the command's root module, and what decided on it.
-    pub(crate) fn tool_choice(&self) -> ToolChoice {
+    pub fn tool_choice(&self) -> ToolChoice {
         ToolChoice { tool: self.tool, chosen_by: self.chosen_by }
     }
 
     /// A copy of the context for another tool.
-    pub(crate) fn with_tool(&self, choice: ToolChoice) -> Self {
+    #[must_use]
+    pub fn with_tool(&self, choice: ToolChoice) -> Self {
         Self { tool: choice.tool, chosen_by: choice.chosen_by, ..self.clone() }
     }
 
     /// A copy of the context with the tool and the project files of the root module in `dir`. Fails
     /// if one of these files is invalid.
-    pub(crate) fn for_root(&self, dir: &Path, tool: ToolChoice) -> Result<Self, Diagnostic> {
+    pub fn for_root(&self, dir: &Path, tool: ToolChoice) -> Result<Self, Diagnostic> {
         let project = self.settings.project_files.for_dir(dir)?;
         Ok(Self { project, ..self.with_tool(tool) })
     }
 
     /// A copy of the context whose relative paths start from `dir`.
-    pub(crate) fn with_dir(&self, dir: &Path) -> Self {
+    #[must_use]
+    pub fn with_dir(&self, dir: &Path) -> Self {
         Self { dir: dir.to_owned(), ..self.clone() }
     }
 
     /// The root module in `dir`, with the variables of this run.
-    pub(crate) fn root_module(&self, dir: PathBuf, tool: ToolChoice) -> RootModule {
+    pub fn root_module(&self, dir: PathBuf, tool: ToolChoice) -> RootModule {
         let mut root = RootModule::new(dir, self.environment, tool);
         root.user_data_dir.take_if(|dir| {
             self.settings.checkout.find_untrusted_symlink(&dir.join("locks")).is_some()
@@ -173,37 +178,37 @@ impl<'e> RunContext<'e> {
     }
 
     /// Parses a provider address from an argument.
-    pub(crate) fn parse_provider(&self, text: &str) -> Result<ProviderRequest, Diagnostic> {
+    pub fn parse_provider(&self, text: &str) -> Result<ProviderRequest, Diagnostic> {
         let request = ProviderRequest::parse(text, self.tool)?;
         self.warn_if_tool_is_assumed(request.addr.hostname());
         Ok(request)
     }
 
     /// Parses a module address from an argument.
-    pub(crate) fn parse_module(&self, text: &str) -> Result<ModuleRequest, Diagnostic> {
+    pub fn parse_module(&self, text: &str) -> Result<ModuleRequest, Diagnostic> {
         let request = ModuleRequest::parse(text, self.tool)?;
         self.warn_if_tool_is_assumed(request.addr.hostname());
         Ok(request)
     }
 
-    pub(crate) fn warn_if_tool_is_assumed(&self, host: &Hostname) {
+    pub fn warn_if_tool_is_assumed(&self, host: &Hostname) {
         if let Some(text) = self.tool_choice().default_tool_note(host) {
             tracing::warn!("{text}");
         }
     }
 
     /// The platforms of `--platform`, or else those of the project files.
-    pub(crate) fn named_platforms(&self) -> Option<&BTreeSet<Platform>> {
+    pub fn named_platforms(&self) -> Option<&BTreeSet<Platform>> {
         self.settings.platforms.as_ref().or(self.project.platforms())
     }
 
     /// The named platforms, or else the current one.
-    pub(crate) fn platforms(&self) -> BTreeSet<Platform> {
+    pub fn platforms(&self) -> BTreeSet<Platform> {
         self.named_platforms().cloned().unwrap_or_else(|| [Platform::current()].into())
     }
 
     /// The rules that deny or hold back releases. Equal rules have one instance in a run.
-    pub(crate) fn policy(&self) -> Arc<ReleasePolicy> {
+    pub fn policy(&self) -> Arc<ReleasePolicy> {
         let settings = &self.settings;
         let rules = self.project.rules(settings.min_age(), settings.project_files.for_run());
 
@@ -218,7 +223,7 @@ impl<'e> RunContext<'e> {
     }
 
     /// Names the hosts whose releases had no date, so that their age was not checked.
-    pub(crate) fn note_undated_releases(&self) {
+    pub fn note_undated_releases(&self) {
         let notes: BTreeSet<String> = self
             .shared
             .policies
@@ -233,7 +238,7 @@ impl<'e> RunContext<'e> {
     }
 
     /// Reads the tool's CLI configuration from disk, on each call.
-    pub(crate) fn cli_config(&self) -> CliConfig {
+    pub fn cli_config(&self) -> CliConfig {
         self.cli_config_for(self.tool)
     }
 
@@ -247,22 +252,22 @@ impl<'e> RunContext<'e> {
     }
 
     /// How long a connection may deliver no data before it is closed.
-    pub(crate) fn stall_timeout(&self) -> std::time::Duration {
+    pub fn stall_timeout(&self) -> std::time::Duration {
         self.settings.retry.stall_timeout
     }
 
-    pub(crate) fn is_online(&self) -> bool {
+    pub fn is_online(&self) -> bool {
         self.settings.network_mode == NetworkMode::Online
     }
 
     /// The directory in which to create private temporary directories.
-    pub(crate) fn temp_dir(&self) -> PathBuf {
+    pub fn temp_dir(&self) -> PathBuf {
         self.shared.temp.dir().to_owned()
     }
 
     /// Checks the temporary directory when a server starts. A failure is only a warning, because
     /// providers need no temporary directory.
-    pub(crate) fn warn_if_temp_dir_is_unusable(&self) {
+    pub fn warn_if_temp_dir_is_unusable(&self) {
         let Err(error) = TempDir::create_scratch_in(self.shared.temp.dir()) else { return };
 
         let variable = if cfg!(windows) { environment::TEMP } else { environment::TMPDIR };

@@ -7,17 +7,18 @@ use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use crate::address::{DirPattern, Platform, Tool};
-use crate::configuration::{ToolChoice, UnitEnvironment, VariableArg};
-use crate::context::mirror_location::MirrorLocation;
-use crate::context::options::{Recursion, RunOptions, SourceArg};
-use crate::diagnostic::{Diagnostic, ExitCode, ResultExt, UserDisplay};
-use crate::http::{AllowedHosts, ClientIdentity};
-use crate::settings::{
+use provender_configuration::{ToolChoice, UnitEnvironment, VariableArg};
+use provender_foundation::address::{DirPattern, Platform, Tool};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt, UserDisplay};
+use provender_foundation::settings::{
     Checkout, Environment, ProjectFiles, ProjectSettings, RetrySettings, environment, home_dir,
     parse_duration,
 };
-use crate::signature::{ExpiredKeyPolicy, FilenamePolicy};
+use provender_protocols::http::{AllowedHosts, ClientIdentity};
+use provender_protocols::signature::{ExpiredKeyPolicy, FilenamePolicy};
+
+use crate::context::mirror_location::MirrorLocation;
+use crate::context::options::{Recursion, RunOptions, SourceArg};
 
 const DEFAULT_JOBS: usize = 24;
 /// More jobs would only exhaust the limit on open files.
@@ -25,7 +26,7 @@ const MAX_JOBS: usize = 1000;
 
 /// Whether a run may use the network.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum NetworkMode {
+pub enum NetworkMode {
     Online,
     /// Set by `--offline`.
     Offline,
@@ -83,25 +84,25 @@ impl SourceOption {
 }
 
 /// The settings of a run. They never change.
-pub(crate) struct Settings {
-    pub(crate) working_dir: PathBuf,
-    pub(crate) checkout: Checkout,
-    pub(crate) project_files: ProjectFiles,
+pub struct Settings {
+    pub working_dir: PathBuf,
+    pub checkout: Checkout,
+    pub project_files: ProjectFiles,
     /// The tool for root modules that do not indicate one.
-    pub(crate) default_tool: ToolChoice,
+    pub default_tool: ToolChoice,
     /// The second tool of `--tool both`.
-    pub(crate) second_tool: Option<Tool>,
+    pub second_tool: Option<Tool>,
 
     /// Whether the command works on all root modules in `--chdir` and below.
-    pub(crate) is_recursive: bool,
+    pub is_recursive: bool,
     /// The directories of `--root`, as absolute paths.
-    pub(crate) roots: Vec<PathBuf>,
+    pub roots: Vec<PathBuf>,
     /// Directories that a recursive command skips.
-    pub(crate) excluded: Vec<DirPattern>,
+    pub excluded: Vec<DirPattern>,
     /// Whether `excluded` comes from `--exclude`, and not from project files.
-    pub(crate) has_exclude_option: bool,
+    pub has_exclude_option: bool,
     pub(super) variables: Vec<VariableArg>,
-    pub(crate) unit_environment: UnitEnvironment,
+    pub unit_environment: UnitEnvironment,
     /// `--platform`, if given.
     pub(super) platforms: Option<BTreeSet<Platform>>,
 
@@ -111,17 +112,17 @@ pub(crate) struct Settings {
     mirror_variable: Option<Result<SourceOption, Diagnostic>>,
     min_age: Option<Setting<Duration>>,
     /// Which archive names to accept from registries.
-    pub(crate) file_names: FilenamePolicy,
+    pub file_names: FilenamePolicy,
     pub(super) expired_keys: Option<ExpiredKeyPolicy>,
 
-    pub(crate) jobs: usize,
+    pub jobs: usize,
     /// `--jobs`, if given.
-    pub(crate) explicit_jobs: Option<usize>,
+    pub explicit_jobs: Option<usize>,
     pub(super) network_mode: NetworkMode,
-    pub(crate) retry: RetrySettings,
+    pub retry: RetrySettings,
     pub(super) ca_files: Vec<PathBuf>,
     pub(super) client_identity: Option<ClientIdentity>,
-    pub(crate) allowed_hosts: AllowedHosts,
+    pub allowed_hosts: AllowedHosts,
 }
 
 impl Settings {
@@ -192,12 +193,12 @@ impl Settings {
     }
 
     /// Whether `--recursive` or `--root` selects the root modules, so that reports name them.
-    pub(crate) fn has_many_roots(&self) -> bool {
+    pub fn has_many_roots(&self) -> bool {
         self.is_recursive || !self.roots.is_empty()
     }
 
     /// The mirror that the command line names as the source of packages.
-    pub(crate) fn source_mirror(&self) -> Option<&MirrorLocation> {
+    pub fn source_mirror(&self) -> Option<&MirrorLocation> {
         self.source.as_ref()?.mirror()
     }
 
@@ -225,13 +226,13 @@ impl Settings {
     }
 
     /// The tool of the root module in `dir`. Fails if one of its project files is invalid.
-    pub(crate) fn tool_for(&self, dir: &Path) -> Result<ToolChoice, Diagnostic> {
+    pub fn tool_for(&self, dir: &Path) -> Result<ToolChoice, Diagnostic> {
         let project = self.project_files.for_dir(dir)?;
         Ok(self.default_tool.with_project(&project).for_root_module(dir))
     }
 
     /// The value of `--min-age` or its variable, which overrides the project files.
-    pub(crate) fn min_age(&self) -> Option<Duration> {
+    pub fn min_age(&self) -> Option<Duration> {
         self.min_age.as_ref().map(|setting| setting.value)
     }
 }
@@ -349,7 +350,7 @@ fn client_identity(options: &RunOptions<'_>, dir: &Path) -> Option<ClientIdentit
 }
 
 /// Parses platforms. Without any, returns the current one.
-pub(crate) fn parse_platforms(texts: &[String]) -> Result<BTreeSet<Platform>, Diagnostic> {
+pub fn parse_platforms(texts: &[String]) -> Result<BTreeSet<Platform>, Diagnostic> {
     if texts.is_empty() {
         return Ok(BTreeSet::from([Platform::current()]));
     }

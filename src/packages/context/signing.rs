@@ -2,15 +2,18 @@
 
 use std::path::Path;
 
-use crate::address::Tool;
+use provender_foundation::address::Tool;
+use provender_foundation::settings::{environment, user_data_dir};
+use provender_protocols::signature::{
+    ExpiredKeyPolicy, GpgEnforcement, KnownSignersFile, SignerFiles,
+};
+
 use crate::cache::PackageCache;
 use crate::context::run_context::RunContext;
-use crate::settings::{environment, user_data_dir};
-use crate::signature::{ExpiredKeyPolicy, GpgEnforcement, KnownSignersFile, SignerFiles};
 
 impl RunContext<'_> {
     /// The files that list the known signers of providers. `keys_file` is the value of `--keys`.
-    pub(crate) fn signer_files(&self, keys_file: Option<&Path>) -> SignerFiles {
+    pub fn signer_files(&self, keys_file: Option<&Path>) -> SignerFiles {
         let dir =
             user_data_dir(self.environment).filter(|dir| !self.settings.checkout.contains(dir));
 
@@ -21,7 +24,7 @@ impl RunContext<'_> {
     }
 
     /// Remembers the signers and revocations that this run has seen.
-    pub(crate) async fn save_signing_keys(&self) {
+    pub async fn save_signing_keys(&self) {
         let Some(file) = self.signer_files(None).remembered else {
             return;
         };
@@ -40,18 +43,18 @@ impl RunContext<'_> {
     }
 
     /// The package cache, created if needed; `None` if that fails.
-    pub(crate) fn writable_cache(&self) -> Option<PackageCache> {
+    pub fn writable_cache(&self) -> Option<PackageCache> {
         let cache = self.cache.open_or_create()?;
         Some(cache.with_signature_rules(self.shared.revocations.clone(), self.enforcement()))
     }
 
     /// The package cache, if it exists.
-    pub(crate) fn existing_cache(&self) -> Option<PackageCache> {
+    pub fn existing_cache(&self) -> Option<PackageCache> {
         let cache = self.cache.open_existing()?;
         Some(cache.with_signature_rules(self.shared.revocations.clone(), self.enforcement()))
     }
 
-    pub(crate) fn enforcement(&self) -> GpgEnforcement {
+    pub fn enforcement(&self) -> GpgEnforcement {
         let variable = environment::OPENTOFU_ENFORCE_GPG_VALIDATION;
         match self.environment.get(variable) {
             Some("true") => GpgEnforcement::Strict,
@@ -60,7 +63,7 @@ impl RunContext<'_> {
     }
 
     /// The user's choice, or else the tool's default.
-    pub(crate) fn expired_keys(&self, tool: Tool) -> ExpiredKeyPolicy {
+    pub fn expired_keys(&self, tool: Tool) -> ExpiredKeyPolicy {
         let variable = environment::OPENTOFU_ENFORCE_GPG_EXPIRATION;
         let is_enforced = self.environment.get(variable) == Some("true");
         self.settings.expired_keys.unwrap_or(ExpiredKeyPolicy::for_tool(tool, is_enforced))

@@ -6,17 +6,18 @@
 
 use std::path::Path;
 
-use crate::address::{RemoteModule, query_pairs, split_query};
-use crate::archive::ChecksumSource;
+use provender_foundation::address::{RemoteModule, query_pairs, split_query};
+use provender_foundation::archive::ChecksumSource;
+use provender_foundation::fs;
+use provender_foundation::fs::{RootedPath, run_blocking};
+use provender_foundation::hash::PackageIdentity;
+use provender_protocols::git::{GitError, GitSource};
+use provender_protocols::registry::SpecifiedModule;
+
 use crate::cache::{CacheError, ModuleCache, ModuleCacheKey, PackageCache};
-use crate::fs;
-use crate::fs::{RootedPath, run_blocking};
-use crate::git::{GitError, GitSource};
-use crate::hash::PackageIdentity;
 use crate::module::getter::ModuleFetcher;
 use crate::module::package_source::ModulePackageSource;
 use crate::provider::tolerate_cache_error;
-use crate::registry::SpecifiedModule;
 
 /// Whether a fetched package is the one that its source points to now.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -213,8 +214,9 @@ fn copy_from_cache(
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::address::{ModuleSource, Tool};
+
     use super::*;
-    use crate::address::{ModuleSource, Tool};
 
     #[test]
     fn only_an_inline_checksum_pins_the_archive() {

@@ -7,13 +7,15 @@ use std::sync::Arc;
 use parking_lot::Mutex as SyncMutex;
 use tokio::sync::Mutex;
 
-use crate::address::{ModuleAddr, PackageDir};
-use crate::archive::check_installable;
+use provender_configuration::lockfile::LockedModule;
+use provender_foundation::address::{ModuleAddr, PackageDir};
+use provender_foundation::archive::check_installable;
+use provender_foundation::fs;
+use provender_foundation::fs::{RootedPath, TempDir, run_blocking};
+use provender_foundation::hash::PackageIdentity;
+use provender_foundation::version::ModuleVersion;
+
 use crate::cache::{ModuleReleaseIndex, PackageCache};
-use crate::fs;
-use crate::fs::{RootedPath, TempDir, run_blocking};
-use crate::hash::PackageIdentity;
-use crate::lockfile::LockedModule;
 use crate::module::cache::{Freshness, ModuleCacheClient};
 use crate::module::error::ModuleInstallError;
 use crate::module::getter::{FetchedModule, Subdir};
@@ -25,7 +27,6 @@ use crate::module::releases::{OfflineVersions, lookup_release, record_release};
 use crate::module::resolver::ModuleResolver;
 use crate::module::scratch_dir::ScratchDir;
 use crate::module::verify::{DownloadedModule, check_directory, check_package};
-use crate::version::ModuleVersion;
 
 /// A copy of a package that this run has written.
 #[derive(Debug, Clone)]
@@ -40,17 +41,17 @@ struct PackageCopy {
 type PackageCopies = Arc<Mutex<Vec<PackageCopy>>>;
 
 /// A package that was fetched to be read, and not yet compared with the module lock.
-pub(crate) struct FetchedModulePackage {
-    pub(crate) downloaded: DownloadedModule,
+pub struct FetchedModulePackage {
+    pub downloaded: DownloadedModule,
     /// The module's directory in it, according to its call and the registry.
-    pub(crate) subdir: Subdir,
+    pub subdir: Subdir,
 }
 
 /// Obtains module packages for all commands that use them on this machine. A locked package comes
 /// from an earlier use in this run or from the cache, without any request. Otherwise the source is
 /// resolved to its current package, and that package comes from an earlier use, from the cache, or
 /// from a download, which is added to the cache.
-pub(crate) struct CachedModuleFetcher<'g> {
+pub struct CachedModuleFetcher<'g> {
     resolver: &'g ModuleResolver,
     releases: Option<ModuleReleaseIndex>,
     cache: ModuleCacheClient,
@@ -60,7 +61,7 @@ pub(crate) struct CachedModuleFetcher<'g> {
 }
 
 impl<'g> CachedModuleFetcher<'g> {
-    pub(crate) fn new(resolver: &'g ModuleResolver, cache: Option<&PackageCache>) -> Self {
+    pub fn new(resolver: &'g ModuleResolver, cache: Option<&PackageCache>) -> Self {
         Self {
             resolver,
             releases: cache.map(PackageCache::module_releases),
@@ -70,12 +71,12 @@ impl<'g> CachedModuleFetcher<'g> {
         }
     }
 
-    pub(crate) fn resolver(&self) -> &'g ModuleResolver {
+    pub fn resolver(&self) -> &'g ModuleResolver {
         self.resolver
     }
 
     /// The versions in the cache, for selecting one under `--offline`.
-    pub(crate) fn offline_versions(&self) -> OfflineVersions<'_> {
+    pub fn offline_versions(&self) -> OfflineVersions<'_> {
         OfflineVersions::Cache(self.releases.as_ref())
     }
 
@@ -110,7 +111,7 @@ impl<'g> CachedModuleFetcher<'g> {
 
     /// Returns the package of a call for reading: in the cache, from an earlier use in this run, or
     /// in `scratch`. It may differ from the locked package; the caller has to compare them.
-    pub(crate) async fn fetch(
+    pub async fn fetch(
         &self,
         resolved: &ResolvedModuleJob,
         scratch: &ScratchDir,

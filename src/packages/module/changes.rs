@@ -7,12 +7,13 @@
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-use crate::archive::{FileChanges, FileList};
-use crate::configuration::{UnresolvedCall, is_configuration_file};
-use crate::diagnostic::ExitCode;
-use crate::fs::run_blocking;
-use crate::hash::Sha256Digest;
-use crate::lockfile::{LockedModule, ModuleLock};
+use provender_configuration::lockfile::{LockedModule, ModuleLock};
+use provender_configuration::{UnresolvedCall, is_configuration_file};
+use provender_foundation::archive::{FileChanges, FileList};
+use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::fs::run_blocking;
+use provender_foundation::hash::Sha256Digest;
+
 use crate::module::cached_fetcher::CachedModuleFetcher;
 use crate::module::error::ModuleInstallError;
 use crate::module::job::ModuleJob;
@@ -25,18 +26,18 @@ const MAX_NAMES: usize = 10;
 
 /// How an installed module differs from its package. Displays as "changed `a`; added `b`, `c`".
 #[derive(Debug)]
-pub(crate) struct ModuleChanges(FileChanges);
+pub struct ModuleChanges(FileChanges);
 
 impl ModuleChanges {
     /// Whether the package is intact, and no configuration was added.
-    pub(crate) fn is_harmless(&self) -> bool {
+    pub fn is_harmless(&self) -> bool {
         let FileChanges { changed, removed, added } = &self.0;
         changed.is_empty()
             && removed.is_empty()
             && !added.iter().any(|name| is_configuration_file(name))
     }
 
-    pub(crate) fn has_added_files(&self) -> bool {
+    pub fn has_added_files(&self) -> bool {
         !self.0.added.is_empty()
     }
 }
@@ -70,18 +71,18 @@ impl fmt::Display for ModuleChanges {
 
 /// Compares the installed modules of a root module with their locked packages.
 #[derive(Clone, Copy)]
-pub(crate) struct ChangeFinder<'c> {
-    pub(crate) fetcher: &'c CachedModuleFetcher<'c>,
+pub struct ChangeFinder<'c> {
+    pub fetcher: &'c CachedModuleFetcher<'c>,
     /// Must exist as long as `fetcher`, which reuses the packages in it.
-    pub(crate) scratch: &'c ScratchDir,
-    pub(crate) modules_dir: &'c ModulesDir,
-    pub(crate) lock: &'c ModuleLock,
+    pub scratch: &'c ScratchDir,
+    pub modules_dir: &'c ModulesDir,
+    pub lock: &'c ModuleLock,
 }
 
 impl ChangeFinder<'_> {
     /// Compares the directory `dir` with the package `locked`. Fails if there is no saved list, and
     /// `call` is unknown or its package cannot be fetched.
-    pub(crate) async fn find(
+    pub async fn find(
         &self,
         dir: &Path,
         locked: &LockedModule,

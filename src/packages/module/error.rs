@@ -1,17 +1,18 @@
 //! The errors of a module call. The variant decides whether other calls of the same package fail
 //! too.
 
-use crate::archive::{ModuleFilesError, ModuleHashError};
-use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
-use crate::fs::DiskError;
-use crate::git::GitError;
+use provender_foundation::archive::{ModuleFilesError, ModuleHashError};
+use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
+use provender_foundation::fs::DiskError;
+use provender_foundation::settings::BlockedRelease;
+use provender_protocols::git::GitError;
+
 use crate::module::getter::ModuleFetchError;
 use crate::module::mismatch::ModuleMismatch;
-use crate::settings::BlockedRelease;
 
 /// Why a module could not be installed or mirrored.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum ModuleInstallError {
+pub enum ModuleInstallError {
     #[error(transparent)]
     Fetch(#[from] ModuleFetchError),
     #[error(transparent)]
@@ -26,7 +27,7 @@ pub(crate) enum ModuleInstallError {
 
 impl ModuleInstallError {
     /// Whether the only cause is `--offline`.
-    pub(crate) fn is_offline(&self) -> bool {
+    pub fn is_offline(&self) -> bool {
         matches!(self, Self::Fetch(ModuleFetchError::Offline))
     }
 
@@ -41,7 +42,7 @@ impl ModuleInstallError {
     }
 
     /// How the package differs from the locked one, if that is the problem.
-    pub(crate) fn mismatch(&self) -> Option<&ModuleMismatch> {
+    pub fn mismatch(&self) -> Option<&ModuleMismatch> {
         if let Self::LockMismatch(mismatch) = self { Some(mismatch) } else { None }
     }
 }

@@ -9,13 +9,14 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
-use crate::address::contains_git_dir;
-use crate::archive::hash_installable;
+use provender_configuration::lockfile::LockedModule;
+use provender_foundation::address::contains_git_dir;
+use provender_foundation::archive::hash_installable;
+use provender_foundation::fs;
+use provender_foundation::fs::{FileLock, run_blocking, run_cpu_bound};
+use provender_foundation::hash::PackageIdentity;
+
 use crate::cache::{ModuleCache, ModuleCacheKey, PackageCache};
-use crate::fs;
-use crate::fs::{FileLock, run_blocking, run_cpu_bound};
-use crate::hash::PackageIdentity;
-use crate::lockfile::LockedModule;
 use crate::module::package_source::ModulePackageSource;
 use crate::module::verify::{DownloadedModule, check_package};
 

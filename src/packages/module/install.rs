@@ -9,10 +9,11 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use tracing::Instrument;
 
-use crate::address::{CallKey, ModuleSource};
-use crate::configuration::{ModuleWalk, RootModule, UnresolvedCall};
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use crate::lockfile::ModuleLock;
+use provender_configuration::lockfile::ModuleLock;
+use provender_configuration::{ModuleWalk, RootModule, UnresolvedCall};
+use provender_foundation::address::{CallKey, ModuleSource};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+
 use crate::module::cached_fetcher::CachedModuleFetcher;
 use crate::module::changes::{ChangeFinder, save_file_list};
 use crate::module::error::ModuleInstallError;
@@ -29,7 +30,7 @@ use crate::provider::{LockMode, ProviderFetcher};
 use crate::report::{Action, ModuleOutcome, Reporter, module_span};
 
 /// Installs the modules of all root modules in a run.
-pub(crate) struct ModuleInstaller<'i> {
+pub struct ModuleInstaller<'i> {
     module_fetcher: CachedModuleFetcher<'i>,
     /// Holds the packages that installed modules are compared with.
     scratch: ScratchDir,
@@ -38,11 +39,11 @@ pub(crate) struct ModuleInstaller<'i> {
 }
 
 /// The result for the modules of a root module.
-pub(crate) struct InstalledModules {
+pub struct InstalledModules {
     /// The module tree, as far as it could be installed.
-    pub(crate) walk: ModuleWalk,
+    pub walk: ModuleWalk,
     /// One entry for each call of a module that is not local.
-    pub(crate) outcomes: Vec<ModuleOutcome>,
+    pub outcomes: Vec<ModuleOutcome>,
 }
 
 /// A root module whose modules are being installed.
@@ -62,7 +63,7 @@ struct RootModuleInstaller<'s, 'i> {
 }
 
 impl<'i> ModuleInstaller<'i> {
-    pub(crate) fn new(
+    pub fn new(
         resolver: &'i ModuleResolver,
         jobs: usize,
         fetcher: &'i ProviderFetcher<'_>,
@@ -77,13 +78,13 @@ impl<'i> ModuleInstaller<'i> {
         }
     }
 
-    pub(crate) fn resolver(&self) -> &'i ModuleResolver {
+    pub fn resolver(&self) -> &'i ModuleResolver {
         self.module_fetcher.resolver()
     }
 
     /// Installs the modules of `root`, from which `walk` has started. Failures of single modules are
     /// in the outcomes.
-    pub(crate) async fn install(
+    pub async fn install(
         &self,
         root: &RootModule,
         mut walk: ModuleWalk,
@@ -281,7 +282,7 @@ impl RootModuleInstaller<'_, '_> {
 }
 
 /// Starts a walk over the module tree of `root`, with the given values of its variables.
-pub(crate) fn start_walk(root: &RootModule) -> Result<ModuleWalk, Diagnostic> {
+pub fn start_walk(root: &RootModule) -> Result<ModuleWalk, Diagnostic> {
     let walk = ModuleWalk::start(root, &root.inputs())?;
     let is_empty =
         walk.modules.get("").is_some_and(|module| module.scan.declarations.files.is_empty());

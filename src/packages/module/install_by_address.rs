@@ -5,11 +5,13 @@ use std::path::{Path, PathBuf};
 
 use tracing::Instrument;
 
-use crate::address::{ModuleSource, PackageDir, RegistryModule};
-use crate::configuration::UnresolvedCall;
-use crate::diagnostic::{Diagnostic, ExitCode, ResultExt, UserDisplay};
-use crate::fs;
-use crate::fs::{CopyOptions, DiskError, RootedPath, TempDir, run_blocking};
+use provender_configuration::UnresolvedCall;
+use provender_foundation::address::{ModuleSource, PackageDir, RegistryModule};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt, UserDisplay};
+use provender_foundation::fs;
+use provender_foundation::fs::{CopyOptions, DiskError, RootedPath, TempDir, run_blocking};
+use provender_foundation::version::{ModuleConstraints, ModuleVersion};
+
 use crate::module::cached_fetcher::CachedModuleFetcher;
 use crate::module::error::ModuleInstallError;
 use crate::module::getter::{ModuleFetchError, local_directory};
@@ -17,22 +19,21 @@ use crate::module::job::ModuleJob;
 use crate::module::resolver::ModuleResolver;
 use crate::provider::ProviderFetcher;
 use crate::report::{Action, ModuleOutcome, Summary, labelled_span};
-use crate::version::{ModuleConstraints, ModuleVersion};
 
 /// The arguments of `install ADDRESS --dir DIR` for a registry module.
 #[derive(Debug, Clone)]
-pub(crate) struct InstallModuleRequest {
+pub struct InstallModuleRequest {
     /// The module, with its directory in the package.
-    pub(crate) module: RegistryModule,
+    pub module: RegistryModule,
     /// `None` allows any version.
-    pub(crate) constraints: Option<ModuleConstraints>,
+    pub constraints: Option<ModuleConstraints>,
     /// Must be empty or absent.
-    pub(crate) dir: PathBuf,
+    pub dir: PathBuf,
 }
 
 /// Puts the files of the newest matching version into the directory. After a failure, the directory
 /// is unchanged.
-pub(crate) async fn install_module(
+pub async fn install_module(
     resolver: &ModuleResolver,
     fetcher: &ProviderFetcher<'_>,
     request: &InstallModuleRequest,
@@ -66,7 +67,7 @@ pub(crate) async fn install_module(
 
 /// Copies a module into `dir` as `init -from-module` does: the newest version, without names that
 /// start with a dot. `source` is not a relative path. A failed download leaves `dir` unchanged.
-pub(crate) async fn copy_module(
+pub async fn copy_module(
     resolver: &ModuleResolver,
     fetcher: &ProviderFetcher<'_>,
     source: &ModuleSource,

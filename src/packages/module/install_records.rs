@@ -10,12 +10,13 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-use crate::address::CallKey;
-use crate::configuration::RootModule;
-use crate::fs;
-use crate::fs::{DiskError, RootedPath, TempFile};
-use crate::hash::Sha256Digest;
-use crate::lockfile::LockedModule;
+use provender_configuration::RootModule;
+use provender_configuration::lockfile::LockedModule;
+use provender_foundation::address::CallKey;
+use provender_foundation::fs;
+use provender_foundation::fs::{DiskError, RootedPath, TempFile};
+use provender_foundation::hash::Sha256Digest;
+
 use crate::module::modules_dir::ModulesDir;
 
 const RECORDS_NAME: &str = "modules.json";
@@ -95,7 +96,7 @@ impl InstallRecords {
 }
 
 /// Makes the next installation hash all locked modules of `root`.
-pub(crate) fn remove_install_records(root: &RootModule) -> Result<(), DiskError> {
+pub fn remove_install_records(root: &RootModule) -> Result<(), DiskError> {
     let path = ModulesDir::for_root(root).private_path(RECORDS_NAME);
     if path.exists_without_links() { fs::remove_dir_all(&path) } else { Ok(()) }
 }

@@ -9,12 +9,13 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::address::CallKey;
-use crate::configuration::UnresolvedCall;
-use crate::diagnostic::{UserDisplay, with_causes};
-use crate::fs;
-use crate::fs::run_blocking;
-use crate::lockfile::LockedModule;
+use provender_configuration::UnresolvedCall;
+use provender_configuration::lockfile::LockedModule;
+use provender_foundation::address::CallKey;
+use provender_foundation::diagnostic::{UserDisplay, with_causes};
+use provender_foundation::fs;
+use provender_foundation::fs::run_blocking;
+
 use crate::module::changes::{ChangeFinder, save_file_list};
 use crate::module::error::ModuleInstallError;
 use crate::module::install_records::InstallRecords;

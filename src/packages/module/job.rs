@@ -1,43 +1,44 @@
 //! A module call that needs its package, before and after its version is selected.
 
-use crate::address::ModuleAddr;
-use crate::configuration::UnresolvedCall;
-use crate::git::{CommitScope, LockedCommit};
-use crate::hash::PackageIdentity;
-use crate::lockfile::LockedModule;
+use provender_configuration::UnresolvedCall;
+use provender_configuration::lockfile::LockedModule;
+use provender_foundation::address::ModuleAddr;
+use provender_foundation::hash::PackageIdentity;
+use provender_foundation::version::ModuleVersion;
+use provender_protocols::git::{CommitScope, LockedCommit};
+use provender_protocols::registry::SpecifiedModule;
+
 use crate::module::getter::Subdir;
 use crate::module::lock_check::pins_package;
-use crate::registry::SpecifiedModule;
-use crate::version::ModuleVersion;
 
 /// A module call whose package has to be fetched.
-pub(crate) struct ModuleJob {
+pub struct ModuleJob {
     /// The index of the module tree, for commands that follow several at once.
-    pub(crate) tree_index: usize,
-    pub(crate) call: UnresolvedCall,
+    pub tree_index: usize,
+    pub call: UnresolvedCall,
     /// The lock entry that the package has to match.
-    pub(crate) locked: Option<LockedModule>,
+    pub locked: Option<LockedModule>,
     /// Where the commit of that entry may be, if the package is a git branch.
-    pub(crate) commit_scope: CommitScope,
+    pub commit_scope: CommitScope,
     /// For modules from registries. `None` until it is selected.
-    pub(crate) version: Option<ModuleVersion>,
+    pub version: Option<ModuleVersion>,
     /// The version in the module lock, if another one may be selected. The minimum age does not
     /// apply to it.
-    pub(crate) previous: Option<ModuleVersion>,
+    pub previous: Option<ModuleVersion>,
     /// The version to select instead of the newest one, if it is available and the rules allow it.
-    pub(crate) preferred: Option<ModuleVersion>,
+    pub preferred: Option<ModuleVersion>,
 }
 
 impl ModuleJob {
     /// A call that keeps the version of its lock entry.
-    pub(crate) fn new(call: UnresolvedCall, locked: Option<LockedModule>) -> Self {
+    pub fn new(call: UnresolvedCall, locked: Option<LockedModule>) -> Self {
         let version = locked.as_ref().and_then(|locked| locked.version.clone());
         let commit_scope = CommitScope::Repository;
         Self { tree_index: 0, call, locked, commit_scope, version, previous: None, preferred: None }
     }
 
     /// The lock entry, if it identifies a package.
-    pub(crate) fn locked_package(&self) -> Option<&LockedModule> {
+    pub fn locked_package(&self) -> Option<&LockedModule> {
         self.locked.as_ref().filter(|locked| pins_package(locked, &self.call.source))
     }
 
@@ -54,16 +55,16 @@ impl ModuleJob {
 }
 
 /// A call, and the package that it leads to.
-pub(crate) struct ResolvedModuleJob {
-    pub(crate) job: ModuleJob,
-    pub(crate) package: ModulePackage,
+pub struct ResolvedModuleJob {
+    pub job: ModuleJob,
+    pub package: ModulePackage,
     /// The module's directory in the package, as the call names it.
-    pub(crate) subdir: Subdir,
+    pub subdir: Subdir,
 }
 
 /// A module package, as calls name it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum ModulePackage {
+pub enum ModulePackage {
     /// A version of a module in a registry.
     Release(ModuleAddr, ModuleVersion),
     Remote(SpecifiedModule),
@@ -71,7 +72,7 @@ pub(crate) enum ModulePackage {
 
 impl ModulePackage {
     /// Identifies the package among all others.
-    pub(crate) fn key(&self) -> String {
+    pub fn key(&self) -> String {
         match self {
             Self::Release(addr, version) => format!("{addr} {version}"),
             Self::Remote(module) => module.module.package().to_owned(),

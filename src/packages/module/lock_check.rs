@@ -3,21 +3,26 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use crate::address::{CallKey, ModuleSource, RemoteModule, Tool, query_pairs, split_query};
-use crate::archive::UrlFormat;
-use crate::configuration::{RootModule, UnresolvedCall};
-use crate::diagnostic::{Diagnostic, ExitCode, Hint, hint};
-use crate::fs::ReadRoot;
-use crate::hash::PackageIdentity;
-use crate::lockfile::{LockFileError, LockFileText, LockedModule, MODULE_LOCK_NAME, ModuleLock};
+use provender_configuration::lockfile::{
+    LockFileError, LockFileText, LockedModule, MODULE_LOCK_NAME, ModuleLock,
+};
+use provender_configuration::{RootModule, UnresolvedCall};
+use provender_foundation::address::{
+    CallKey, ModuleSource, RemoteModule, Tool, query_pairs, split_query,
+};
+use provender_foundation::archive::UrlFormat;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint};
+use provender_foundation::fs::ReadRoot;
+use provender_foundation::hash::PackageIdentity;
+use provender_foundation::version::ModuleVersion;
+
 use crate::module::error::ModuleInstallError;
 use crate::provider::LockMode;
 use crate::report::Reporter;
-use crate::version::ModuleVersion;
 
 /// Why a module lock does not cover a call.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum ModuleLockGap {
+pub enum ModuleLockGap {
     /// The call has no entry.
     Absent,
     /// The entry is for another source, or for a version that the call does not allow.
@@ -58,28 +63,28 @@ fn lock_hint() -> Hint {
 }
 
 /// The note for a user who asks an installation to upgrade locked modules.
-pub(crate) fn locked_versions_note() -> String {
+pub fn locked_versions_note() -> String {
     format!(
         "note: the modules in `{MODULE_LOCK_NAME}` keep their versions; run `provender lock --upgrade` to upgrade them"
     )
 }
 
 /// The error of `install --locked` and `lock --check`.
-pub(crate) fn module_lock_differs(changes: &[String]) -> Diagnostic {
+pub fn module_lock_differs(changes: &[String]) -> Diagnostic {
     let changes = changes.join("; ");
     ExitCode::Difference
         .error(format!("the module lock `{MODULE_LOCK_NAME}` would change: {changes}"))
 }
 
 /// Reads the module lock of a root module; `None` if there is none. Blocks.
-pub(crate) fn read_module_lock(root: &RootModule) -> Result<Option<ModuleLock>, LockFileError> {
+pub fn read_module_lock(root: &RootModule) -> Result<Option<ModuleLock>, LockFileError> {
     let root = root.module_lock_owner.as_deref().unwrap_or(root);
     read_module_lock_in(&root.dir, Some(&root.repository))
 }
 
 /// Like `read_module_lock`, for the directory `dir`. With a `read_root`, the file must be inside
 /// it.
-pub(crate) fn read_module_lock_in(
+pub fn read_module_lock_in(
     dir: &Path,
     read_root: Option<&ReadRoot>,
 ) -> Result<Option<ModuleLock>, LockFileError> {
@@ -94,7 +99,7 @@ pub(crate) fn read_module_lock_in(
 }
 
 /// The lock entry of a call, if it still matches the call's source and constraints.
-pub(crate) fn find_lock_entry<'l>(
+pub fn find_lock_entry<'l>(
     lock: &'l ModuleLock,
     call: &UnresolvedCall,
 ) -> Option<&'l LockedModule> {
@@ -117,7 +122,7 @@ pub(crate) fn find_lock_entry<'l>(
 
 /// Whether a lock entry identifies the package of a call. Only a local directory has neither a
 /// commit nor an archive.
-pub(crate) fn pins_package(locked: &LockedModule, source: &ModuleSource) -> bool {
+pub fn pins_package(locked: &LockedModule, source: &ModuleSource) -> bool {
     match (source, &locked.identity) {
         (_, PackageIdentity::Commit(_) | PackageIdentity::Archive(_)) => true,
         (ModuleSource::Remote(module), PackageIdentity::Directory) => may_be_directory(module),
@@ -126,7 +131,7 @@ pub(crate) fn pins_package(locked: &LockedModule, source: &ModuleSource) -> bool
 }
 
 /// Why the module lock does not cover a call; `None` if the call is locked.
-pub(crate) fn find_lock_gap(lock: &ModuleLock, call: &UnresolvedCall) -> Option<ModuleLockGap> {
+pub fn find_lock_gap(lock: &ModuleLock, call: &UnresolvedCall) -> Option<ModuleLockGap> {
     match (find_lock_entry(lock, call), lock.calls.get(&call.key)) {
         (Some(locked), _) if pins_package(locked, &call.source) => None,
         (Some(_), _) => Some(ModuleLockGap::Incomplete),

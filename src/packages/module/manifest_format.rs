@@ -13,11 +13,11 @@ use std::ops::Bound;
 
 use serde::{Deserialize, Serialize};
 
-use crate::address::{CallKey, ModuleSource, Tool, clean_path};
-use crate::diagnostic::{Classification, Classify, ExitCode};
-use crate::json;
-use crate::json::JsonError;
-use crate::version::{ModuleConstraints, ModuleVersion, ModuleVersionError};
+use provender_foundation::address::{CallKey, ModuleSource, Tool, clean_path};
+use provender_foundation::diagnostic::{Classification, Classify, ExitCode};
+use provender_foundation::json;
+use provender_foundation::json::JsonError;
+use provender_foundation::version::{ModuleConstraints, ModuleVersion, ModuleVersionError};
 
 /// The name of the manifest in the directory of installed modules.
 pub(crate) const MODULES_MANIFEST_NAME: &str = "modules.json";
@@ -120,7 +120,7 @@ impl ModulesManifest {
     }
 
     /// The keys of all records below `key`.
-    pub(crate) fn descendants(&self, key: &str) -> impl Iterator<Item = &CallKey> {
+    pub fn descendants(&self, key: &str) -> impl Iterator<Item = &CallKey> {
         // Keys are sorted, and a hostile list may be long.
         let prefix = format!("{key}.");
         let later = self.records.range::<str, _>((Bound::Included(&*prefix), Bound::Unbounded));
@@ -165,7 +165,6 @@ fn parse_record(raw: RawRecord, tool: Tool) -> Result<ModuleRecord, ModulesManif
 
 /// Why `modules.json` cannot be parsed.
 #[derive(Debug, thiserror::Error)]
-#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum ModulesManifestError {
     /// Invalid JSON, or a value of the wrong type.
     #[error(transparent)]

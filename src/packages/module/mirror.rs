@@ -4,22 +4,23 @@ use std::fmt;
 
 use futures_util::future::BoxFuture;
 
-use crate::address::{ModuleAddr, PackageDir};
-use crate::diagnostic::Diagnostic;
-use crate::fs::RootedPath;
-use crate::git::{GitSource, LockedCommit, Refs};
-use crate::hash::{PackageIdentity, Sha256Digest};
+use provender_foundation::address::{ModuleAddr, PackageDir};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::RootedPath;
+use provender_foundation::hash::{PackageIdentity, Sha256Digest};
+use provender_foundation::version::ModuleVersion;
+use provender_protocols::git::{GitSource, LockedCommit, Refs};
+use provender_protocols::registry::SpecifiedModule;
+
 use crate::module::getter::{ModuleFetchError, ModuleFetcher};
-use crate::registry::SpecifiedModule;
-use crate::version::ModuleVersion;
 
 /// A version of a registry module in a mirror.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MirroredRelease {
-    pub(crate) addr: ModuleAddr,
-    pub(crate) version: ModuleVersion,
+    pub addr: ModuleAddr,
+    pub version: ModuleVersion,
     /// The digest of its archive in the mirror.
-    pub(crate) sha256: Sha256Digest,
+    pub sha256: Sha256Digest,
 }
 
 /// A version in a mirror, with the reason if it is not offered.

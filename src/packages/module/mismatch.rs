@@ -2,18 +2,18 @@
 
 use std::fmt;
 
-use crate::diagnostic::{Hint, hint};
-use crate::hash::{ModuleHash, PackageIdentity};
-use crate::lockfile::LockedModule;
+use provender_configuration::lockfile::LockedModule;
+use provender_foundation::diagnostic::{Hint, hint};
+use provender_foundation::hash::{ModuleHash, PackageIdentity};
 
 /// A package that differs from the locked one.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct ModuleMismatch {
-    pub(crate) locked: LockedModule,
+pub struct ModuleMismatch {
+    pub locked: LockedModule,
     /// `None` for an installed copy, whose origin is unknown.
-    pub(crate) identity: Option<PackageIdentity>,
+    pub identity: Option<PackageIdentity>,
     /// `None` if only the commit was compared.
-    pub(crate) hash: Option<ModuleHash>,
+    pub hash: Option<ModuleHash>,
 }
 
 /// The hint for a package that has changed.
@@ -88,7 +88,7 @@ impl fmt::Display for ModuleMismatch {
 impl std::error::Error for ModuleMismatch {}
 
 /// "commit `ID`", "archive `sha256:DIGEST`" or "a directory", for messages.
-pub(crate) fn describe_identity(identity: &PackageIdentity) -> String {
+pub fn describe_identity(identity: &PackageIdentity) -> String {
     match identity {
         PackageIdentity::Commit(commit) => format!("commit `{commit}`"),
         PackageIdentity::Archive(digest) => format!("archive `sha256:{digest}`"),
@@ -98,8 +98,9 @@ pub(crate) fn describe_identity(identity: &PackageIdentity) -> String {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::address::PackageDir;
+
     use super::*;
-    use crate::address::PackageDir;
 
     fn locked(identity: PackageIdentity) -> LockedModule {
         LockedModule {

@@ -12,7 +12,7 @@
 //! - `lock_check` matches calls with the module lock, and `verify` compares packages with it.
 //!
 //! The hash of a module is computed in `archive/module/hash.rs`, next to the code that unpacks
-//! module archives. Git sources are fetched by `crate::git`.
+//! module archives. Git sources are fetched by `provender_protocols::git`.
 
 mod cache;
 mod cached_fetcher;
@@ -40,31 +40,30 @@ mod verify;
 mod versions;
 mod visitor;
 
-pub(crate) use cached_fetcher::{CachedModuleFetcher, FetchedModulePackage};
-pub(crate) use changes::ChangeFinder;
-pub(crate) use error::ModuleInstallError;
-pub use getter::ModuleFetcher;
-pub(crate) use getter::{
-    FetchedModule, ModuleFetchError, Subdir, find_subdir, is_archive, verify_checksum,
+pub use cached_fetcher::{CachedModuleFetcher, FetchedModulePackage};
+pub use changes::ChangeFinder;
+pub use error::ModuleInstallError;
+pub use getter::{
+    FetchedModule, ModuleFetchError, ModuleFetcher, Subdir, find_subdir, is_archive,
+    verify_checksum,
 };
-pub(crate) use install::{InstalledModules, ModuleInstaller, start_walk};
-pub(crate) use install_by_address::{InstallModuleRequest, copy_module, install_module};
-pub(crate) use install_records::remove_install_records;
-pub(crate) use job::{ModuleJob, ModulePackage, ResolvedModuleJob};
-pub(crate) use lock_check::{
+pub use install::{InstalledModules, ModuleInstaller, start_walk};
+pub use install_by_address::{InstallModuleRequest, copy_module, install_module};
+pub use install_records::remove_install_records;
+pub use job::{ModuleJob, ModulePackage, ResolvedModuleJob};
+pub use lock_check::{
     ModuleLockGap, find_lock_entry, find_lock_gap, locked_versions_note, module_lock_differs,
     pins_package, read_module_lock, read_module_lock_in,
 };
 pub use manifest_format::{ModuleRecord, ModulesManifest, ModulesManifestError};
-pub(crate) use mirror::{MirroredRelease, ModuleMirror};
-pub(crate) use mismatch::{ModuleMismatch, describe_identity};
-pub(crate) use modules_dir::ModulesDir;
-pub(crate) use package_source::ModulePackageSource;
-pub(crate) use releases::{MirroredVersions, OfflineVersions};
-pub(crate) use resolver::prerelease_syntax;
-pub use resolver::{ModuleResolver, ModuleVersionCache};
-pub(crate) use scratch_dir::ScratchDir;
-pub(crate) use tags::{GitModule, RefsCache};
-pub(crate) use verify::{DownloadedModule, check_directory, check_downloaded, is_locked_package};
-pub(crate) use versions::{list_module_versions, module_versions_error};
-pub(crate) use visitor::{ModuleVisitor, fetch_each, visit_modules};
+pub use mirror::{MirroredRelease, ModuleMirror};
+pub use mismatch::{ModuleMismatch, describe_identity};
+pub use modules_dir::ModulesDir;
+pub use package_source::ModulePackageSource;
+pub use releases::{MirroredVersions, OfflineVersions};
+pub use resolver::{ModuleResolver, ModuleVersionCache, prerelease_syntax};
+pub use scratch_dir::ScratchDir;
+pub use tags::{GitModule, RefsCache};
+pub use verify::{DownloadedModule, check_directory, check_downloaded, is_locked_package};
+pub use versions::{list_module_versions, module_versions_error};
+pub use visitor::{ModuleVisitor, fetch_each, visit_modules};

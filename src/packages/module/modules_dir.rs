@@ -3,11 +3,12 @@
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
-use crate::address::{CallKey, ModuleSource, PackageDir, Tool, clean_path};
-use crate::configuration::{RootModule, UnresolvedCall};
-use crate::diagnostic::{Diagnostic, ResultExt, UserDisplay};
-use crate::fs;
-use crate::fs::{DiskError, FileLock, ReadRoot, RootedPath, TempFile, run_blocking};
+use provender_configuration::{RootModule, UnresolvedCall};
+use provender_foundation::address::{CallKey, ModuleSource, PackageDir, Tool, clean_path};
+use provender_foundation::diagnostic::{Diagnostic, ResultExt, UserDisplay};
+use provender_foundation::fs;
+use provender_foundation::fs::{DiskError, FileLock, ReadRoot, RootedPath, TempFile, run_blocking};
+
 use crate::module::getter::local_directory;
 use crate::module::manifest_format::{MODULES_MANIFEST_NAME, ModuleRecord, ModulesManifest};
 use crate::report::Reporter;
@@ -21,7 +22,7 @@ const LOCK_NAME_CHARS: usize = 3;
 
 /// The directory with the installed modules of a root module.
 #[derive(Clone)]
-pub(crate) struct ModulesDir {
+pub struct ModulesDir {
     root: PathBuf,
     dir: RootedPath,
     /// Its name in the manifest: relative to the root module, or absolute.
@@ -33,7 +34,7 @@ pub(crate) struct ModulesDir {
 }
 
 impl ModulesDir {
-    pub(crate) fn for_root(root: &RootModule) -> Self {
+    pub fn for_root(root: &RootModule) -> Self {
         let dir = root.data_dir.join("modules");
         let name = dir.unchecked().strip_prefix(&root.dir).unwrap_or(dir.unchecked());
         Self {
@@ -82,7 +83,7 @@ impl ModulesDir {
     }
 
     /// The directory in which the package of a call is installed.
-    pub(crate) fn package_dir(&self, key: &CallKey) -> RootedPath {
+    pub fn package_dir(&self, key: &CallKey) -> RootedPath {
         self.dir.join(key.as_str())
     }
 
@@ -136,18 +137,13 @@ impl ModulesDir {
     }
 
     /// The name in the manifest for the directory `subdir` in the package of a call.
-    pub(crate) fn manifest_dir(&self, key: &CallKey, subdir: &PackageDir) -> String {
+    pub fn manifest_dir(&self, key: &CallKey, subdir: &PackageDir) -> String {
         clean_path(&format!("{}/{key}/{subdir}", self.manifest_prefix))
     }
 
     /// The package that contains `dir`, a directory in the manifest, if `dir` is the package's
     /// `subdir`. This is the call's own package, or a package that another program put elsewhere.
-    pub(crate) fn find_package(
-        &self,
-        key: &CallKey,
-        dir: &str,
-        subdir: &PackageDir,
-    ) -> Option<PathBuf> {
+    pub fn find_package(&self, key: &CallKey, dir: &str, subdir: &PackageDir) -> Option<PathBuf> {
         if self.is_in_own_package(key, dir) {
             if dir != self.manifest_dir(key, subdir) {
                 return None;
@@ -164,7 +160,7 @@ impl ModulesDir {
     }
 
     /// Whether `dir`, a directory in the manifest, can belong to a call that is not locked.
-    pub(crate) fn is_plausible_dir(&self, key: &CallKey, dir: &str, source: &ModuleSource) -> bool {
+    pub fn is_plausible_dir(&self, key: &CallKey, dir: &str, source: &ModuleSource) -> bool {
         let Some(relative) = self.strip_own_package(key, dir) else {
             return source.directory().is_ok();
         };
@@ -185,7 +181,7 @@ impl ModulesDir {
     }
 
     /// The call's own package, if it contains `dir`, a directory in the manifest.
-    pub(crate) fn own_package(&self, key: &CallKey, dir: &str) -> Option<PathBuf> {
+    pub fn own_package(&self, key: &CallKey, dir: &str) -> Option<PathBuf> {
         self.is_in_own_package(key, dir).then(|| self.package_dir(key).unchecked().to_owned())
     }
 
@@ -195,7 +191,7 @@ impl ModulesDir {
     ///
     /// In directories where `install` puts packages, only the call's own package is accepted, and
     /// only a directory on this disk may be linked there.
-    pub(crate) fn is_trusted_dir(&self, key: &CallKey, dir: &str, source: &str) -> bool {
+    pub fn is_trusted_dir(&self, key: &CallKey, dir: &str, source: &str) -> bool {
         let path = self.root.join(dir);
         if !path.is_dir() {
             return false;
@@ -224,12 +220,12 @@ impl ModulesDir {
     }
 
     /// Whether a directory in the manifest exists, wherever it is.
-    pub(crate) fn exists(&self, dir: &str) -> bool {
+    pub fn exists(&self, dir: &str) -> bool {
         self.root.join(dir).is_dir()
     }
 
     /// The record of a call in the manifest, if it matches the call and its directory exists.
-    pub(crate) fn installed_record<'m>(
+    pub fn installed_record<'m>(
         &self,
         manifest: &'m ModulesManifest,
         call: &UnresolvedCall,
@@ -246,7 +242,7 @@ impl ModulesDir {
     }
 
     /// Reads the module manifest. A missing one is empty.
-    pub(crate) fn read_manifest(&self, tool: Tool) -> Result<ModulesManifest, Diagnostic> {
+    pub fn read_manifest(&self, tool: Tool) -> Result<ModulesManifest, Diagnostic> {
         let path = self.manifest_path();
         if !path.checked_exists()? {
             return Ok(ModulesManifest::default());

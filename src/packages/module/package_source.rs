@@ -1,13 +1,14 @@
 //! The location of a module package, once the registry or the cache has been consulted.
 
+use provender_foundation::secret::{RedactedUrl, redact_known_secrets};
+use provender_protocols::registry::{DirectArchive, SpecifiedModule};
+
 use crate::cache::ModuleCacheKey;
 use crate::module::mirror::MirroredRelease;
-use crate::registry::{DirectArchive, SpecifiedModule};
-use crate::secret::{RedactedUrl, redact_known_secrets};
 
 /// Where a module package is fetched from.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum ModulePackageSource {
+pub enum ModulePackageSource {
     /// Fetched by a getter.
     Source(SpecifiedModule),
     /// An archive that the registry itself serves.

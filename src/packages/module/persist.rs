@@ -2,9 +2,10 @@
 
 use std::path::PathBuf;
 
-use crate::fs;
-use crate::fs::{CopyMethod, CopyOptions, RootedPath, TempDir, run_blocking};
-use crate::lockfile::LockedModule;
+use provender_configuration::lockfile::LockedModule;
+use provender_foundation::fs;
+use provender_foundation::fs::{CopyMethod, CopyOptions, RootedPath, TempDir, run_blocking};
+
 use crate::module::error::ModuleInstallError;
 use crate::module::getter::FetchedModule;
 use crate::module::verify::{DownloadedModule, check_package};

@@ -3,12 +3,13 @@
 
 use futures_util::future::BoxFuture;
 
-use crate::address::{ModuleAddr, PackageDir, Tool};
+use provender_configuration::lockfile::LockedModule;
+use provender_foundation::address::{ModuleAddr, PackageDir, Tool};
+use provender_foundation::fs::run_blocking;
+use provender_foundation::version::ModuleVersion;
+
 use crate::cache::{CachedRelease, ModuleReleaseIndex};
-use crate::fs::run_blocking;
-use crate::lockfile::LockedModule;
 use crate::module::package_source::ModulePackageSource;
-use crate::version::ModuleVersion;
 
 /// The package of a version, and the module's directory in it, if the cache is enough to get it:
 /// because it has the locked package, or because the run is offline.
@@ -35,7 +36,7 @@ pub(crate) async fn lookup_release(
 }
 
 /// A mirror that can list the versions of a module.
-pub(crate) trait MirroredVersions: Sync {
+pub trait MirroredVersions: Sync {
     /// The error is the text of a warning.
     fn mirrored_versions(
         &self,
@@ -45,7 +46,7 @@ pub(crate) trait MirroredVersions: Sync {
 
 /// The source of module versions under `--offline`.
 #[derive(Clone, Copy)]
-pub(crate) enum OfflineVersions<'r> {
+pub enum OfflineVersions<'r> {
     /// The package cache, if it is in use.
     Cache(Option<&'r ModuleReleaseIndex>),
     Mirror(&'r dyn MirroredVersions),

@@ -6,13 +6,21 @@ use std::sync::Arc;
 
 use url::Url;
 
-use crate::address::{Hostname, ModuleAddr, ModuleSource, PackageDir, RegistryModule, Tool};
-use crate::archive::ModuleLimits;
-use crate::configuration::UnresolvedCall;
-use crate::diagnostic::{Citation, Diagnostic, ExitCode, hint};
-use crate::fs::RootedPath;
-use crate::git::{GitClient, GitSource, LockedCommit};
-use crate::http::{RetryPolicy, SingleFlightCache, SpecifiedBy};
+use provender_configuration::UnresolvedCall;
+use provender_foundation::address::{
+    Hostname, ModuleAddr, ModuleSource, PackageDir, RegistryModule, Tool,
+};
+use provender_foundation::archive::ModuleLimits;
+use provender_foundation::diagnostic::{Citation, Diagnostic, ExitCode, hint};
+use provender_foundation::fs::RootedPath;
+use provender_foundation::settings::{BlockedRelease, Environment};
+use provender_foundation::version::{
+    LatestVersions, ModuleConstraints, ModuleVersion, PrereleaseSyntax, Prereleases,
+};
+use provender_protocols::git::{GitClient, GitSource, LockedCommit};
+use provender_protocols::http::{RetryPolicy, SingleFlightCache, SpecifiedBy};
+use provender_protocols::registry::{ModuleLocation, ModuleRegistryClient, SpecifiedModule};
+
 use crate::module::error::ModuleInstallError;
 use crate::module::getter::{FetchedModule, ModuleFetchError, ModuleFetcher, Subdir};
 use crate::module::job::{ModuleJob, ModulePackage, ResolvedModuleJob};
@@ -20,11 +28,6 @@ use crate::module::mirror::ModuleMirror;
 use crate::module::package_source::ModulePackageSource;
 use crate::module::releases::OfflineVersions;
 use crate::provider::{ReleasePolicy, VersionSelection, select_latest, with_min_age_hint};
-use crate::registry::{ModuleLocation, ModuleRegistryClient, SpecifiedModule};
-use crate::settings::{BlockedRelease, Environment};
-use crate::version::{
-    LatestVersions, ModuleConstraints, ModuleVersion, PrereleaseSyntax, Prereleases,
-};
 
 /// Resolves module calls to packages. Holds the clients and the release policy of a run.
 #[derive(Debug)]
@@ -73,12 +76,12 @@ impl ModuleResolver {
     }
 
     /// The tool whose rules apply.
-    pub(crate) fn tool(&self) -> Tool {
+    pub fn tool(&self) -> Tool {
         self.getter.tool
     }
 
     /// Whether neither a registry nor a mirror can be asked for versions.
-    pub(crate) fn is_offline(&self) -> bool {
+    pub fn is_offline(&self) -> bool {
         self.registry.is_none() && self.mirror.is_none()
     }
 
@@ -155,7 +158,7 @@ impl ModuleResolver {
     }
 
     /// Marks the hosts of registries as named by the user, for the access rules (promise 6).
-    pub(crate) fn trust_hosts<'h>(&self, hosts: impl IntoIterator<Item = &'h Hostname>) {
+    pub fn trust_hosts<'h>(&self, hosts: impl IntoIterator<Item = &'h Hostname>) {
         if let Some(http) = &self.getter.http {
             let urls = hosts.into_iter().map(|host| host.url("/"));
             urls.for_each(|url| http.access_rules().add_user_origin(&url));
@@ -163,7 +166,7 @@ impl ModuleResolver {
     }
 
     /// Marks the hosts of registries as named by third-party modules.
-    pub(crate) fn register_third_party_hosts(&self, hosts: &BTreeSet<Hostname>) {
+    pub fn register_third_party_hosts(&self, hosts: &BTreeSet<Hostname>) {
         if let Some(http) = &self.getter.http {
             let urls = hosts.iter().map(|host| host.url("/"));
             urls.for_each(|url| http.access_rules().add_third_party_registry(&url));
@@ -171,7 +174,7 @@ impl ModuleResolver {
     }
 
     /// Records in the access rules whether the user or a third party named the host of a call.
-    pub(crate) fn register_call_host(&self, call: &UnresolvedCall) {
+    pub fn register_call_host(&self, call: &UnresolvedCall) {
         let url = match &call.source {
             ModuleSource::Registry(module) => Some(module.addr.hostname().url("/")),
             ModuleSource::Remote(module) => Url::parse(module.url()).ok(),
@@ -188,7 +191,7 @@ impl ModuleResolver {
 
     /// Selects the version that matches the constraints from those in the registry, or under
     /// `--offline` from those in the cache or mirror.
-    pub(crate) async fn select_version(
+    pub async fn select_version(
         &self,
         addr: &ModuleAddr,
         constraints: Option<&ModuleConstraints>,
@@ -224,7 +227,7 @@ impl ModuleResolver {
     }
 
     /// The versions in the registry, or under `--offline` those in the cache or mirror.
-    pub(crate) async fn available_versions(
+    pub async fn available_versions(
         &self,
         addr: &ModuleAddr,
         offline: OfflineVersions<'_>,
@@ -258,7 +261,7 @@ impl ModuleResolver {
 
     /// The newest versions in `available` that constraints and rules allow. `locked` is the version
     /// that a lock file has, to which the minimum age does not apply.
-    pub(crate) async fn select_latest(
+    pub async fn select_latest(
         &self,
         addr: &ModuleAddr,
         constraints: &ModuleConstraints,
@@ -272,7 +275,7 @@ impl ModuleResolver {
     }
 
     /// The rule that blocks a version, if any.
-    pub(crate) async fn check_release(
+    pub async fn check_release(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
@@ -303,7 +306,7 @@ impl ModuleResolver {
     }
 
     /// The location of a version's package, and the module's directory in it.
-    pub(crate) async fn locate(
+    pub async fn locate(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
@@ -327,7 +330,7 @@ impl ModuleResolver {
     }
 
     /// Turns `error` into "cannot VERB module `KEY`", with the location of the call.
-    pub(crate) fn call_error(
+    pub fn call_error(
         &self,
         verb: &'static str,
         call: &UnresolvedCall,
@@ -344,7 +347,7 @@ impl ModuleResolver {
 
     /// Fetches a package into the empty directory `dir`. For a git branch, fetches the `locked`
     /// commit.
-    pub(crate) async fn fetch(
+    pub async fn fetch(
         &self,
         origin: &ModulePackageSource,
         locked: Option<&LockedCommit>,
@@ -371,7 +374,7 @@ impl ModuleResolver {
 }
 
 /// How constraints have to name prereleases for `tool`.
-pub(crate) fn prerelease_syntax(tool: Tool) -> PrereleaseSyntax {
+pub fn prerelease_syntax(tool: Tool) -> PrereleaseSyntax {
     match tool {
         Tool::Terraform => PrereleaseSyntax::Bare,
         Tool::Tofu => PrereleaseSyntax::WithV,

@@ -7,13 +7,13 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
-use crate::configuration::{ModuleWalk, PACKAGE_PLACEHOLDER};
-use crate::fs;
-use crate::fs::{DiskError, RootedPath, TempDir, run_blocking};
+use provender_configuration::{ModuleWalk, PACKAGE_PLACEHOLDER};
+use provender_foundation::fs;
+use provender_foundation::fs::{DiskError, RootedPath, TempDir, run_blocking};
 
 /// A temporary directory, which is created when it is first needed and exists as long as this
 /// value.
-pub(crate) struct ScratchDir {
+pub struct ScratchDir {
     parent: RootedPath,
     dir: OnceCell<TempDir>,
     /// The number of paths handed out.
@@ -23,13 +23,13 @@ pub(crate) struct ScratchDir {
 }
 
 impl ScratchDir {
-    pub(crate) fn new(parent: &Path) -> Self {
+    pub fn new(parent: &Path) -> Self {
         let parent = RootedPath::new(parent);
         Self { parent, dir: OnceCell::new(), count: AtomicUsize::new(0), cached: Mutex::default() }
     }
 
     /// A new path for a package. The caller creates the directory.
-    pub(crate) async fn next_path(&self) -> Result<RootedPath, DiskError> {
+    pub async fn next_path(&self) -> Result<RootedPath, DiskError> {
         let parent = self.parent.clone();
         let make = || {
             run_blocking(move || {
@@ -50,14 +50,14 @@ impl ScratchDir {
 
     /// Rewrites the temporary paths in the failures of a walk, since they are deleted before the
     /// user reads the message.
-    pub(crate) fn redact_paths(&self, walk: &mut ModuleWalk) {
+    pub fn redact_paths(&self, walk: &mut ModuleWalk) {
         walk.failures
             .iter_mut()
             .for_each(|failure| failure.map_paths(|path| self.display_path(path)));
     }
 
     /// The path for messages: `<package>/…` if it is in a package.
-    pub(crate) fn display_path(&self, path: &Path) -> PathBuf {
+    pub fn display_path(&self, path: &Path) -> PathBuf {
         let cached = path.ancestors().find(|dir| self.cached.lock().contains(*dir));
         if let Some(relative) = cached.and_then(|dir| path.strip_prefix(dir).ok()) {
             return Path::new(PACKAGE_PLACEHOLDER).iter().chain(relative).collect();

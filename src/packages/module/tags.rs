@@ -2,23 +2,24 @@
 
 use std::sync::Arc;
 
-use crate::address::{ModuleSource, short_repository};
-use crate::configuration::UnresolvedCall;
-use crate::diagnostic::Diagnostic;
-use crate::git::{GitSource, Refs};
-use crate::hash::CommitId;
-use crate::http::{SingleFlightCache, SpecifiedBy};
+use provender_configuration::UnresolvedCall;
+use provender_foundation::address::{ModuleSource, short_repository};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::hash::CommitId;
+use provender_foundation::secret::redact_url;
+use provender_foundation::version::VersionTag;
+use provender_protocols::git::{GitSource, Refs};
+use provender_protocols::http::{SingleFlightCache, SpecifiedBy};
+
 use crate::module::resolver::ModuleResolver;
-use crate::secret::redact_url;
-use crate::version::VersionTag;
 
 /// The git source of a module call.
 #[derive(Debug, Clone)]
-pub(crate) struct GitModule(GitSource);
+pub struct GitModule(GitSource);
 
 impl GitModule {
     /// Returns `None` if the source is not a git source, or cannot be installed.
-    pub(crate) fn from_call(call: &UnresolvedCall) -> Option<Self> {
+    pub fn from_call(call: &UnresolvedCall) -> Option<Self> {
         let ModuleSource::Remote(module) = &call.source else { return None };
 
         // Promise 5: a downloaded module may not name a repository on this machine.
@@ -33,27 +34,23 @@ impl GitModule {
     }
 
     /// Its `ref`, or `HEAD`.
-    pub(crate) fn reference(&self) -> &str {
+    pub fn reference(&self) -> &str {
         self.0.reference.as_deref().unwrap_or("HEAD")
     }
 
     /// The commit, if its `ref` is a full commit id.
-    pub(crate) fn pinned_commit(&self) -> Option<CommitId> {
+    pub fn pinned_commit(&self) -> Option<CommitId> {
         self.0.commit()
     }
 
     /// The newest commit, if its `ref` is a branch.
-    pub(crate) fn branch_head(&self, refs: &Refs) -> Option<CommitId> {
+    pub fn branch_head(&self, refs: &Refs) -> Option<CommitId> {
         refs.branch_head(self.reference())
     }
 
     /// The tags with the same pattern as `tag`, and their commits, newest first. The list is empty
     /// if `tag` does not exist, or if the source pins a commit that `tag` does not point to.
-    pub(crate) fn matching_tags(
-        &self,
-        tag: &VersionTag,
-        refs: &Refs,
-    ) -> Vec<(VersionTag, CommitId)> {
+    pub fn matching_tags(&self, tag: &VersionTag, refs: &Refs) -> Vec<(VersionTag, CommitId)> {
         let mut tag = tag.clone();
         if let Some(pinned) = self.pinned_commit() {
             // Comments often add or omit the `v`.
@@ -86,10 +83,10 @@ struct RefsKey {
 
 /// Lists the branches and tags of each repository once.
 #[derive(Debug, Default)]
-pub(crate) struct RefsCache(SingleFlightCache<RefsKey, Result<Arc<Refs>, Diagnostic>>);
+pub struct RefsCache(SingleFlightCache<RefsKey, Result<Arc<Refs>, Diagnostic>>);
 
 impl RefsCache {
-    pub(crate) async fn get(
+    pub async fn get(
         &self,
         resolver: &ModuleResolver,
         GitModule(source): &GitModule,

@@ -11,27 +11,28 @@ use std::sync::Arc;
 
 use tokio::sync::OnceCell;
 
-use crate::address::PackageDir;
-use crate::archive::{ModuleHashError, ModuleHashes, hash_module, is_visible_copy};
-use crate::diagnostic::ExitCode;
-use crate::fs::run_blocking;
-use crate::hash::{ModuleHash, PackageIdentity};
-use crate::lockfile::{LockedModule, ModuleLock};
+use provender_configuration::lockfile::{LockedModule, ModuleLock};
+use provender_foundation::address::PackageDir;
+use provender_foundation::archive::{ModuleHashError, ModuleHashes, hash_module, is_visible_copy};
+use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::fs::run_blocking;
+use provender_foundation::hash::{ModuleHash, PackageIdentity};
+
 use crate::module::error::ModuleInstallError;
 use crate::module::mismatch::{ModuleMismatch, changed_hint};
 use crate::module::modules_dir::ModulesDir;
 
 /// A fetched package on disk. Clones share its hash, which is computed on first use.
 #[derive(Debug, Clone)]
-pub(crate) struct DownloadedModule {
-    pub(crate) identity: PackageIdentity,
+pub struct DownloadedModule {
+    pub identity: PackageIdentity,
     /// The directory with all of its files, including hidden ones.
-    pub(crate) root_dir: PathBuf,
+    pub root_dir: PathBuf,
     hash: Arc<OnceCell<ModuleHashes>>,
 }
 
 impl DownloadedModule {
-    pub(crate) fn new(identity: PackageIdentity, root_dir: PathBuf) -> Self {
+    pub fn new(identity: PackageIdentity, root_dir: PathBuf) -> Self {
         Self { identity, root_dir, hash: Arc::default() }
     }
 
@@ -44,7 +45,7 @@ impl DownloadedModule {
     }
 
     /// Reads the files only once, since thousands of calls can have the same package.
-    pub(crate) async fn hash(&self) -> Result<&ModuleHashes, ModuleHashError> {
+    pub async fn hash(&self) -> Result<&ModuleHashes, ModuleHashError> {
         let dir = self.root_dir.clone();
         self.hash.get_or_try_init(|| run_blocking(move || hash_module(&dir))).await
     }
@@ -85,7 +86,7 @@ pub(crate) async fn check_installed_files(
 ///
 /// In a copy for a second use, a link to a hidden file leads nowhere, which changes the hash. Such a
 /// copy is compared with the complete package of another call.
-pub(crate) async fn is_locked_package(
+pub async fn is_locked_package(
     dir: &Path,
     hash: &ModuleHash,
     modules_dir: &ModulesDir,
@@ -115,7 +116,7 @@ pub(crate) async fn is_locked_package(
 }
 
 /// Fails if a package whose files have these `hashes` is not the locked one.
-pub(crate) fn check_downloaded(
+pub fn check_downloaded(
     downloaded: &DownloadedModule,
     hashes: &ModuleHashes,
     locked: &LockedModule,
@@ -132,7 +133,7 @@ pub(crate) fn check_downloaded(
 }
 
 /// Fails if the module's directory in the package is not the locked one.
-pub(crate) fn check_directory(
+pub fn check_directory(
     locked: &LockedModule,
     actual: &PackageDir,
 ) -> Result<(), ModuleInstallError> {

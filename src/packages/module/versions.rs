@@ -1,24 +1,25 @@
 //! Lists the versions of a registry module, for the `versions` command.
 
-use crate::address::{ModuleAddr, ModuleRequest, Tool};
-use crate::diagnostic::Diagnostic;
+use provender_foundation::address::{ModuleAddr, ModuleRequest, Tool};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::version::{ModuleVersion, Prereleases};
+
 use crate::module::error::ModuleInstallError;
 use crate::module::getter::ModuleFetchError;
 use crate::module::releases::OfflineVersions;
 use crate::module::resolver::{ModuleResolver, no_matching_module_version, prerelease_syntax};
-use crate::version::{ModuleVersion, Prereleases};
 
 /// Versions of a module, newest first.
 #[derive(Debug)]
-pub(crate) struct ListedModuleVersions {
-    pub(crate) addr: ModuleAddr,
+pub struct ListedModuleVersions {
+    pub addr: ModuleAddr,
     /// Only versions that match the constraints.
-    pub(crate) versions: Vec<ModuleVersion>,
+    pub versions: Vec<ModuleVersion>,
 }
 
 /// Lists the versions that match the requested constraints. Without constraints, it lists all
 /// versions, including prereleases.
-pub(crate) async fn list_module_versions(
+pub async fn list_module_versions(
     resolver: &ModuleResolver,
     request: &ModuleRequest,
     tool: Tool,
@@ -52,6 +53,6 @@ async fn list(
 }
 
 /// The error for a module whose versions cannot be listed or chosen.
-pub(crate) fn module_versions_error(addr: &ModuleAddr, cause: ModuleInstallError) -> Diagnostic {
+pub fn module_versions_error(addr: &ModuleAddr, cause: ModuleInstallError) -> Diagnostic {
     Diagnostic::from(cause).context(format!("cannot find the versions of module `{addr}`"))
 }

@@ -9,8 +9,9 @@ use std::collections::BTreeMap;
 use futures_util::{StreamExt, stream};
 use tracing::{Instrument, Span};
 
-use crate::diagnostic::{ExitCode, Scope};
-use crate::hash::PackageIdentity;
+use provender_foundation::diagnostic::{ExitCode, Scope};
+use provender_foundation::hash::PackageIdentity;
+
 use crate::module::error::ModuleInstallError;
 use crate::module::job::{ModuleJob, ResolvedModuleJob};
 use crate::module::releases::OfflineVersions;
@@ -18,7 +19,8 @@ use crate::module::resolver::ModuleResolver;
 use crate::report::module_span;
 
 /// A command that follows the calls of modules.
-pub(crate) trait ModuleVisitor {
+#[expect(async_fn_in_trait, reason = "the walk is never sent to another thread")]
+pub trait ModuleVisitor {
     /// The result of fetching one module.
     type Module;
     type Error: From<ModuleInstallError>;
@@ -38,7 +40,7 @@ pub(crate) trait ModuleVisitor {
 }
 
 /// Follows all calls, with up to `jobs` packages at once.
-pub(crate) async fn visit_modules(
+pub async fn visit_modules(
     visitor: &mut impl ModuleVisitor,
     resolver: &ModuleResolver,
     offline: OfflineVersions<'_>,
@@ -85,7 +87,7 @@ impl ResolvedModuleJob {
 
 /// Fetches the modules of calls that need the same package. The first call runs alone, then all
 /// others run at once. If the package cannot be fetched, only the first call reports the reason.
-pub(crate) async fn fetch_each<T>(
+pub async fn fetch_each<T>(
     calls: Vec<ResolvedModuleJob>,
     jobs: usize,
     fetch: impl AsyncFn(&ResolvedModuleJob) -> Result<T, ModuleInstallError>,

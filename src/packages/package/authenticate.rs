@@ -10,7 +10,7 @@
 //!   is compared, not the file's name or size;
 //! - a package of another version, platform or product passed off as this one, with its own signed
 //!   document: the file name from the registry selects the line of the document, so it must name
-//!   exactly this package ([`Shasums::digest_for`](crate::signature::Shasums::digest_for)); the
+//!   exactly this package ([`Shasums::digest_for`](provender_protocols::signature::Shasums::digest_for)); the
 //!   listed, the announced and the actual digest must be equal;
 //! - a document that does not list the package, so that nothing binds the package to the signature:
 //!   refused;
@@ -18,13 +18,14 @@
 
 use std::sync::OnceLock;
 
-use crate::diagnostic::{Classification, Classify, ExitCode};
-use crate::hash::{HashScheme, PackageHash, Sha256Digest};
-use crate::signature::{ShasumsError, Verdict};
+use provender_foundation::diagnostic::{Classification, Classify, ExitCode};
+use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
+use provender_protocols::signature::{ShasumsError, Verdict};
 
-use crate::archive::ArchiveError;
+use provender_foundation::archive::ArchiveError;
+use provender_protocols::signature::VerifiedChecksums;
+
 use crate::package::verified::{FetchedPackage, VerifiedPackage, get_or_compute_h1};
-use crate::signature::VerifiedChecksums;
 
 /// The checksums that a package must match, by the kind of its source.
 #[derive(Debug, Clone, Copy)]
@@ -69,7 +70,6 @@ pub enum ReportedEntry<'a> {
 
 /// A package does not match the checksums of its source, or these contradict each other.
 #[derive(Debug, thiserror::Error)]
-#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum AuthenticationError {
     #[error("`packages` in the registry's response lacks this platform")]
     PlatformNotReported,
@@ -158,7 +158,7 @@ pub(crate) fn authenticate_with_h1(
 impl RegistryExpectation<'_> {
     /// Checks that the registry's metadata is consistent, and returns the verdict for an archive
     /// that matches it. Does not need the archive.
-    pub(crate) fn verdict(&self) -> Result<Verdict, AuthenticationError> {
+    pub fn verdict(&self) -> Result<Verdict, AuthenticationError> {
         let announced = self.announced;
         self.reported_size()?;
         check_reported(self.reported, announced)?;

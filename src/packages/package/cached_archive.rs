@@ -16,16 +16,18 @@ use std::path::PathBuf;
 use std::sync::OnceLock;
 use std::time::SystemTime;
 
-use crate::address::PackageId;
-use crate::fs;
-use crate::fs::{DiskError, FileFingerprint, TempFile};
-use crate::hash::{PackageHash, Sha256Digest};
+use provender_foundation::address::PackageId;
+use provender_foundation::fs;
+use provender_foundation::fs::{DiskError, FileFingerprint, TempFile};
+use provender_foundation::hash::{PackageHash, Sha256Digest};
+
 use crate::package::content_hashes::ContentHashes;
 use crate::package::published_hashes::{PublishedHashes, TrustSource};
 
+use provender_protocols::signature::Verdict;
+
 use crate::package::authenticate::{AuthenticationError, PackageExpectation, authenticate_with_h1};
 use crate::package::verified::{FetchedPackage, VerifiedPackage};
-use crate::signature::Verdict;
 
 /// The cache's metadata for an archive, not yet checked against the file.
 #[derive(Debug, Clone)]
@@ -212,8 +214,9 @@ fn h1_cell(hashes: Option<&ContentHashes>) -> OnceLock<PackageHash> {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::address::ProviderAddr;
+
     use super::*;
-    use crate::address::ProviderAddr;
     use crate::package::published_hashes::SignerIdentity;
 
     fn id(addr: &str) -> PackageId {

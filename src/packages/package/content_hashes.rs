@@ -1,18 +1,18 @@
 //! The two `h1:` hashes of a provider archive.
 
-use crate::hash::PackageHash;
+use provender_foundation::hash::PackageHash;
 
-use crate::archive::PackageContents;
+use provender_foundation::archive::PackageContents;
 
 /// The `h1:` hashes of an archive whose contents were validated for one provider type.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct ContentHashes {
+pub struct ContentHashes {
     /// The provider type, e.g. `aws`.
     pub(crate) ty: String,
     /// The hash of the archive's entries, including directories.
-    pub(crate) h1_zip: PackageHash,
+    pub h1_zip: PackageHash,
     /// The hash of the unpacked files.
-    pub(crate) h1_directory: PackageHash,
+    pub h1_directory: PackageHash,
 }
 
 impl ContentHashes {

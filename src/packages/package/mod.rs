@@ -21,8 +21,8 @@ pub use authenticate::{
 pub(crate) use cached_archive::{
     CachedArchive, CachedVerification, CheckLevel, IntactArchive, unix_seconds,
 };
-pub(crate) use content_hashes::ContentHashes;
-pub(crate) use published_hashes::{PublishedHashes, SignerIdentity, TrustSource};
-pub(crate) use unpacked::{UnpackedPackage, find_plugin};
-pub use verified::FetchedPackage;
-pub(crate) use verified::{LockMatch, VerifiedPackage};
+pub use content_hashes::ContentHashes;
+pub use published_hashes::{PublishedHashes, SignerIdentity, TrustSource};
+pub use unpacked::UnpackedPackage;
+pub(crate) use unpacked::find_plugin;
+pub use verified::{FetchedPackage, LockMatch, VerifiedPackage};

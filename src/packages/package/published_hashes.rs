@@ -1,19 +1,19 @@
 //! The hashes that a source publishes for a package, and what authenticates them.
 
-use crate::hash::PackageHash;
+use provender_foundation::hash::PackageHash;
 
 /// Hashes that were published with a package, grouped by how far they are trusted once the package
 /// is verified (facts/providers 3.11).
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct PublishedHashes {
+pub struct PublishedHashes {
     pub(crate) trust_source: TrustSource,
     /// The `zh:` hashes of all platforms in a signed document. Empty without a signature.
-    pub(crate) signed: Vec<PackageHash>,
+    pub signed: Vec<PackageHash>,
     /// Listed hashes. OpenTofu locks those that match the package.
-    pub(crate) listed: Vec<PackageHash>,
+    pub listed: Vec<PackageHash>,
     /// Hashes that OpenTofu locks without comparing them: those that its own registry reports for
     /// all platforms, and those of a mirror with `trust_all_hashes`.
-    pub(crate) trusted: Vec<PackageHash>,
+    pub trusted: Vec<PackageHash>,
 }
 
 /// What authenticates a package, from weakest to strongest.

@@ -6,19 +6,20 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::address::PackageId;
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use crate::fs;
-use crate::fs::DiskError;
-use crate::hash::{HashScheme, PackageHash};
+use provender_foundation::address::PackageId;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::fs;
+use provender_foundation::fs::DiskError;
+use provender_foundation::hash::{HashScheme, PackageHash};
 
-use crate::archive::{hash_directory, is_plugin_name};
+use provender_foundation::archive::{hash_directory, is_plugin_name};
+
 use crate::package::verified::LockMatch;
 
 /// An unpacked package that contains its plugin and whose hash is known. Only
 /// [`UnpackedPackage::open`] creates one.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct UnpackedPackage {
+pub struct UnpackedPackage {
     id: PackageId,
     path: PathBuf,
     h1: PackageHash,
@@ -27,7 +28,7 @@ pub(crate) struct UnpackedPackage {
 impl UnpackedPackage {
     /// Accepts the directory `path` for package `id` if it contains the plugin. Blocks, and reads
     /// all files.
-    pub(crate) fn open(id: PackageId, path: PathBuf) -> Result<Self, Diagnostic> {
+    pub fn open(id: PackageId, path: PathBuf) -> Result<Self, Diagnostic> {
         if find_plugin(&path, id.addr.ty())?.is_none() {
             let dir = path.user_display();
             let ty = id.addr.ty();
@@ -50,13 +51,13 @@ impl UnpackedPackage {
         &self.path
     }
 
-    pub(crate) fn h1(&self) -> &PackageHash {
+    pub fn h1(&self) -> &PackageHash {
         &self.h1
     }
 
     /// Compares the directory with the hashes that a lock file holds for this version. `zh:` hashes
     /// are hashes of archives. They are ignored.
-    pub(crate) fn matches_any(&self, locked: &[PackageHash]) -> LockMatch {
+    pub fn matches_any(&self, locked: &[PackageHash]) -> LockMatch {
         if locked.contains(&self.h1) {
             return LockMatch::Matches;
         }

@@ -3,13 +3,16 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
-use crate::address::PackageId;
-use crate::fs::RootedPath;
-use crate::hash::{HashScheme, PackageHash, Sha256Digest};
+use provender_foundation::address::PackageId;
+use provender_foundation::fs::RootedPath;
+use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
 
-use crate::archive::{ArchiveError, PackageContents, StreamedContents, hash_zip, inspect, unpack};
+use provender_foundation::archive::{
+    ArchiveError, PackageContents, StreamedContents, hash_zip, inspect, unpack,
+};
+use provender_protocols::signature::Verdict;
+
 use crate::package::content_hashes::ContentHashes;
-use crate::signature::Verdict;
 
 /// An unchecked archive on disk. Its digest was computed during the download.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -39,7 +42,7 @@ pub struct VerifiedPackage {
 
 /// How a package compares with the hashes that a lock file has for it (facts/providers 3.12).
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum LockMatch {
+pub enum LockMatch {
     /// At least one hash matches.
     Matches,
     /// The lock file has no hash of a known scheme.
@@ -74,14 +77,14 @@ impl VerifiedPackage {
 
     /// The hashes of an archive that [`unpack`] would accept. [`inspect`]s the archive unless they
     /// are cached.
-    pub(crate) fn content_hashes_or_inspect(&self) -> Result<ContentHashes, ArchiveError> {
+    pub fn content_hashes_or_inspect(&self) -> Result<ContentHashes, ArchiveError> {
         match &self.content_hashes {
             Some(hashes) => Ok(hashes.clone()),
             None => Ok(ContentHashes::new(self.id().addr.ty(), &self.inspect()?)),
         }
     }
 
-    pub(crate) fn id(&self) -> &PackageId {
+    pub fn id(&self) -> &PackageId {
         &self.package.id
     }
 
@@ -89,21 +92,21 @@ impl VerifiedPackage {
         &self.package.path
     }
 
-    pub(crate) fn digest(&self) -> Sha256Digest {
+    pub fn digest(&self) -> Sha256Digest {
         self.package.digest
     }
 
     /// In bytes.
-    pub(crate) fn size(&self) -> u64 {
+    pub fn size(&self) -> u64 {
         self.package.size
     }
 
-    pub(crate) fn verdict(&self) -> &Verdict {
+    pub fn verdict(&self) -> &Verdict {
         &self.verdict
     }
 
     /// The known hashes of the archive: always `zh:`, and `h1:` once it has been computed.
-    pub(crate) fn hashes(&self) -> Vec<PackageHash> {
+    pub fn hashes(&self) -> Vec<PackageHash> {
         let zh = PackageHash::zh(self.digest());
         std::iter::once(zh).chain(self.h1_zip.get().cloned()).collect()
     }
@@ -115,7 +118,7 @@ impl VerifiedPackage {
 
     /// [`inspect`]s the archive, unless that was done during the download, and keeps its `h1:`
     /// hash.
-    pub(crate) fn inspect(&self) -> Result<PackageContents, ArchiveError> {
+    pub fn inspect(&self) -> Result<PackageContents, ArchiveError> {
         let contents = match &self.streamed {
             Some(streamed) => streamed.contents().clone(),
             None => inspect(self.path(), self.id().addr.ty())?,
@@ -142,7 +145,7 @@ impl VerifiedPackage {
     }
 
     /// Compares the archive with the hashes that a lock file has for this version.
-    pub(crate) fn matches_any(&self, locked: &[PackageHash]) -> Result<LockMatch, ArchiveError> {
+    pub fn matches_any(&self, locked: &[PackageHash]) -> Result<LockMatch, ArchiveError> {
         let zh = PackageHash::zh(self.digest());
         if locked.contains(&zh) {
             return Ok(LockMatch::Matches);

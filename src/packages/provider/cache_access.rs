@@ -3,11 +3,12 @@
 
 use std::sync::Arc;
 
-use crate::address::PackageId;
+use provender_foundation::address::PackageId;
+use provender_foundation::diagnostic::with_causes;
+use provender_foundation::fs::poll_until_ready;
+use provender_foundation::hash::Sha256Digest;
+
 use crate::cache::{CacheEntry, CacheError, PackageCache};
-use crate::diagnostic::with_causes;
-use crate::fs::poll_until_ready;
-use crate::hash::Sha256Digest;
 use crate::report::Reporter;
 
 /// Locks the entry of `digest`, the archive of package `id`, and waits while another process fills
@@ -29,9 +30,7 @@ pub(crate) async fn lock_entry(
 
 /// The result of work in the cache. If the cache's disk fails, this prints a warning and returns
 /// `None`, and the package is obtained without the cache. A read-only cache needs no warning.
-pub(crate) fn tolerate_cache_error<T>(
-    result: Result<T, CacheError>,
-) -> Result<Option<T>, CacheError> {
+pub fn tolerate_cache_error<T>(result: Result<T, CacheError>) -> Result<Option<T>, CacheError> {
     match result {
         Ok(value) => Ok(Some(value)),
         Err(CacheError::Disk(error)) if error.is_access_denied() => {
@@ -47,7 +46,7 @@ pub(crate) fn tolerate_cache_error<T>(
 }
 
 /// Warns that a cache is not used for a package.
-pub(crate) fn warn_cache_unusable(cache: &str, error: &dyn std::error::Error) {
+pub fn warn_cache_unusable(cache: &str, error: &dyn std::error::Error) {
     let text = with_causes(error);
     tracing::warn!("continuing without the {cache}: {text}");
 }

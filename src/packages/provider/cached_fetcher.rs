@@ -3,11 +3,12 @@
 
 use std::sync::Arc;
 
-use crate::address::PackageId;
+use provender_foundation::address::PackageId;
+use provender_foundation::fs;
+use provender_foundation::fs::{RootedPath, TempFile, run_blocking};
+use provender_foundation::hash::Sha256Digest;
+
 use crate::cache::{CacheEntry, CacheError, PackageCache};
-use crate::fs;
-use crate::fs::{RootedPath, TempFile, run_blocking};
-use crate::hash::Sha256Digest;
 use crate::package::{PublishedHashes, TrustSource, VerifiedPackage};
 use crate::provider::cache_access::{lock_entry, tolerate_cache_error, warn_cache_unusable};
 use crate::provider::error::PackageError;
@@ -19,21 +20,21 @@ use crate::provider::streaming_unpack::UnpackMode;
 
 /// Gets verified packages of one source, from the package cache if possible.
 #[derive(Clone, Copy)]
-pub(crate) struct CachedFetcher<'a> {
-    pub(crate) source: &'a dyn PackageSource,
-    pub(crate) fetcher: &'a ProviderFetcher<'a>,
-    pub(crate) unpack_mode: UnpackMode,
+pub struct CachedFetcher<'a> {
+    pub source: &'a dyn PackageSource,
+    pub fetcher: &'a ProviderFetcher<'a>,
+    pub unpack_mode: UnpackMode,
 }
 
 /// A verified package and the location of its bytes.
-pub(crate) struct AcquiredPackage {
-    pub(crate) package: VerifiedPackage,
-    pub(crate) published: PublishedHashes,
+pub struct AcquiredPackage {
+    pub package: VerifiedPackage,
+    pub published: PublishedHashes,
     /// The download; `None` if the archive was already cached. Removed unless the cache takes it.
-    pub(crate) file: Option<TempFile>,
+    pub file: Option<TempFile>,
     /// `None` if the cache is not used.
-    pub(crate) entry: Option<Arc<CacheEntry>>,
-    pub(crate) trust: SourceTrust,
+    pub entry: Option<Arc<CacheEntry>>,
+    pub trust: SourceTrust,
 }
 
 impl AcquiredPackage {
@@ -55,7 +56,7 @@ impl AcquiredPackage {
 impl CachedFetcher<'_> {
     /// Archives in the cache that may be the package. Empty if the package is not locked, or if the
     /// cache is shared.
-    pub(crate) async fn cached_digests(
+    pub async fn cached_digests(
         &self,
         id: &PackageId,
         locked_hashes: LockedHashes<'_>,
@@ -75,7 +76,7 @@ impl CachedFetcher<'_> {
 
     /// The package from the cache, if it matches a locked hash and the source accepts its cached
     /// verdict.
-    pub(crate) async fn lookup(
+    pub async fn lookup(
         &self,
         id: &PackageId,
         locked_hashes: LockedHashes<'_>,
@@ -128,7 +129,7 @@ impl CachedFetcher<'_> {
     /// Obtains the announced package from the cache or by download, and verifies it against the
     /// source's checksums. Without a usable cache, and for packages from the repository, the file
     /// is a temporary one beside `target`.
-    pub(crate) async fn fetch(
+    pub async fn fetch(
         &self,
         meta: &PackageMeta,
         target: &RootedPath,

@@ -1,16 +1,17 @@
 //! The errors for a provider package that callers distinguish.
 
-use crate::archive::{ArchiveError, DirectoryHashError};
+use provender_foundation::archive::{ArchiveError, DirectoryHashError};
+use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
+use provender_foundation::fs::DiskError;
+use provender_protocols::http::HttpError;
+
 use crate::cache::CacheError;
-use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
-use crate::fs::DiskError;
-use crate::http::HttpError;
 use crate::package::AuthenticationError;
 use crate::provider::source::SourceError;
 
 /// Why a provider package could not be obtained, verified or stored.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum PackageError {
+pub enum PackageError {
     #[error(transparent)]
     Source(#[from] SourceError),
     #[error("cannot download the package")]
@@ -52,7 +53,7 @@ impl PackageError {
 
     /// Whether the package or its source is at fault, so that everyone who needs it on this machine
     /// would fail too.
-    pub(crate) fn is_package_error(&self) -> bool {
+    pub fn is_package_error(&self) -> bool {
         let is_local = matches!(
             self,
             Self::Archive(ArchiveError::Write { .. })

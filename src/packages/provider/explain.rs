@@ -5,82 +5,83 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
-use crate::address::{Hostname, PackageId, Platform, ProviderAddr, ProviderRequest};
-use crate::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::address::{Hostname, PackageId, Platform, ProviderAddr, ProviderRequest};
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::secret::RedactedUrl;
+use provender_foundation::version::Version;
+use provender_protocols::registry::{DiscoveryClient, ServiceId};
+
 use crate::provider::release_policy::ReleasePolicy;
 use crate::provider::source::{ChainedSource, PackageSource, SourceChain};
 use crate::provider::version_selection::{VersionCandidates, versions_error};
-use crate::registry::{DiscoveryClient, ServiceId};
 use crate::report::package_error;
-use crate::secret::RedactedUrl;
-use crate::version::Version;
 
 /// The provider and platform to explain.
 #[derive(Debug)]
-pub(crate) struct ExplainRequest {
+pub struct ExplainRequest {
     /// The provider and its version constraints.
-    pub(crate) request: ProviderRequest,
-    pub(crate) platform: Platform,
-    pub(crate) policy: Arc<ReleasePolicy>,
+    pub request: ProviderRequest,
+    pub platform: Platform,
+    pub policy: Arc<ReleasePolicy>,
     /// The plugin's directory, if `dev_overrides` sets one.
-    pub(crate) dev_override: Option<PathBuf>,
+    pub dev_override: Option<PathBuf>,
 }
 
 /// The version and the installation method that an installation would use.
 #[derive(Debug, Serialize)]
-pub(crate) struct Explanation {
+pub struct Explanation {
     #[serde(rename = "address")]
-    pub(crate) addr: ProviderAddr,
+    pub addr: ProviderAddr,
     /// The plugin's directory, if `dev_overrides` sets one. Nothing is installed then.
-    pub(crate) dev_override: Option<PathBuf>,
+    pub dev_override: Option<PathBuf>,
     /// All installation methods, in the order in which they are tried.
-    pub(crate) methods: Vec<ExplainedMethod>,
+    pub methods: Vec<ExplainedMethod>,
     /// The version that would be selected without a lock file.
-    pub(crate) version: Option<Version>,
+    pub version: Option<Version>,
     /// Why no package was found.
     #[serde(skip)]
-    pub(crate) error: Option<Diagnostic>,
+    pub error: Option<Diagnostic>,
 }
 
 /// An installation method and the result of querying it.
 #[derive(Debug, Serialize)]
-pub(crate) struct ExplainedMethod {
+pub struct ExplainedMethod {
     /// Description of the method, with file and line if it is configured.
     #[serde(rename = "method")]
-    pub(crate) name: String,
+    pub name: String,
     /// Whether the method applies to this provider.
     #[serde(rename = "queried")]
-    pub(crate) is_applicable: bool,
+    pub is_applicable: bool,
     /// Why the method applies or not.
-    pub(crate) reason: String,
+    pub reason: String,
     /// `None` if the method does not apply or failed.
     #[serde(rename = "versions")]
-    pub(crate) version_count: Option<usize>,
+    pub version_count: Option<usize>,
     /// Why the method lists no versions.
-    pub(crate) failure: Option<String>,
+    pub failure: Option<String>,
     /// Location of the selected version's package, if it would come from here.
-    pub(crate) package_location: Option<String>,
+    pub package_location: Option<String>,
     /// Whether `terraform` and `tofu` would fail here, because the method lacks the selected
     /// version.
-    pub(crate) fails_in_tools: bool,
+    pub fails_in_tools: bool,
 }
 
 /// The result of service discovery for a host.
 #[derive(Debug, Default, Serialize)]
-pub(crate) struct ExplainedHost {
+pub struct ExplainedHost {
     /// Every URL requested for the discovery document, including redirects; empty if no request was
     /// made.
     #[serde(rename = "discovery")]
-    pub(crate) redirect_chain: Vec<RedactedUrl>,
+    pub redirect_chain: Vec<RedactedUrl>,
     /// The URL of the provider registry.
-    pub(crate) registry: Option<RedactedUrl>,
+    pub registry: Option<RedactedUrl>,
     /// Why there is no registry.
-    pub(crate) failure: Option<String>,
+    pub failure: Option<String>,
 }
 
 /// Queries every method that applies to the provider. Unlike in an installation, a method that
 /// fails is reported, and the rest are still queried.
-pub(crate) async fn explain(chain: &SourceChain, request: &ExplainRequest) -> Explanation {
+pub async fn explain(chain: &SourceChain, request: &ExplainRequest) -> Explanation {
     let addr = &request.request.addr;
     let mut methods = Vec::new();
     for chained in chain.sources() {
@@ -183,7 +184,7 @@ async fn find_serving_method(
 }
 
 /// Runs service discovery for `host`. A failure is part of the result.
-pub(crate) async fn explain_host(discovery: &DiscoveryClient, host: &Hostname) -> ExplainedHost {
+pub async fn explain_host(discovery: &DiscoveryClient, host: &Hostname) -> ExplainedHost {
     let mut explained = ExplainedHost::default();
     match discovery.services(host).await {
         Err(error) => explained.failure = Some(with_causes(&error)),

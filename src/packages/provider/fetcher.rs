@@ -7,14 +7,18 @@ use std::sync::{Arc, OnceLock};
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 
-use crate::address::{PackageId, ProviderAddr};
-use crate::cache::{CacheError, PackageCache};
-use crate::diagnostic::{ExitCode, with_causes};
-use crate::fs::{DiskError, RootedPath, TempFile, copy_hashed_to, poll_until_ready, run_blocking};
-use crate::http::{
+use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::diagnostic::{ExitCode, with_causes};
+use provender_foundation::fs::{
+    DiskError, RootedPath, TempFile, copy_hashed_to, poll_until_ready, run_blocking,
+};
+use provender_protocols::http::{
     Client, DownloadProgress, DownloadPurpose, DownloadRequest, RangeSource, RetryPolicy,
     SpecifiedBy,
 };
+use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement, Verdict};
+
+use crate::cache::{CacheError, PackageCache};
 use crate::package::{
     CheckLevel, FetchedPackage, IntactArchive, PackageExpectation, PublishedHashes,
     VerifiedPackage, authenticate, authenticate_with_h1,
@@ -26,7 +30,6 @@ use crate::provider::seen_signers::SeenSigners;
 use crate::provider::source::{PackageLocation, PackageMeta, SourceError};
 use crate::provider::streaming_unpack::{StreamingUnpack, UnpackMode};
 use crate::report::Reporter;
-use crate::signature::{ExpiredKeyPolicy, GpgEnforcement, Verdict};
 
 /// No provider package comes near this size. A server that sends more is hostile.
 const MAX_PACKAGE_BYTES: u64 = 8 << 30;
@@ -88,9 +91,9 @@ impl PackageSizes {
 }
 
 /// A verified package whose file is removed unless a store takes it.
-pub(crate) struct VerifiedDownload {
-    pub(crate) package: VerifiedPackage,
-    pub(crate) file: TempFile,
+pub struct VerifiedDownload {
+    pub package: VerifiedPackage,
+    pub file: TempFile,
 }
 
 impl ProviderFetcher<'_> {
@@ -99,7 +102,7 @@ impl ProviderFetcher<'_> {
     ///
     /// The cache may contain packages that only this machine can download, and a registry can name
     /// them by digest. So if others will get the package, its server has to send the end of it.
-    pub(crate) async fn fetch(
+    pub async fn fetch(
         &self,
         meta: &PackageMeta,
         target: &RootedPath,
@@ -191,12 +194,12 @@ impl ProviderFetcher<'_> {
     }
 
     /// The size of the package or, if that is unknown, the last size seen for the same provider.
-    pub(crate) fn estimated_size(&self, meta: &PackageMeta) -> u64 {
+    pub fn estimated_size(&self, meta: &PackageMeta) -> u64 {
         meta.size.or_else(|| self.sizes.last(&meta.id.addr)).unwrap_or_default()
     }
 
     /// The size of the package, if its source or its server announces it.
-    pub(crate) async fn announced_size(&self, meta: &PackageMeta) -> Option<u64> {
+    pub async fn announced_size(&self, meta: &PackageMeta) -> Option<u64> {
         let (None, PackageLocation::Url(url)) = (meta.size, &meta.location) else {
             return meta.size;
         };
@@ -208,19 +211,12 @@ impl ProviderFetcher<'_> {
         })
     }
 
-    pub(crate) fn enforce_signature_policy(
-        &self,
-        package: &VerifiedPackage,
-    ) -> Result<(), PackageError> {
+    pub fn enforce_signature_policy(&self, package: &VerifiedPackage) -> Result<(), PackageError> {
         self.enforce_verdict(package.id(), package.verdict())
     }
 
     /// Rejects a verdict that is not good enough, and warns about expired keys.
-    pub(crate) fn enforce_verdict(
-        &self,
-        id: &PackageId,
-        verdict: &Verdict,
-    ) -> Result<(), PackageError> {
+    pub fn enforce_verdict(&self, id: &PackageId, verdict: &Verdict) -> Result<(), PackageError> {
         self.validate_verdict(verdict)?;
 
         if let Verdict::Signed { key_id, expired: true } = verdict
@@ -299,11 +295,7 @@ impl ProviderFetcher<'_> {
     }
 
     /// The published hashes that may be locked with a verified package. Also records the signer.
-    pub(crate) fn lockable_hashes(
-        &self,
-        id: &PackageId,
-        published: PublishedHashes,
-    ) -> PublishedHashes {
+    pub fn lockable_hashes(&self, id: &PackageId, published: PublishedHashes) -> PublishedHashes {
         self.signers.record(&id.addr, &published.trust_source);
         match self.enforcement {
             GpgEnforcement::Lenient => published,
@@ -312,7 +304,7 @@ impl ProviderFetcher<'_> {
     }
 
     /// Whether a verdict meets the policies for signatures and expired keys.
-    pub(crate) fn accepts(&self, verdict: &Verdict) -> bool {
+    pub fn accepts(&self, verdict: &Verdict) -> bool {
         self.validate_verdict(verdict).is_ok()
     }
 
@@ -369,10 +361,7 @@ impl ProviderFetcher<'_> {
 
 /// Creates a file beside `target` for the package, or continues the partial file of an earlier run,
 /// if the digest is known.
-pub(crate) fn open_download_file(
-    meta: &PackageMeta,
-    target: &RootedPath,
-) -> Result<TempFile, DiskError> {
+pub fn open_download_file(meta: &PackageMeta, target: &RootedPath) -> Result<TempFile, DiskError> {
     match (&meta.location, meta.announced_digest()) {
         (PackageLocation::Url(_), Some(digest)) => TempFile::resume_beside(target, digest),
         _ => TempFile::create_beside(target),
@@ -381,7 +370,7 @@ pub(crate) fn open_download_file(
 
 /// Like [`open_download_file`], but waits while another process downloads the same package to the
 /// same path.
-pub(crate) async fn claim_download_file(
+pub async fn claim_download_file(
     meta: &PackageMeta,
     target: &RootedPath,
     reporter: &dyn Reporter,

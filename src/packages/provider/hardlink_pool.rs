@@ -8,13 +8,13 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use crate::address::PackageId;
-use crate::hash::PackageHash;
+use provender_foundation::address::PackageId;
+use provender_foundation::hash::PackageHash;
 
 /// The packages that were installed for the root modules of a repository, each with its hash and
 /// directory. Clones share them.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct HardlinkPool(Arc<Mutex<BTreeMap<PackageId, (PackageHash, PathBuf)>>>);
+pub struct HardlinkPool(Arc<Mutex<BTreeMap<PackageId, (PackageHash, PathBuf)>>>);
 
 impl HardlinkPool {
     /// The directory with these files, if another root module has them.

@@ -1,7 +1,8 @@
 //! Checks a package against its hashes in the lock file (facts/providers 3.12).
 
-use crate::diagnostic::{ExitCode, hint};
-use crate::hash::{HashScheme, PackageHash};
+use provender_foundation::diagnostic::{ExitCode, hint};
+use provender_foundation::hash::{HashScheme, PackageHash};
+
 use crate::package::LockMatch;
 use crate::provider::error::PackageError;
 
@@ -18,7 +19,7 @@ pub enum LockMode {
 
 /// The hashes that the lock file requires of a package.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum LockedHashes<'l> {
+pub enum LockedHashes<'l> {
     /// Nothing is locked; any verified package is accepted.
     Unlocked,
     /// One of these has to match, if any has a known scheme (facts/providers 3.12).
@@ -29,7 +30,7 @@ pub(crate) enum LockedHashes<'l> {
 
 impl<'l> LockedHashes<'l> {
     /// The locked hashes, if the package is locked.
-    pub(crate) fn hashes(self) -> Option<&'l [PackageHash]> {
+    pub fn hashes(self) -> Option<&'l [PackageHash]> {
         match self {
             Self::Unlocked => None,
             Self::Locked(locked) | Self::Required(locked) => Some(locked),
@@ -38,7 +39,7 @@ impl<'l> LockedHashes<'l> {
 
     /// Fails if a package does not match the lock file. `lock_match` is the result of comparing it,
     /// `hashes` are the hashes of its archive, and `h1` is the hash of its directory.
-    pub(crate) fn check(
+    pub fn check(
         self,
         lock_match: LockMatch,
         hashes: &[PackageHash],

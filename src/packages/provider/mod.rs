@@ -27,39 +27,37 @@ mod streaming_unpack;
 mod version_selection;
 mod versions;
 
-pub(crate) use cache_access::{tolerate_cache_error, warn_cache_unusable};
-pub(crate) use cached_fetcher::{AcquiredPackage, CachedFetcher};
-pub(crate) use error::PackageError;
-pub(crate) use explain::{
+pub use cache_access::{tolerate_cache_error, warn_cache_unusable};
+pub use cached_fetcher::{AcquiredPackage, CachedFetcher};
+pub use error::PackageError;
+pub use explain::{
     ExplainRequest, ExplainedHost, ExplainedMethod, Explanation, explain, explain_host,
 };
-pub use fetcher::{PackageSizes, ProviderFetcher, SignaturePolicy};
-pub(crate) use fetcher::{VerifiedDownload, claim_download_file, open_download_file};
-pub(crate) use hardlink_pool::HardlinkPool;
-pub use locked_hashes::LockMode;
-pub(crate) use locked_hashes::LockedHashes;
-pub(crate) use plugin_cache::{PluginCache, PluginCacheLock, UnlockedEntryPolicy};
-pub(crate) use providers_dir::{HardLinks, ProvidersDir, StagedPackage};
-pub(crate) use release_policy::ReleasePolicy;
-pub(crate) use requirement::{ProviderRequirement, VersionLimit};
-pub(crate) use resolution::{
+pub use fetcher::{
+    PackageSizes, ProviderFetcher, SignaturePolicy, VerifiedDownload, claim_download_file,
+    open_download_file,
+};
+pub use hardlink_pool::HardlinkPool;
+pub use locked_hashes::{LockMode, LockedHashes};
+pub use plugin_cache::{PluginCache, PluginCacheLock, UnlockedEntryPolicy};
+pub use providers_dir::{HardLinks, ProvidersDir, StagedPackage};
+pub use release_policy::ReleasePolicy;
+pub use requirement::{ProviderRequirement, VersionLimit};
+pub use resolution::{
     MissingPlatformPolicy, PlatformChoice, Resolution, RetainedVersions, resolve,
 };
-pub(crate) use scheduler::{Prepared, WorkerSlot, run_largest_first};
-pub use seen_signers::SeenSigners;
-pub(crate) use seen_signers::{add_for_new_providers, add_signers, today};
+pub use scheduler::{Prepared, WorkerSlot, run_largest_first};
+pub use seen_signers::{SeenSigners, add_for_new_providers, add_signers, today};
 pub use source::{
-    AcceptedLayouts, ChainedSource, FilesystemMirrorSource, HashTrust, NetworkMirrorSource,
-    OfflineSource, OriginPolicy, OriginSource, PackageLocation, PackageSource, SourceChain,
-    SourceError, SourceFilter, SourceTrust,
+    AcceptedLayouts, ChainedSource, ExpectedChecksums, FilesystemMirrorSource, HashTrust,
+    MirrorUse, NetworkMirrorSource, OfflineSource, OriginPolicy, OriginSource, PackageLocation,
+    PackageMeta, PackageSource, ReleaseChecksums, SourceChain, SourceError, SourceFilter,
+    SourceTrust, StoredArchive, find_packages,
 };
-pub(crate) use source::{
-    ExpectedChecksums, MirrorUse, OciMirrorSource, PackageMeta, PolicySource, ReleaseChecksums,
-    StoredArchive, find_packages,
-};
-pub(crate) use streaming_unpack::UnpackMode;
-pub(crate) use version_selection::{
+pub(crate) use source::{OciMirrorSource, PolicySource};
+pub use streaming_unpack::UnpackMode;
+pub(crate) use version_selection::with_min_age_hint;
+pub use version_selection::{
     VersionCandidates, VersionChoice, VersionSelection, select_latest, versions_error,
-    with_min_age_hint,
 };
-pub(crate) use versions::{list_versions, report_registry_warnings};
+pub use versions::{list_versions, report_registry_warnings};

@@ -15,16 +15,17 @@
 
 use std::path::Path;
 
-use crate::address::{PackageId, Tool};
+use provender_foundation::address::{PackageId, Tool};
+use provender_foundation::fs::{FcntlLock, RootedPath};
+use provender_foundation::hash::PackageHash;
+
 use crate::cache::{CacheError, LinkMode, PackageCache, fingerprint_new_dir};
-use crate::fs::{FcntlLock, RootedPath};
-use crate::hash::PackageHash;
 use crate::package::find_plugin;
 use crate::provider::providers_dir::{ProvidersDir, StagedPackage, copy_verified};
 
 /// How to treat an entry if the lock file has no hash to check it with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum UnlockedEntryPolicy {
+pub enum UnlockedEntryPolicy {
     /// Do not use it.
     Reject,
     /// Use it as it is (`plugin_cache_may_break_dependency_lock_file`).
@@ -41,7 +42,7 @@ pub struct PluginCache {
 
 /// The lock of an entry.
 #[derive(Debug)]
-pub(crate) struct PluginCacheLock {
+pub struct PluginCacheLock {
     /// `None` for `terraform`, which does not lock entries, and if this user cannot write the lock
     /// file.
     _lock: Option<FcntlLock>,
@@ -54,13 +55,13 @@ impl PluginCache {
     }
 
     /// How to treat an entry if the lock file has no hash for it.
-    pub(crate) fn unlocked_policy(&self) -> UnlockedEntryPolicy {
+    pub fn unlocked_policy(&self) -> UnlockedEntryPolicy {
         self.unlocked_policy
     }
 
     /// The `h1:` hash of the entry of package `id`; `None` if it is missing or cannot be read. Its
     /// files are not read if `cache` remembers them.
-    pub(crate) fn hash(&self, id: &PackageId, cache: Option<&PackageCache>) -> Option<PackageHash> {
+    pub fn hash(&self, id: &PackageId, cache: Option<&PackageCache>) -> Option<PackageHash> {
         self.entries.hash(id, cache).unwrap_or_else(|error| {
             tracing::info!("skipping an entry of the plugin cache: {error}");
             None
@@ -69,20 +70,21 @@ impl PluginCache {
 
     /// Whether the entry of package `id` contains a plugin. `terraform` and `tofu` ignore entries
     /// without one.
-    pub(crate) fn has_plugin(&self, id: &PackageId) -> bool {
+    pub fn has_plugin(&self, id: &PackageId) -> bool {
         find_plugin(self.entries.dir(id).unchecked(), id.addr.ty())
             .is_ok_and(|plugin| plugin.is_some())
     }
 
     /// Locks the entry of package `id`, which need not exist, in the same way as the tool that owns
     /// the plugin cache; `None` if another process holds the lock.
-    pub(crate) fn try_lock(&self, id: &PackageId) -> Result<Option<PluginCacheLock>, CacheError> {
+    pub fn try_lock(&self, id: &PackageId) -> Result<Option<PluginCacheLock>, CacheError> {
         if self.tool == Tool::Terraform {
             return Ok(Some(PluginCacheLock { _lock: None }));
         }
 
         let path = self.lock_path(id);
-        let created = path.parent_dir().map_or(Ok(()), |dir| crate::fs::create_dir_all(&dir));
+        let created =
+            path.parent_dir().map_or(Ok(()), |dir| provender_foundation::fs::create_dir_all(&dir));
         match created.and_then(|()| FcntlLock::try_exclusive(&path)) {
             Err(error) if error.is_access_denied() => Ok(Some(PluginCacheLock { _lock: None })),
             lock => Ok(lock?.map(|lock| PluginCacheLock { _lock: Some(lock) })),
@@ -93,7 +95,7 @@ impl PluginCache {
     /// caller must hold the lock of the entry. `cache` will remember the files.
     ///
     /// After a failure, the entry is unchanged.
-    pub(crate) fn insert(
+    pub fn insert(
         &self,
         id: &PackageId,
         package: &StagedPackage,
@@ -126,7 +128,7 @@ impl PluginCache {
     /// Creates a link to the entry of package `id` in `providers_dir`, or a copy if links are not
     /// possible. Replaces the installed package, unless it already is such a link. `h1` is the hash
     /// of the entry.
-    pub(crate) fn link(
+    pub fn link(
         &self,
         id: &PackageId,
         h1: &PackageHash,
@@ -137,7 +139,7 @@ impl PluginCache {
 
         // After a failure, `ProvidersDir::make_executable` replaces the link with a copy.
         if let Some(plugin) = self.entries.non_executable_plugin(id)
-            && let Err(error) = crate::fs::make_executable(&plugin)
+            && let Err(error) = provender_foundation::fs::make_executable(&plugin)
         {
             tracing::info!("{error}: {}", error.source);
         }
@@ -146,7 +148,7 @@ impl PluginCache {
             return Ok(());
         }
 
-        if let Err(error) = crate::fs::link_dir(entry.unchecked(), &target) {
+        if let Err(error) = provender_foundation::fs::link_dir(entry.unchecked(), &target) {
             let cause = &error.source;
             tracing::info!("{error} ({cause}): copying {id} instead");
             let staged = providers_dir.create_staging_dir(id)?;
@@ -166,7 +168,10 @@ impl PluginCache {
 
 /// Whether both paths lead to the same directory.
 fn is_same_dir(one: &Path, other: &Path) -> bool {
-    match (crate::fs::canonicalize(one), crate::fs::canonicalize(other)) {
+    match (
+        provender_foundation::fs::canonicalize(one),
+        provender_foundation::fs::canonicalize(other),
+    ) {
         (Ok(one), Ok(other)) => one == other,
         _ => false,
     }

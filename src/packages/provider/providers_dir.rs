@@ -5,20 +5,21 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::address::{PackageId, ProviderAddr};
-use crate::archive::hash_directory;
+use provender_configuration::lockfile::Locks;
+use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::archive::hash_directory;
+use provender_foundation::fs;
+use provender_foundation::fs::{CopyOptions, DiskError, RootedPath, TempDir};
+use provender_foundation::hash::PackageHash;
+
 use crate::cache::{CacheEntry, CacheError, CachedPackage, LinkMode, PackageCache};
-use crate::fs;
-use crate::fs::{CopyOptions, DiskError, RootedPath, TempDir};
-use crate::hash::PackageHash;
-use crate::lockfile::Locks;
 use crate::package::{UnpackedPackage, VerifiedPackage, find_plugin};
 use crate::provider::hardlink_pool::HardlinkPool;
 use crate::provider::providers_dir_scan::ProvidersDirScan;
 
 /// Stores packages as `HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/`.
 #[derive(Debug, Clone)]
-pub(crate) struct ProvidersDir {
+pub struct ProvidersDir {
     root: RootedPath,
     links: LinkPolicy,
     /// `None` if no file may be a hard link.
@@ -27,12 +28,12 @@ pub(crate) struct ProvidersDir {
 
 /// Which packages of a root module may be hard links, and to what.
 #[derive(Debug, Clone)]
-pub(crate) struct HardLinks {
-    pub(crate) mode: LinkMode,
-    pub(crate) pool: HardlinkPool,
+pub struct HardLinks {
+    pub mode: LinkMode,
+    pub pool: HardlinkPool,
     /// The hashes in a lock file that this run does not write. The tools unpack over any package
     /// whose `h1:` is missing there. `None` if this run locks all packages that it installs.
-    pub(crate) only_for: Option<Arc<BTreeSet<PackageHash>>>,
+    pub only_for: Option<Arc<BTreeSet<PackageHash>>>,
 }
 
 impl HardLinks {
@@ -54,7 +55,7 @@ enum LinkPolicy {
 /// A package that is ready to be moved into its providers directory. If it is dropped before
 /// [`StagedPackage::install`], nothing remains.
 #[derive(Debug)]
-pub(crate) struct StagedPackage {
+pub struct StagedPackage {
     providers_dir: ProvidersDir,
     id: PackageId,
     h1: PackageHash,
@@ -78,27 +79,23 @@ const STAGED_LINK_NAME: &str = "link";
 impl ProvidersDir {
     /// A providers directory whose packages are checked with a lock file. `root` need not
     /// exist.
-    pub(crate) fn new(root: RootedPath) -> Self {
+    pub fn new(root: RootedPath) -> Self {
         Self { root, links: LinkPolicy::Allow, hard_links: None }
     }
 
     /// Creates a filesystem mirror in `root`, which does not depend on other mirrors.
-    pub(crate) fn for_mirror(root: RootedPath) -> Self {
+    pub fn for_mirror(root: RootedPath) -> Self {
         Self { root, links: LinkPolicy::Copy, hard_links: None }
     }
 
     /// Allows hard links to the package cache and to other root modules.
     #[must_use]
-    pub(crate) fn with_hard_links(self, hard_links: HardLinks) -> Self {
+    pub fn with_hard_links(self, hard_links: HardLinks) -> Self {
         Self { hard_links: Some(hard_links), ..self }
     }
 
     /// Replaces the package `id` with a copy if it is a symlink to files with the hash `h1`. Blocks.
-    pub(crate) fn replace_symlink(
-        &self,
-        id: &PackageId,
-        h1: &PackageHash,
-    ) -> Result<(), CacheError> {
+    pub fn replace_symlink(&self, id: &PackageId, h1: &PackageHash) -> Result<(), CacheError> {
         let dir = self.dir(id);
         if dir.unchecked().is_symlink() {
             let staged = self.create_staging_dir(id)?;
@@ -110,7 +107,7 @@ impl ProvidersDir {
     }
 
     /// The directory of package `id`, which need not exist.
-    pub(crate) fn dir(&self, id: &PackageId) -> RootedPath {
+    pub fn dir(&self, id: &PackageId) -> RootedPath {
         self.provider_dir(&id.addr).join(id.version.to_string()).join(id.platform.to_string())
     }
 
@@ -120,7 +117,7 @@ impl ProvidersDir {
 
     /// Replaces the hard links of every package whose hash is not in `locks`, because the tools
     /// would unpack over them. Blocks.
-    pub(crate) fn break_unlocked_links(
+    pub fn break_unlocked_links(
         &self,
         locks: &Locks,
         cache: Option<&PackageCache>,
@@ -147,7 +144,7 @@ impl ProvidersDir {
     }
 
     /// The providers that have a directory here, even an empty one. Blocks.
-    pub(crate) fn providers(&self) -> Result<BTreeSet<ProviderAddr>, DiskError> {
+    pub fn providers(&self) -> Result<BTreeSet<ProviderAddr>, DiskError> {
         if !self.root.checked_exists()? {
             return Ok(BTreeSet::new());
         }
@@ -156,16 +153,14 @@ impl ProvidersDir {
     }
 
     /// Whether any package of the provider may be installed.
-    pub(crate) fn may_contain(&self, addr: &ProviderAddr) -> bool {
+    pub fn may_contain(&self, addr: &ProviderAddr) -> bool {
         self.provider_dir(addr).checked_exists().unwrap_or(true)
     }
 
     /// Other paths from which `terraform` and `tofu` may run a package. A path with an equivalent
     /// name is returned with its package, and a path with an invalid name with `None`. For
     /// example, Terraform reads `XN--a-` as `a`. Blocks.
-    pub(crate) fn find_ambiguous_dirs(
-        &self,
-    ) -> Result<Vec<(Option<PackageId>, RootedPath)>, DiskError> {
+    pub fn find_ambiguous_dirs(&self) -> Result<Vec<(Option<PackageId>, RootedPath)>, DiskError> {
         if !self.root.unchecked().is_dir() {
             return Ok(Vec::new());
         }
@@ -185,7 +180,7 @@ impl ProvidersDir {
     }
 
     /// Removes the directories that [`Self::find_ambiguous_dirs`] finds. Blocks.
-    pub(crate) fn remove_ambiguous_dirs(&self) -> Result<(), DiskError> {
+    pub fn remove_ambiguous_dirs(&self) -> Result<(), DiskError> {
         let ambiguous = self.find_ambiguous_dirs()?;
         ambiguous.iter().try_for_each(|(_, dir)| fs::remove_dir_all(dir))
     }
@@ -197,7 +192,7 @@ impl ProvidersDir {
 
     /// The plugin of package `id`, if it has no executable bit. Hashes do not cover that bit, and
     /// CI caches often lose it. Blocks.
-    pub(crate) fn non_executable_plugin(&self, id: &PackageId) -> Option<RootedPath> {
+    pub fn non_executable_plugin(&self, id: &PackageId) -> Option<RootedPath> {
         let dir = self.dir(id);
         let plugin = find_plugin(dir.unchecked(), id.addr.ty()).ok()??;
         let lacks_bit = fs::is_executable(&plugin).is_ok_and(|is_executable| !is_executable);
@@ -206,7 +201,7 @@ impl ProvidersDir {
 
     /// Gives the plugin of package `id` its executable bit. If it belongs to another user or is
     /// behind a link (promise 2), a copy replaces the package. Blocks.
-    pub(crate) fn make_executable(&self, id: &PackageId) -> Result<(), CacheError> {
+    pub fn make_executable(&self, id: &PackageId) -> Result<(), CacheError> {
         let Some(plugin) = self.non_executable_plugin(id) else {
             return Ok(());
         };
@@ -225,7 +220,7 @@ impl ProvidersDir {
 
     /// The `h1:` of the installed directory; `None` if it does not exist. Its files are not read if
     /// `cache` remembers them.
-    pub(crate) fn hash(
+    pub fn hash(
         &self,
         id: &PackageId,
         cache: Option<&PackageCache>,
@@ -240,7 +235,7 @@ impl ProvidersDir {
     }
 
     /// Unpacks a verified package next to its destination. Blocks, so call it on the blocking pool.
-    pub(crate) fn stage(&self, package: &VerifiedPackage) -> Result<StagedPackage, CacheError> {
+    pub fn stage(&self, package: &VerifiedPackage) -> Result<StagedPackage, CacheError> {
         let staged = self.create_staging_dir(package.id())?;
         let h1 = package.unpack(staged.path())?.h1_directory;
         Ok(self.staged_package(package.id(), h1, StagedContent::Staged(staged)))
@@ -250,10 +245,7 @@ impl ProvidersDir {
     /// packages, this creates a link to its directory, as `terraform` and `tofu` do
     /// (facts/providers 6.6). Otherwise, or if links are not possible, it copies the package.
     /// Blocks.
-    pub(crate) fn stage_unpacked(
-        &self,
-        package: &UnpackedPackage,
-    ) -> Result<StagedPackage, CacheError> {
+    pub fn stage_unpacked(&self, package: &UnpackedPackage) -> Result<StagedPackage, CacheError> {
         let staged = self.create_staging_dir(package.id())?;
         let h1 = package.h1().clone();
 
@@ -273,7 +265,7 @@ impl ProvidersDir {
 
     /// Prepares the files of a package in the cache, or unpacks the package if `entry` has no files
     /// for it. Blocks.
-    pub(crate) fn stage_cached(
+    pub fn stage_cached(
         &self,
         package: &VerifiedPackage,
         cached: CachedPackage,
@@ -323,13 +315,13 @@ impl StagedPackage {
         Ok(())
     }
 
-    pub(crate) fn h1(&self) -> &PackageHash {
+    pub fn h1(&self) -> &PackageHash {
         &self.h1
     }
 
     /// Installs the package, in place of an older one. A link is replaced, never followed, since it
     /// may point to a cache that other root modules use. Blocks.
-    pub(crate) fn install(self) -> Result<(), CacheError> {
+    pub fn install(self) -> Result<(), CacheError> {
         let target = self.providers_dir.dir(&self.id);
         let hard_links =
             self.providers_dir.hard_links.as_ref().filter(|links| links.allows(&self.h1));

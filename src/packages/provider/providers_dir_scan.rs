@@ -8,9 +8,11 @@ use std::collections::BTreeSet;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use crate::address::{Hostname, PackageId, Platform, ProviderAddr, parse_packed_name};
-use crate::fs::{DiskError, RootedPath, TargetKind, TreeEntry, dir_entries};
-use crate::version::Version;
+use provender_foundation::address::{
+    Hostname, PackageId, Platform, ProviderAddr, parse_packed_name,
+};
+use provender_foundation::fs::{DiskError, RootedPath, TargetKind, TreeEntry, dir_entries};
+use provender_foundation::version::Version;
 
 /// The directories that a mirror has beside its hosts. They hold no providers.
 const MIRROR_DIRS: [&str; 4] = ["archives", "catalogs", "git", "modules"];

@@ -7,17 +7,18 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use jiff::Timestamp;
 use parking_lot::{Mutex, MutexGuard};
 
-use crate::address::{Hostname, ProviderAddr};
-use crate::hash::{HashScheme, PackageHash};
+use provender_foundation::address::{Hostname, ProviderAddr};
+use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_foundation::settings::{AgeLimit, BlockedRelease, ReleaseRules};
+use provender_foundation::version::Version;
+
 use crate::provider::source::{PackageMeta, SourceError};
 use crate::report::Warnings;
-use crate::settings::{AgeLimit, BlockedRelease, ReleaseRules};
-use crate::version::Version;
 
 /// The rules for releases, and a record of the decisions made with them in this run.
 #[derive(Debug, Default)]
 pub struct ReleasePolicy {
-    pub(crate) rules: ReleaseRules,
+    pub rules: ReleaseRules,
     undated_hosts: Mutex<BTreeSet<Hostname>>,
     rejected: Mutex<BTreeSet<BlockedRelease>>,
     /// The versions that were old enough, and how old they had to be.
@@ -33,7 +34,7 @@ impl ReleasePolicy {
         Self::new(ReleaseRules::none())
     }
 
-    pub(crate) const fn new(rules: ReleaseRules) -> Self {
+    pub const fn new(rules: ReleaseRules) -> Self {
         Self {
             rules,
             undated_hosts: Mutex::new(BTreeSet::new()),
@@ -80,12 +81,7 @@ impl ReleasePolicy {
     }
 
     /// Records the hashes that a lock file has for a version.
-    pub(crate) fn record_locked(
-        &self,
-        addr: &ProviderAddr,
-        version: &Version,
-        hashes: &[PackageHash],
-    ) {
+    pub fn record_locked(&self, addr: &ProviderAddr, version: &Version, hashes: &[PackageHash]) {
         let mut locked = self.locked.lock();
         for hash in hashes {
             locked.entry((addr.clone(), version.clone())).or_default().insert(hash.clone());
@@ -95,7 +91,7 @@ impl ReleasePolicy {
     /// Fails if a package is too new, although its version is old enough or locked. `h1_hashes` are
     /// its `h1:` hashes, or empty before it is fetched. They identify a locked package if the lock
     /// files have no `zh:` hashes.
-    pub(crate) fn check_package(
+    pub fn check_package(
         &self,
         meta: &PackageMeta,
         h1_hashes: &[PackageHash],
@@ -135,7 +131,7 @@ impl ReleasePolicy {
     }
 
     /// Records denied versions that a registry offers, so that a mirror can store their status.
-    pub(crate) fn record_denied(&self, denied: impl Iterator<Item = Box<BlockedRelease>>) {
+    pub fn record_denied(&self, denied: impl Iterator<Item = Box<BlockedRelease>>) {
         denied.for_each(|denied| self.record_rejected(&denied));
     }
 
@@ -145,17 +141,17 @@ impl ReleasePolicy {
     }
 
     /// Turns off the warnings about skipped releases, for a command whose summary names them.
-    pub(crate) fn hide_warnings(&self) {
+    pub fn hide_warnings(&self) {
         self.hides_warnings.store(true, Ordering::Relaxed);
     }
 
     /// Whether version selection warns about the releases that it skips.
-    pub(crate) fn warnings(&self) -> Warnings {
+    pub fn warnings(&self) -> Warnings {
         if self.hides_warnings.load(Ordering::Relaxed) { Warnings::Hide } else { Warnings::Show }
     }
 
     /// The releases that were denied or too new so far.
-    pub(crate) fn rejected_releases(&self) -> BTreeSet<BlockedRelease> {
+    pub fn rejected_releases(&self) -> BTreeSet<BlockedRelease> {
         self.rejected.lock().clone()
     }
 

@@ -6,25 +6,26 @@ use std::sync::Arc;
 use futures_util::{StreamExt, stream};
 use tracing::Instrument;
 
-use crate::address::{PackageId, Platform, ProviderAddr};
-use crate::diagnostic::{Classify, Diagnostic, ExitCode, hint};
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
+use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, hint};
+use provender_foundation::settings::BlockedRelease;
+use provender_foundation::version::{Prereleases, Version};
+use provender_protocols::registry::{AvailableVersion, AvailableVersions};
+
 use crate::provider::requirement::ProviderRequirement;
 use crate::provider::source::PackageSource;
 use crate::provider::version_selection::{
     ChoiceError, VersionCandidates, VersionChoice, versions_error,
 };
 use crate::provider::versions::report_registry_warnings;
-use crate::registry::{AvailableVersion, AvailableVersions};
 use crate::report::{NAME_PLATFORMS_HINT, provider_span};
-use crate::settings::BlockedRelease;
-use crate::version::{Prereleases, Version};
 
 /// Versions by provider.
-pub(crate) type RetainedVersions = BTreeMap<ProviderAddr, BTreeSet<Version>>;
+pub type RetainedVersions = BTreeMap<ProviderAddr, BTreeSet<Version>>;
 
 /// The platforms for which to select packages.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum PlatformChoice {
+pub enum PlatformChoice {
     Listed(BTreeSet<Platform>),
     /// All platforms that the registry lists for a version.
     All,
@@ -32,7 +33,7 @@ pub(crate) enum PlatformChoice {
 
 /// How to treat a version that is not published for a requested platform.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum MissingPlatformPolicy {
+pub enum MissingPlatformPolicy {
     /// Reports a failure.
     Error,
     /// Skips the package and reports that.
@@ -41,21 +42,21 @@ pub(crate) enum MissingPlatformPolicy {
 
 /// The selected packages, and the requirements that could not be resolved.
 #[derive(Debug, Default)]
-pub(crate) struct Resolution {
-    pub(crate) packages: BTreeSet<PackageId>,
+pub struct Resolution {
+    pub packages: BTreeSet<PackageId>,
     /// All versions of the providers whose registry was queried.
-    pub(crate) offered: BTreeMap<ProviderAddr, BTreeSet<Version>>,
+    pub offered: BTreeMap<ProviderAddr, BTreeSet<Version>>,
     /// The selected versions, by the root module or file that requires them.
-    pub(crate) by: BTreeMap<String, RetainedVersions>,
+    pub by: BTreeMap<String, RetainedVersions>,
     /// Packages that do not exist according to the registry's own list.
-    pub(crate) unlisted: BTreeSet<PackageId>,
+    pub unlisted: BTreeSet<PackageId>,
     /// Addresses without a matching version, and registries that do not respond.
-    pub(crate) failures: Vec<Diagnostic>,
+    pub failures: Vec<Diagnostic>,
 }
 
 /// Selects the packages for `requirements`, for up to `jobs` providers at once. Exact versions for
 /// listed platforms need no request.
-pub(crate) async fn resolve(
+pub async fn resolve(
     source: &dyn PackageSource,
     requirements: &[ProviderRequirement],
     platforms: &PlatformChoice,

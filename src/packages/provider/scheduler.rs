@@ -18,7 +18,7 @@ use tracing::{Instrument, Span};
 const MAX_PREFETCH: usize = 64;
 
 /// The result of preparing an item: its outcome, or work that needs a slot.
-pub(crate) enum Prepared<W, O> {
+pub enum Prepared<W, O> {
     /// No work is needed.
     Done(O),
     Work {
@@ -30,14 +30,14 @@ pub(crate) enum Prepared<W, O> {
 
 /// A worker slot, released while a task waits.
 #[derive(Debug)]
-pub(crate) struct WorkerSlot {
+pub struct WorkerSlot {
     semaphore: Arc<Semaphore>,
     permit: Mutex<Option<OwnedSemaphorePermit>>,
 }
 
 impl WorkerSlot {
     /// Waits until one of `slots` is free.
-    pub(crate) async fn acquire(slots: &Arc<Semaphore>) -> Self {
+    pub async fn acquire(slots: &Arc<Semaphore>) -> Self {
         let permit = Arc::clone(slots).acquire_owned().await;
         Self { semaphore: Arc::clone(slots), permit: Mutex::new(permit.ok()) }
     }
@@ -60,7 +60,7 @@ impl WorkerSlot {
 
 /// Prepares all `items` and works on the results, with up to `jobs` tasks of each kind at once. The
 /// outcomes are in no particular order. Both steps of an item run in its `span`.
-pub(crate) async fn run_largest_first<I, W, O, P, F>(
+pub async fn run_largest_first<I, W, O, P, F>(
     items: impl IntoIterator<Item = I>,
     jobs: usize,
     span: impl Fn(&I) -> Span,

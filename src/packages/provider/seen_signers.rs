@@ -5,11 +5,12 @@ use std::time::SystemTime;
 
 use parking_lot::Mutex;
 
-use crate::address::ProviderAddr;
-use crate::diagnostic::Diagnostic;
-use crate::fs;
+use provender_foundation::address::ProviderAddr;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs;
+use provender_protocols::signature::{KnownSigners, KnownSignersFile};
+
 use crate::package::TrustSource;
-use crate::signature::{KnownSigners, KnownSignersFile};
 
 /// The signers of the packages that a run has installed or locked. Clones share them.
 #[derive(Debug, Clone, Default)]
@@ -43,7 +44,7 @@ impl SeenSigners {
 }
 
 /// Like [`add_signers`], but only for providers that the file does not have yet.
-pub(crate) async fn add_for_new_providers(
+pub async fn add_for_new_providers(
     file: &KnownSignersFile,
     mut new: KnownSigners,
 ) -> Result<(), Diagnostic> {
@@ -52,10 +53,7 @@ pub(crate) async fn add_for_new_providers(
 }
 
 /// Adds signers to a file, and waits while another process writes to it.
-pub(crate) async fn add_signers(
-    file: &KnownSignersFile,
-    new: &KnownSigners,
-) -> Result<(), Diagnostic> {
+pub async fn add_signers(file: &KnownSignersFile, new: &KnownSigners) -> Result<(), Diagnostic> {
     let try_add = || {
         let file = file.clone();
         let new = new.clone();
@@ -65,7 +63,7 @@ pub(crate) async fn add_signers(
 }
 
 /// The current date in UTC, e.g. `17 Dec 2026`.
-pub(crate) fn today() -> String {
+pub fn today() -> String {
     let date = httpdate::fmt_http_date(SystemTime::now());
     date.get(5..16).unwrap_or_default().to_owned()
 }

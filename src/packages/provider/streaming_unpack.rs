@@ -9,9 +9,9 @@ use tokio::sync::Semaphore;
 use tokio::task::JoinHandle;
 use tracing::Instrument;
 
-use crate::archive::{DownloadState, StreamedContents, StreamingArchive};
-use crate::fs::{RootedPath, TempDir, run_blocking};
-use crate::http::RangeSource;
+use provender_foundation::archive::{DownloadState, StreamedContents, StreamingArchive};
+use provender_foundation::fs::{RootedPath, TempDir, run_blocking};
+use provender_protocols::http::RangeSource;
 
 /// Smaller packages are not worth another request.
 const MIN_STREAMING_BYTES: u64 = 4 << 20;
@@ -24,7 +24,7 @@ static READER_PERMITS: Semaphore = Semaphore::const_new(24);
 
 /// What the caller needs of a package's contents.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum UnpackMode {
+pub enum UnpackMode {
     Files,
     HashesOnly,
     Nothing,

@@ -1,24 +1,27 @@
 //! Selects versions among those that a source has (facts/providers 11.9).
 
-use crate::address::ProviderAddr;
-use crate::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::address::ProviderAddr;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::settings::BlockedRelease;
+use provender_foundation::version::{
+    LatestVersions, MajorMinor, Prereleases, Version, VersionConstraints,
+};
+use provender_protocols::registry::AvailableVersions;
+
 use crate::provider::release_policy::ReleasePolicy;
 use crate::provider::source::{PackageSource, SourceError};
-use crate::registry::AvailableVersions;
 use crate::report::Warnings;
-use crate::settings::BlockedRelease;
-use crate::version::{LatestVersions, MajorMinor, Prereleases, Version, VersionConstraints};
 
 /// Which of the matching versions to take.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum VersionChoice {
+pub enum VersionChoice {
     Newest(LatestVersions),
     /// This version, whatever else is available.
     Exactly(Version),
 }
 
 /// The versions of a provider that a source has.
-pub(crate) struct VersionCandidates<'a> {
+pub struct VersionCandidates<'a> {
     pub(crate) source: &'a dyn PackageSource,
     pub(crate) policy: &'a ReleasePolicy,
     pub(crate) addr: &'a ProviderAddr,
@@ -29,7 +32,7 @@ pub(crate) struct VersionCandidates<'a> {
 
 /// The chosen versions, newest first.
 #[derive(Debug)]
-pub(crate) struct VersionSelection<V> {
+pub struct VersionSelection<V> {
     versions: Vec<V>,
     /// Newer releases that the rules do not allow, newest first.
     rejected: Vec<BlockedRelease>,
@@ -73,7 +76,7 @@ const MAX_HELD_BACK: usize = 100;
 /// Chooses among `candidates`, which are sorted from newest to oldest. `check_release` says why the
 /// rules do not allow a release. It is only called as long as more versions are needed, because it
 /// may have to request a date.
-pub(crate) async fn select_latest<'v, V, E>(
+pub async fn select_latest<'v, V, E>(
     candidates: impl IntoIterator<Item = &'v V>,
     latest: LatestVersions,
     check_release: impl AsyncFn(&'v V) -> Result<Option<Box<BlockedRelease>>, E>,
@@ -114,13 +117,13 @@ where
 }
 
 impl<V> VersionSelection<V> {
-    pub(crate) fn newest(&self) -> Option<&V> {
+    pub fn newest(&self) -> Option<&V> {
         self.versions.first()
     }
 
     /// The versions, which may be none. Warns of newer releases that are refused, and fails if that
     /// leaves nothing.
-    pub(crate) fn into_versions(self, warnings: Warnings) -> Result<Vec<V>, Box<BlockedRelease>> {
+    pub fn into_versions(self, warnings: Warnings) -> Result<Vec<V>, Box<BlockedRelease>> {
         let (denied, mut held_back): (Vec<_>, Vec<_>) =
             self.rejected.into_iter().partition(BlockedRelease::is_denied);
         if self.versions.is_empty() {
@@ -138,7 +141,7 @@ impl<V> VersionSelection<V> {
 
 impl<'a> VersionCandidates<'a> {
     /// The `available` versions, under the release policy of `source`.
-    pub(crate) fn new(
+    pub fn new(
         source: &'a dyn PackageSource,
         addr: &'a ProviderAddr,
         available: &'a AvailableVersions,
@@ -189,7 +192,7 @@ impl<'a> VersionCandidates<'a> {
     }
 
     /// The newest version that constraints and rules allow, by the tools' rule for prereleases.
-    pub(crate) async fn select_newest(
+    pub async fn select_newest(
         &self,
         constraints: &VersionConstraints,
     ) -> Result<Version, Diagnostic> {
@@ -199,7 +202,7 @@ impl<'a> VersionCandidates<'a> {
     }
 
     /// Why the rules do not allow a version.
-    pub(crate) async fn check_release(
+    pub async fn check_release(
         &self,
         version: &Version,
     ) -> Result<Option<Box<BlockedRelease>>, Diagnostic> {
@@ -227,7 +230,7 @@ impl<'a> VersionCandidates<'a> {
 }
 
 /// The error for a source that cannot list the versions of a provider.
-pub(crate) fn versions_error(addr: &ProviderAddr, cause: SourceError) -> Diagnostic {
+pub fn versions_error(addr: &ProviderAddr, cause: SourceError) -> Diagnostic {
     Diagnostic::from(cause).context(format!("cannot find the versions of `{addr}`"))
 }
 
@@ -298,9 +301,10 @@ mod tests {
     use futures_util::FutureExt;
     use jiff::Timestamp;
 
+    use provender_foundation::settings::BlockReason;
+
     use super::*;
     use crate::provider::source::OfflineSource;
-    use crate::settings::BlockReason;
 
     fn available_versions(versions: &[&str]) -> AvailableVersions {
         let entries: Vec<String> =

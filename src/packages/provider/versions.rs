@@ -1,24 +1,25 @@
 //! `versions` for providers.
 
-use crate::address::{ProviderAddr, ProviderRequest};
-use crate::diagnostic::Diagnostic;
+use provender_foundation::address::{ProviderAddr, ProviderRequest};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::secret::excerpt;
+use provender_foundation::version::Prereleases;
+use provender_protocols::registry::AvailableVersion;
+
 use crate::provider::source::PackageSource;
 use crate::provider::version_selection::{no_matching_version, versions_error};
-use crate::registry::AvailableVersion;
-use crate::secret::excerpt;
-use crate::version::Prereleases;
 
 /// Versions of a provider, newest first.
 #[derive(Debug)]
-pub(crate) struct ListedVersions {
-    pub(crate) addr: ProviderAddr,
+pub struct ListedVersions {
+    pub addr: ProviderAddr,
     /// Only versions that match the constraints.
-    pub(crate) versions: Vec<AvailableVersion>,
+    pub versions: Vec<AvailableVersion>,
 }
 
 /// Lists the versions that match the requested constraints. Without constraints, it lists all
 /// versions, including prereleases.
-pub(crate) async fn list_versions(
+pub async fn list_versions(
     source: &dyn PackageSource,
     request: &ProviderRequest,
 ) -> Result<ListedVersions, Diagnostic> {
@@ -40,9 +41,9 @@ pub(crate) async fn list_versions(
 }
 
 /// Reports the registry's warnings, and the versions that were skipped.
-pub(crate) fn report_registry_warnings(
+pub fn report_registry_warnings(
     addr: &ProviderAddr,
-    available: &crate::registry::AvailableVersions,
+    available: &provender_protocols::registry::AvailableVersions,
 ) {
     for warning in &available.warnings {
         tracing::warn!(

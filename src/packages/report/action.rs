@@ -29,7 +29,7 @@ pub enum Action {
 
 impl Action {
     /// The word in JSON output.
-    pub(crate) fn name(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         match self {
             Self::Installed => "installed",
             Self::Mirrored => "mirrored",

@@ -4,27 +4,28 @@ use std::collections::BTreeMap;
 
 use serde::{Serialize, Serializer};
 
-use crate::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_protocols::signature::Verdict;
+
 use crate::report::action::Action;
 use crate::report::finding::Finding;
 use crate::report::module_outcome::ModuleOutcome;
 use crate::report::outcome::{PackageOutcome, Summary};
 use crate::report::policy_outcome::PolicyOutcome;
 use crate::report::verification::VerifyReport;
-use crate::signature::Verdict;
 
 /// The packages of one or more summaries, and their totals.
 #[derive(Debug, Serialize)]
-pub(crate) struct SummaryDocument {
+pub struct SummaryDocument {
     packages: Vec<PackageRow>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     policy: Vec<PolicyRow>,
     #[serde(rename = "summary")]
-    pub(crate) totals: Totals,
+    pub totals: Totals,
 }
 
 impl SummaryDocument {
-    pub(crate) fn new(summaries: &[&Summary]) -> Self {
+    pub fn new(summaries: &[&Summary]) -> Self {
         let mut packages = Vec::new();
         for summary in summaries {
             packages.extend(summary.packages.iter().map(PackageRow::from_provider));
@@ -40,7 +41,7 @@ impl SummaryDocument {
         document
     }
 
-    pub(crate) fn from_rows(packages: Vec<PackageRow>) -> Self {
+    pub fn from_rows(packages: Vec<PackageRow>) -> Self {
         Self { totals: Totals::new(&packages), packages, policy: Vec::new() }
     }
 }
@@ -58,7 +59,7 @@ impl Serialize for Action {
 }
 
 #[derive(Debug, Serialize)]
-pub(crate) struct Totals {
+pub struct Totals {
     /// The number of packages for each action that occurs.
     #[serde(flatten)]
     actions: BTreeMap<Action, usize>,
@@ -89,7 +90,7 @@ impl Totals {
 
 /// What happened to a provider package or a module.
 #[derive(Debug, Serialize)]
-pub(crate) struct PackageRow {
+pub struct PackageRow {
     /// `provider` or `module`.
     kind: &'static str,
     /// For a module, its source.
@@ -111,7 +112,7 @@ pub(crate) struct PackageRow {
 }
 
 impl PackageRow {
-    pub(crate) fn from_provider(outcome: &PackageOutcome) -> Self {
+    pub fn from_provider(outcome: &PackageOutcome) -> Self {
         let (verdict, signed_by) = match &outcome.verdict {
             Some(Verdict::Signed { key_id, .. }) => (Some("signed"), Some(key_id.clone())),
             Some(Verdict::Checksum) => (Some("checksum"), None),
@@ -153,14 +154,14 @@ impl PackageRow {
 
 /// The error of a package or a root module. Its causes and hints are in the run's list of errors.
 #[derive(Debug, Serialize)]
-pub(crate) struct ErrorRow {
+pub struct ErrorRow {
     kind: &'static str,
     exit_code: u8,
     message: String,
 }
 
 impl ErrorRow {
-    pub(crate) fn new(error: &Diagnostic) -> Self {
+    pub fn new(error: &Diagnostic) -> Self {
         let code = error.exit_code();
         Self { kind: code.kind(), exit_code: code.number(), message: error.to_string() }
     }

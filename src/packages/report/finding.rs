@@ -3,53 +3,53 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::address::{PackageId, Platform, ProviderAddr};
-use crate::diagnostic::{ExitCode, Hint, hint};
-use crate::version::Version;
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
+use provender_foundation::diagnostic::{ExitCode, Hint, hint};
+use provender_foundation::version::Version;
 
 /// One problem that `verify` found.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Finding {
-    pub(crate) kind: FindingKind,
-    pub(crate) subject: FindingSubject,
-    pub(crate) path: Option<PathBuf>,
-    pub(crate) actual: Option<String>,
-    pub(crate) expected: Option<String>,
+    pub kind: FindingKind,
+    pub subject: FindingSubject,
+    pub path: Option<PathBuf>,
+    pub actual: Option<String>,
+    pub expected: Option<String>,
     /// What the problem means, if the kind and the values do not say it.
-    pub(crate) explanation: Option<String>,
+    pub explanation: Option<String>,
     /// Only if several lock files are verified: the path of the root module below the searched
     /// directory.
-    pub(crate) lock_name: Option<String>,
+    pub lock_name: Option<String>,
     /// Whether `--fix` repaired the problem, according to a second verification.
-    pub(crate) fixed: bool,
+    pub fixed: bool,
     /// Whether `--fix` must leave the problem alone, although it can repair others of this kind.
-    pub(crate) needs_manual_fix: bool,
+    pub needs_manual_fix: bool,
 }
 
 /// The provider package or module that a problem concerns. Fields that do not apply are `None`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct FindingSubject {
-    pub(crate) module: Option<ModuleSubject>,
-    pub(crate) addr: Option<ProviderAddr>,
-    pub(crate) version: Option<Version>,
-    pub(crate) platform: Option<Platform>,
+pub struct FindingSubject {
+    pub module: Option<ModuleSubject>,
+    pub addr: Option<ProviderAddr>,
+    pub version: Option<Version>,
+    pub platform: Option<Platform>,
 }
 
 /// A called module that a problem concerns.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct ModuleSubject {
+pub struct ModuleSubject {
     /// Names of the module calls from the root, joined with `.`; empty in a mirror.
-    pub(crate) key: String,
+    pub key: String,
     /// The normalized source, without secrets.
-    pub(crate) source: String,
+    pub source: String,
     /// Only for modules from registries.
-    pub(crate) version: Option<String>,
+    pub version: Option<String>,
 }
 
 /// The kind of a problem; see [`Self::description`]. Reports list the problems of one subject in
 /// this order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub(crate) enum FindingKind {
+pub enum FindingKind {
     Mismatch,
     Damaged,
     BadSignature,
@@ -71,7 +71,7 @@ pub(crate) enum FindingKind {
 
 /// What `--fix` can do about a kind of problem.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Fixability {
+pub enum Fixability {
     /// Fetching the package again, or writing a new index, may repair it.
     Automatic,
     /// The user has to decide.
@@ -79,7 +79,7 @@ pub(crate) enum Fixability {
 }
 
 impl FindingKind {
-    pub(crate) const ALL: [Self; 17] = [
+    pub const ALL: [Self; 17] = [
         Self::Mismatch,
         Self::Damaged,
         Self::BadSignature,
@@ -148,16 +148,16 @@ impl FindingKind {
     }
 
     /// The name in reports.
-    pub(crate) fn name(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         self.spec().name
     }
 
-    pub(crate) fn exit_code(self) -> ExitCode {
+    pub fn exit_code(self) -> ExitCode {
         self.spec().exit_code
     }
 
     /// Describes the kind for the manual.
-    pub(crate) fn description(self) -> &'static str {
+    pub fn description(self) -> &'static str {
         self.spec().description
     }
 
@@ -167,7 +167,7 @@ impl FindingKind {
     }
 
     /// What `--fix` can do about problems of this kind.
-    pub(crate) fn fixability(self) -> Fixability {
+    pub fn fixability(self) -> Fixability {
         self.spec().fixability
     }
 
@@ -216,28 +216,28 @@ impl KindSpec {
 
 impl FindingSubject {
     /// The key of the module's call; `None` outside of a root module.
-    pub(crate) fn module_key(&self) -> Option<&String> {
+    pub fn module_key(&self) -> Option<&String> {
         self.module.as_ref().map(|module| &module.key).filter(|key| !key.is_empty())
     }
 
     /// The address of the provider, or the source of the module.
-    pub(crate) fn address(&self) -> Option<String> {
+    pub fn address(&self) -> Option<String> {
         let module = self.module.as_ref();
         let source = module.map(|module| module.source.clone());
         self.addr.as_ref().map(ToString::to_string).or(source)
     }
 
     /// The version of the provider or module, as text.
-    pub(crate) fn version_text(&self) -> Option<String> {
+    pub fn version_text(&self) -> Option<String> {
         let module_version = self.module.as_ref().and_then(|module| module.version.clone());
         self.version.as_ref().map(ToString::to_string).or(module_version)
     }
 
-    pub(crate) fn provider(addr: &ProviderAddr) -> Self {
+    pub fn provider(addr: &ProviderAddr) -> Self {
         Self { addr: Some(addr.clone()), ..Self::default() }
     }
 
-    pub(crate) fn version(addr: &ProviderAddr, version: &Version) -> Self {
+    pub fn version(addr: &ProviderAddr, version: &Version) -> Self {
         Self { version: Some(version.clone()), ..Self::provider(addr) }
     }
 }
@@ -249,7 +249,7 @@ impl From<&PackageId> for FindingSubject {
 }
 
 impl Finding {
-    pub(crate) fn new(kind: FindingKind, subject: impl Into<FindingSubject>) -> Self {
+    pub fn new(kind: FindingKind, subject: impl Into<FindingSubject>) -> Self {
         Self {
             kind,
             subject: subject.into(),
@@ -265,34 +265,34 @@ impl Finding {
 
     /// Sets the file or directory that has the problem.
     #[must_use]
-    pub(crate) fn at(self, path: &Path) -> Self {
+    pub fn at(self, path: &Path) -> Self {
         Self { path: Some(path.to_owned()), ..self }
     }
 
     #[must_use]
-    pub(crate) fn actual(self, actual: &(impl ToString + ?Sized)) -> Self {
+    pub fn actual(self, actual: &(impl ToString + ?Sized)) -> Self {
         Self { actual: Some(actual.to_string()), ..self }
     }
 
     #[must_use]
-    pub(crate) fn expected(self, expected: &(impl ToString + ?Sized)) -> Self {
+    pub fn expected(self, expected: &(impl ToString + ?Sized)) -> Self {
         Self { expected: Some(expected.to_string()), ..self }
     }
 
     /// Sets the explanation.
     #[must_use]
-    pub(crate) fn because(self, explanation: impl Into<String>) -> Self {
+    pub fn because(self, explanation: impl Into<String>) -> Self {
         Self { explanation: Some(explanation.into()), ..self }
     }
 
     /// Marks a problem that `--fix` leaves alone.
     #[must_use]
-    pub(crate) fn manual(self) -> Self {
+    pub fn manual(self) -> Self {
         Self { needs_manual_fix: true, ..self }
     }
 
     /// What `--fix` can do about this finding.
-    pub(crate) fn fixability(&self) -> Fixability {
+    pub fn fixability(&self) -> Fixability {
         if self.needs_manual_fix { Fixability::Manual } else { self.kind.fixability() }
     }
 
@@ -302,7 +302,7 @@ impl Finding {
     }
 
     /// The package that the problem concerns, if it concerns a single one.
-    pub(crate) fn package(&self) -> Option<PackageId> {
+    pub fn package(&self) -> Option<PackageId> {
         Some(PackageId {
             addr: self.subject.addr.clone()?,
             version: self.subject.version.clone()?,

@@ -1,12 +1,12 @@
 //! Formats counts and sizes.
 
 /// A count with its noun: `1 package`, `2 packages`.
-pub(crate) fn pluralize(count: usize, noun: &str) -> String {
+pub fn pluralize(count: usize, noun: &str) -> String {
     if count == 1 { format!("1 {noun}") } else { format!("{count} {noun}s") }
 }
 
 /// A human-readable size, e.g. `17 B` or `1.2 MiB`.
-pub(crate) fn format_bytes(size: u64) -> String {
+pub fn format_bytes(size: u64) -> String {
     const UNITS: [(&str, u64); 3] = [("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10)];
     for (unit, factor) in UNITS {
         if size >= factor {

@@ -17,17 +17,15 @@ mod verification;
 mod write_mode;
 
 pub use action::Action;
-pub(crate) use document::{ErrorRow, PackageRow, SummaryDocument, Totals};
-pub(crate) use finding::{Finding, FindingKind, FindingSubject, Fixability, ModuleSubject};
-pub(crate) use format::{format_bytes, pluralize};
-pub(crate) use module_outcome::ModuleOutcome;
-pub use outcome::Summary;
-pub(crate) use outcome::{NAME_PLATFORMS_HINT, PackageOutcome, package_error};
-pub(crate) use policy_outcome::{PolicyDecision, PolicyOutcome};
-pub use reporter::SilentReporter;
-pub(crate) use reporter::{Reporter, Stage, Warnings};
-pub(crate) use spans::{labelled_span, module_span, package_span, provider_span, release_span};
-pub(crate) use verification::{
-    CheckedDetails, CheckedPackage, FixState, VerifiedAgainst, VerifyReport,
-};
-pub(crate) use write_mode::WriteMode;
+pub use document::{ErrorRow, PackageRow, SummaryDocument, Totals};
+pub use finding::{Finding, FindingKind, FindingSubject, Fixability, ModuleSubject};
+pub use format::{format_bytes, pluralize};
+pub use module_outcome::ModuleOutcome;
+pub(crate) use outcome::NAME_PLATFORMS_HINT;
+pub use outcome::{PackageOutcome, Summary, package_error};
+pub use policy_outcome::{PolicyDecision, PolicyOutcome};
+pub use reporter::{Reporter, SilentReporter, Stage, Warnings};
+pub(crate) use spans::module_span;
+pub use spans::{labelled_span, package_span, provider_span, release_span};
+pub use verification::{CheckedDetails, CheckedPackage, FixState, VerifiedAgainst, VerifyReport};
+pub use write_mode::WriteMode;

@@ -1,30 +1,31 @@
 //! The results for the modules of a root module.
 
-use crate::configuration::UnresolvedCall;
-use crate::diagnostic::Diagnostic;
-use crate::lockfile::LockedModule;
+use provender_configuration::UnresolvedCall;
+use provender_configuration::lockfile::LockedModule;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::version::ModuleVersion;
+
 use crate::report::action::Action;
-use crate::version::ModuleVersion;
 
 /// The result for a call of a module that is not local, or for a module package.
 #[derive(Debug)]
 pub struct ModuleOutcome {
     /// Names of the module calls from the root, joined with `.`; empty outside of a root module.
-    pub(crate) key: String,
+    pub key: String,
     /// The normalized source, without secrets.
-    pub(crate) source: String,
+    pub source: String,
     /// Only for modules from registries.
-    pub(crate) version: Option<String>,
+    pub version: Option<String>,
     /// What the run did with the module.
     pub action: Action,
     /// The cause, if the module failed.
     pub error: Option<Diagnostic>,
     /// Only if the run has several root modules.
-    pub(crate) root: Option<String>,
+    pub root: Option<String>,
 }
 
 impl ModuleOutcome {
-    pub(crate) fn new(
+    pub fn new(
         key: impl Into<String>,
         source: impl Into<String>,
         version: Option<&ModuleVersion>,
@@ -40,7 +41,7 @@ impl ModuleOutcome {
         }
     }
 
-    pub(crate) fn for_call(
+    pub fn for_call(
         call: &UnresolvedCall,
         version: Option<&ModuleVersion>,
         action: Action,
@@ -48,11 +49,12 @@ impl ModuleOutcome {
         Self::new(&*call.key, call.source.redacted(), version, action)
     }
 
-    pub(crate) fn for_entry(key: &str, entry: &LockedModule, action: Action) -> Self {
+    pub fn for_entry(key: &str, entry: &LockedModule, action: Action) -> Self {
         Self::new(key, &entry.source, entry.version.as_ref(), action)
     }
 
-    pub(crate) fn failed(self, error: Diagnostic) -> Self {
+    #[must_use]
+    pub fn failed(self, error: Diagnostic) -> Self {
         Self { action: Action::Failed, error: Some(error), ..self }
     }
 }

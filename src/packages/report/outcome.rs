@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use crate::address::PackageId;
-use crate::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::address::PackageId;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::version::Version;
+use provender_protocols::signature::Verdict;
+
 use crate::report::action::Action;
 use crate::report::module_outcome::ModuleOutcome;
 use crate::report::policy_outcome::PolicyOutcome;
-use crate::signature::Verdict;
-use crate::version::Version;
 
 /// The hint for a version whose platforms cannot be chosen automatically.
 pub(crate) const NAME_PLATFORMS_HINT: &str =
@@ -19,28 +20,23 @@ pub(crate) const NAME_PLATFORMS_HINT: &str =
 pub struct PackageOutcome {
     /// The provider, its selected version and the platform.
     pub id: PackageId,
-    pub(crate) action: Action,
+    pub action: Action,
     /// The version that was locked before, if it is another one.
-    pub(crate) previous: Option<Version>,
+    pub previous: Option<Version>,
     /// How the package was authenticated, if known.
     pub verdict: Option<Verdict>,
     /// Size of the archive in bytes, if known.
-    pub(crate) size: Option<u64>,
-    pub(crate) error: Option<Diagnostic>,
+    pub size: Option<u64>,
+    pub error: Option<Diagnostic>,
     /// Whether the source has a package, but it failed verification. The user has to find the
     /// cause.
-    pub(crate) is_refused: bool,
+    pub is_refused: bool,
     /// Path of the root module below the searched directory, if the run has several.
-    pub(crate) root: Option<String>,
+    pub root: Option<String>,
 }
 
 impl PackageOutcome {
-    pub(crate) fn new(
-        id: PackageId,
-        action: Action,
-        verdict: Option<Verdict>,
-        size: Option<u64>,
-    ) -> Self {
+    pub fn new(id: PackageId, action: Action, verdict: Option<Verdict>, size: Option<u64>) -> Self {
         Self {
             id,
             action,
@@ -54,27 +50,19 @@ impl PackageOutcome {
     }
 
     /// The outcome with the error "cannot `verb` `id`".
-    pub(crate) fn failed(
-        verb: &'static str,
-        id: PackageId,
-        failure: impl Into<Diagnostic>,
-    ) -> Self {
+    pub fn failed(verb: &'static str, id: PackageId, failure: impl Into<Diagnostic>) -> Self {
         let error = package_error(verb, &id, failure);
         Self::from_error(id, error)
     }
 
-    pub(crate) fn from_error(id: PackageId, error: Diagnostic) -> Self {
+    pub fn from_error(id: PackageId, error: Diagnostic) -> Self {
         let is_refused = error.exit_code() == ExitCode::Verification;
         Self { error: Some(error), is_refused, ..Self::new(id, Action::Failed, None, None) }
     }
 }
 
 /// The error "cannot `verb` `id`".
-pub(crate) fn package_error(
-    verb: &str,
-    id: &PackageId,
-    cause: impl Into<Diagnostic>,
-) -> Diagnostic {
+pub fn package_error(verb: &str, id: &PackageId, cause: impl Into<Diagnostic>) -> Diagnostic {
     cause.into().context(format!("cannot {verb} {id}"))
 }
 
@@ -86,19 +74,19 @@ pub struct Summary {
     /// One entry for each call of a module that is not local, sorted by key.
     pub modules: Vec<ModuleOutcome>,
     /// The versions that a mirror denies, holds back or allows again.
-    pub(crate) policy: BTreeSet<PolicyOutcome>,
+    pub policy: BTreeSet<PolicyOutcome>,
     /// Failures that concern no single package, such as an address without a matching version.
-    pub(crate) failures: Vec<Diagnostic>,
+    pub failures: Vec<Diagnostic>,
     /// The names of the lock files that were written.
-    pub(crate) written_lock_files: Vec<&'static str>,
+    pub written_lock_files: Vec<&'static str>,
     /// The lock files that a preview would change. Only `--check` counts these as failures.
-    pub(crate) differences: Vec<Diagnostic>,
+    pub differences: Vec<Diagnostic>,
 }
 
 impl Summary {
     /// Adds the results for another tool. Packages and modules that both tools need appear only
     /// once.
-    pub(crate) fn merge(&mut self, other: Self) {
+    pub fn merge(&mut self, other: Self) {
         let seen: BTreeSet<_> = self.packages.iter().map(|package| package.id.clone()).collect();
         let packages = other.packages.into_iter();
         self.packages.extend(packages.filter(|package| !seen.contains(&package.id)));
@@ -118,7 +106,7 @@ impl Summary {
     }
 
     /// Errors for the versions that were skipped for every platform.
-    pub(crate) fn skipped_version_errors(&self) -> Vec<Diagnostic> {
+    pub fn skipped_version_errors(&self) -> Vec<Diagnostic> {
         let version =
             |package: &PackageOutcome| (package.id.addr.clone(), package.id.version.clone());
         let (skipped, rest): (Vec<_>, Vec<_>) =
@@ -136,21 +124,21 @@ impl Summary {
         absent.map(error).collect()
     }
 
-    pub(crate) fn sort(&mut self) {
+    pub fn sort(&mut self) {
         self.packages.sort_by(|a, b| a.id.cmp(&b.id));
     }
 
-    pub(crate) fn count(&self, action: Action) -> usize {
+    pub fn count(&self, action: Action) -> usize {
         self.packages.iter().filter(|outcome| outcome.action == action).count()
     }
 
-    pub(crate) fn count_modules(&self, action: Action) -> usize {
+    pub fn count_modules(&self, action: Action) -> usize {
         let modules = self.modules.iter();
         modules.filter(|outcome| outcome.action == action).count()
     }
 
     /// The total size of the packages with this `action`, and whether all sizes were known.
-    pub(crate) fn bytes(&self, action: Action) -> (u64, bool) {
+    pub fn bytes(&self, action: Action) -> (u64, bool) {
         let sizes = || {
             self.packages
                 .iter()
@@ -170,7 +158,7 @@ impl Summary {
     }
 
     /// Like [`Self::errors`], without the rest of the summary.
-    pub(crate) fn into_errors(self) -> Vec<Diagnostic> {
+    pub fn into_errors(self) -> Vec<Diagnostic> {
         self.errors().cloned().collect()
     }
 

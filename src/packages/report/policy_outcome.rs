@@ -2,17 +2,17 @@
 
 /// A version that a mirror denies, holds back or allows again. None of these is a failure.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct PolicyOutcome {
+pub struct PolicyOutcome {
     /// The address of a provider or a registry module.
-    pub(crate) address: String,
-    pub(crate) decision: PolicyDecision,
+    pub address: String,
+    pub decision: PolicyDecision,
     /// Completes "version 1.2.3 is …", e.g. `denied: deletes buckets`.
-    pub(crate) description: String,
-    pub(crate) version: String,
+    pub description: String,
+    pub version: String,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum PolicyDecision {
+pub enum PolicyDecision {
     Denied,
     HeldBack,
     /// It was denied before.

@@ -8,7 +8,8 @@
 
 use std::path::Path;
 
-use crate::address::PackageId;
+use provender_foundation::address::PackageId;
+
 use crate::report::outcome::PackageOutcome;
 
 /// The work on a package after its download.
@@ -22,14 +23,14 @@ pub enum Stage {
 
 /// Whether code that several commands share logs its warnings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Warnings {
+pub enum Warnings {
     Show,
     /// For callers that only look something up, where the warnings would be irrelevant.
     Hide,
 }
 
 impl Warnings {
-    pub(crate) fn log(self, text: &str) {
+    pub fn log(self, text: &str) {
         match self {
             Self::Show => tracing::warn!("{text}"),
             Self::Hide => {}

@@ -5,27 +5,27 @@ use std::fmt::Display;
 
 use tracing::Span;
 
-use crate::address::{ModuleSource, PackageId, ProviderAddr};
-use crate::configuration::UnresolvedCall;
-use crate::version::Version;
+use provender_configuration::UnresolvedCall;
+use provender_foundation::address::{ModuleSource, PackageId, ProviderAddr};
+use provender_foundation::version::Version;
 
 /// A span whose lines start with `label`.
-pub(crate) fn labelled_span(label: impl Display) -> Span {
+pub fn labelled_span(label: impl Display) -> Span {
     tracing::info_span!("package", %label)
 }
 
 /// `hashicorp/random`
-pub(crate) fn provider_span(addr: &ProviderAddr) -> Span {
+pub fn provider_span(addr: &ProviderAddr) -> Span {
     labelled_span(format_args!("{}/{}", addr.namespace(), addr.ty()))
 }
 
 /// `hashicorp/random 3.6.0`
-pub(crate) fn release_span(addr: &ProviderAddr, version: &Version) -> Span {
+pub fn release_span(addr: &ProviderAddr, version: &Version) -> Span {
     labelled_span(format_args!("{}/{} {version}", addr.namespace(), addr.ty()))
 }
 
 /// `hashicorp/random 3.6.0 linux_amd64`
-pub(crate) fn package_span(PackageId { addr, version, platform }: &PackageId) -> Span {
+pub fn package_span(PackageId { addr, version, platform }: &PackageId) -> Span {
     labelled_span(format_args!("{}/{} {version} {platform}", addr.namespace(), addr.ty()))
 }
 

@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::address::{PackageId, ProviderAddr};
-use crate::diagnostic::{Diagnostic, ExitCode, Hint, Scope, hint};
+use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, Scope, hint};
+use provender_foundation::version::Version;
+use provender_protocols::signature::Verdict;
+
 use crate::report::action::Action;
 use crate::report::finding::{Finding, FindingKind, Fixability};
 use crate::report::outcome::{PackageOutcome, Summary};
-use crate::signature::Verdict;
-use crate::version::Version;
 
 /// The checked packages and the findings of one `verify` run.
 #[derive(Debug, Default)]
@@ -18,18 +19,18 @@ pub struct VerifyReport {
     /// All problems, sorted by address, version, platform and kind.
     pub findings: Vec<Finding>,
     /// Whether `--fix` was tried or can be tried.
-    pub(crate) fix_state: FixState,
-    pub(crate) verified_against: VerifiedAgainst,
+    pub fix_state: FixState,
+    pub verified_against: VerifiedAgainst,
     /// Whether it covers all root modules of `--recursive`, so that hints are about all of them.
-    pub(crate) is_recursive: bool,
+    pub is_recursive: bool,
     /// Whether packages are missing because none is installed, as in a fresh clone. One error then
     /// stands for these findings.
-    pub(crate) has_nothing_installed: bool,
+    pub has_nothing_installed: bool,
 }
 
 /// The reference that packages were compared with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(crate) enum VerifiedAgainst {
+pub enum VerifiedAgainst {
     /// A lock file, whatever the signatures say.
     #[default]
     LockFile,
@@ -39,7 +40,7 @@ pub(crate) enum VerifiedAgainst {
 
 /// Whether hints suggest `--fix`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(crate) enum FixState {
+pub enum FixState {
     /// It can be tried.
     #[default]
     Available,
@@ -50,7 +51,7 @@ pub(crate) enum FixState {
 impl VerifyReport {
     /// Combines the checked packages with their problems. A package with a problem counts as
     /// failed.
-    pub(crate) fn new(
+    pub fn new(
         checked: BTreeMap<PackageId, CheckedDetails>,
         findings: Vec<Finding>,
         failures: Vec<Diagnostic>,
@@ -61,7 +62,7 @@ impl VerifyReport {
     }
 
     /// Like [`Self::new`], but each root module has its own packages.
-    pub(crate) fn for_roots(
+    pub fn for_roots(
         checked: impl IntoIterator<Item = CheckedPackage>,
         mut findings: Vec<Finding>,
         failures: Vec<Diagnostic>,
@@ -99,24 +100,24 @@ impl VerifyReport {
     }
 
     /// The problems that are not fixed.
-    pub(crate) fn remaining(&self) -> impl Iterator<Item = &Finding> {
+    pub fn remaining(&self) -> impl Iterator<Item = &Finding> {
         self.findings.iter().filter(|finding| !finding.fixed)
     }
 
     /// Whether `--fix` may repair any of the problems.
-    pub(crate) fn is_fixable(&self) -> bool {
+    pub fn is_fixable(&self) -> bool {
         self.findings.iter().any(|finding| finding.fixability() == Fixability::Automatic)
     }
 
     /// The findings to list. If nothing is installed, a single error replaces the `Missing` findings.
-    pub(crate) fn specific_findings(&self) -> impl Iterator<Item = &Finding> {
+    pub fn specific_findings(&self) -> impl Iterator<Item = &Finding> {
         let findings = self.findings.iter();
         findings
             .filter(|finding| !self.has_nothing_installed || finding.kind != FindingKind::Missing)
     }
 
     /// The error for the remaining problems, and the errors that prevented a check or a repair.
-    pub(crate) fn errors(&self) -> Vec<Diagnostic> {
+    pub fn errors(&self) -> Vec<Diagnostic> {
         let mut errors = Vec::from_iter(self.failure());
         errors.extend(self.summary.errors().cloned());
 
@@ -154,7 +155,7 @@ impl VerifyReport {
 
     /// Adds the problems of the verification `before` that `--fix` has repaired, marked as fixed.
     #[must_use]
-    pub(crate) fn after_fix(mut self, before: &Self) -> Self {
+    pub fn after_fix(mut self, before: &Self) -> Self {
         let remaining: BTreeSet<_> = self.findings.iter().map(Finding::dedup_key).collect();
         let resolved =
             before.findings.iter().filter(|finding| !remaining.contains(&finding.dedup_key()));
@@ -170,18 +171,18 @@ impl VerifyReport {
 }
 
 /// A package that was checked.
-pub(crate) struct CheckedPackage {
-    pub(crate) id: PackageId,
+pub struct CheckedPackage {
+    pub id: PackageId,
     /// The root module, if each has its own packages.
-    pub(crate) root: Option<String>,
-    pub(crate) details: CheckedDetails,
+    pub root: Option<String>,
+    pub details: CheckedDetails,
 }
 
 /// The verdict of a checked package and its size in bytes, where known.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct CheckedDetails {
-    pub(crate) verdict: Option<Verdict>,
-    pub(crate) size: Option<u64>,
+pub struct CheckedDetails {
+    pub verdict: Option<Verdict>,
+    pub size: Option<u64>,
 }
 
 /// Problems by the provider and version that they concern.

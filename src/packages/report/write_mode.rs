@@ -2,7 +2,7 @@
 
 /// Whether a command writes its changes or only reports them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum WriteMode {
+pub enum WriteMode {
     Write,
     /// `--dry-run` and `--check`.
     DryRun,

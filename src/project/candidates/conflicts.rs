@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use crate::address::CallKey;
-use crate::project::candidates::choice::Choice;
-use crate::project::candidates::dependency::{Constraint, Dependency, Goal, Selection};
-use crate::version::ModuleConstraints;
+use provender_foundation::address::CallKey;
+use provender_foundation::version::ModuleConstraints;
+
+use crate::candidates::choice::Choice;
+use crate::candidates::dependency::{Constraint, Dependency, Goal, Selection};
 
 /// A call whose new version has to be rejected.
 #[derive(Debug, PartialEq, Eq)]
@@ -156,7 +157,7 @@ fn describe_conflict(choice: &Choice, constraint: &Constraint) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::project::candidates::choice::tests::{choose, downloaded, own, provider};
+    use crate::candidates::choice::tests::{choose, downloaded, own, provider};
 
     fn moved() -> MovedCalls {
         MovedCalls(["a", "b"].map(|key| key.parse::<CallKey>().unwrap()).into())

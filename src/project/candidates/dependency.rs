@@ -2,26 +2,27 @@
 
 use std::rc::Rc;
 
-use crate::address::{CallKey, ProviderAddr, Tool};
-use crate::diagnostic::Diagnostic;
-use crate::module::prerelease_syntax;
-use crate::project::candidates::files::VersionSpans;
-use crate::project::candidates::release::{Package, Release, ReleaseKind};
-use crate::version::{
+use provender_foundation::address::{CallKey, ProviderAddr, Tool};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::version::{
     ModuleConstraints, ModuleVersion, PrereleaseSyntax, Prereleases, UpperBounds,
     VersionConstraints, lower_bound, rewrite_constraint,
 };
+use provender_packages::module::prerelease_syntax;
+
+use crate::candidates::files::VersionSpans;
+use crate::candidates::release::{Package, Release, ReleaseKind};
 
 /// Identifies a dependency within its root module.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum DependencyId {
+pub enum DependencyId {
     Provider(ProviderAddr),
     Call(CallKey),
 }
 
 impl DependencyId {
     /// `None` for a provider.
-    pub(crate) fn key(&self) -> Option<&CallKey> {
+    pub fn key(&self) -> Option<&CallKey> {
         match self {
             Self::Provider(_) => None,
             Self::Call(key) => Some(key),
@@ -35,7 +36,7 @@ impl DependencyId {
 
 /// How far a dependency may be upgraded.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Goal {
+pub enum Goal {
     /// Within its major version, or below 1.0 within its minor version.
     Compatible,
     Newest,

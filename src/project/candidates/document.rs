@@ -3,9 +3,9 @@
 use jiff::Timestamp;
 use serde::{Serialize, Serializer};
 
-use crate::project::candidates::choice::{HeldBack, Obstacle};
-use crate::project::candidates::release::Release;
-use crate::project::candidates::report::Candidates;
+use crate::candidates::choice::{HeldBack, Obstacle};
+use crate::candidates::release::Release;
+use crate::candidates::report::Candidates;
 
 /// [`Candidates`] describes the fields.
 #[derive(Serialize)]

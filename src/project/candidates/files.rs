@@ -8,11 +8,11 @@ use std::rc::Rc;
 
 use serde::de::IgnoredAny;
 
-use crate::configuration::RootModule;
-use crate::diagnostic::Location;
-use crate::fs;
-use crate::hcl::{Arguments, MAX_CONFIG_BYTES, leading_comments};
-use crate::version::VersionTag;
+use provender_configuration::RootModule;
+use provender_foundation::diagnostic::Location;
+use provender_foundation::fs;
+use provender_foundation::hcl::{Arguments, MAX_CONFIG_BYTES, leading_comments};
+use provender_foundation::version::VersionTag;
 
 /// Phrases with which generators mark their files, in lower case.
 const GENERATED_MARKERS: [&str; 10] = [
@@ -56,15 +56,15 @@ pub(super) type Edits = BTreeMap<TextSpan, String>;
 
 /// A configuration file before and after the upgrade.
 #[derive(Debug)]
-pub(crate) struct EditedFile {
+pub struct EditedFile {
     pub(crate) path: PathBuf,
-    pub(crate) old: String,
-    pub(crate) new: String,
+    pub old: String,
+    pub new: String,
 }
 
 impl EditedFile {
     /// Its path relative to `dir`, separated by `/`.
-    pub(crate) fn path_from(&self, dir: &Path) -> String {
+    pub fn path_from(&self, dir: &Path) -> String {
         let dir = fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned());
         fs::to_slash_string(&fs::relative_path(&dir, &self.path))
     }

@@ -1,19 +1,22 @@
 //! Which dependencies the user wants to upgrade, and how far.
 
-use crate::address::{ModuleSource, ProviderAddr, Tool, short_repository, split_subdir};
-use crate::diagnostic::{Diagnostic, ExitCode, hint};
-use crate::project::candidates::dependency::{Dependency, DependencyId, Goal, Selection};
-use crate::project::candidates::release::Package;
-use crate::project::resolve::ModuleSelector;
+use provender_foundation::address::{
+    ModuleSource, ProviderAddr, Tool, short_repository, split_subdir,
+};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+
+use crate::candidates::dependency::{Dependency, DependencyId, Goal, Selection};
+use crate::candidates::release::Package;
+use crate::resolve::ModuleSelector;
 
 /// What to upgrade, and how far. An address names a provider, a registry module, a repository or a
 /// call. Addresses stay unparsed, because their default host depends on the root module.
 #[derive(Debug)]
-pub(crate) struct UpgradeGoals {
+pub struct UpgradeGoals {
     /// Everything is upgraded if this is empty.
-    pub(crate) named: Vec<(String, Goal)>,
-    pub(crate) excepted: Vec<String>,
-    pub(crate) default: Goal,
+    pub named: Vec<(String, Goal)>,
+    pub excepted: Vec<String>,
+    pub default: Goal,
 }
 
 impl UpgradeGoals {

@@ -4,10 +4,10 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use crate::configuration::{DependencyGraph, RootModule};
-use crate::diagnostic::UserDisplay;
-use crate::fs;
-use crate::module::start_walk;
+use provender_configuration::{DependencyGraph, RootModule};
+use provender_foundation::diagnostic::UserDisplay;
+use provender_foundation::fs;
+use provender_packages::module::start_walk;
 
 /// The root modules of the repository that are not in the run.
 #[derive(Debug, Default)]

@@ -3,16 +3,18 @@
 use std::cmp::Ordering;
 use std::fmt;
 
-use crate::address::{ModuleAddr, ModuleSource, Platform, ProviderAddr, short_source, split_query};
-use crate::hash::CommitId;
-use crate::version::{MajorMinor, ModuleVersion, Version, VersionTag};
+use provender_foundation::address::{
+    ModuleAddr, ModuleSource, Platform, ProviderAddr, short_source, split_query,
+};
+use provender_foundation::hash::CommitId;
+use provender_foundation::version::{MajorMinor, ModuleVersion, Version, VersionTag};
 
 /// How many digits of a commit id text output shows.
 const SHORT_COMMIT_LEN: usize = 12;
 
 /// Something that has versions. `Display` prints its short spelling.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Package {
+pub enum Package {
     Provider(ProviderAddr),
     Module(ModuleAddr),
     /// The source of any other module, without its query and without secrets.
@@ -51,12 +53,12 @@ impl fmt::Display for Package {
 /// A version, a tag or a commit. Releases are ordered by version, and then by name. `Display`
 /// shortens a commit id.
 #[derive(Debug, Clone)]
-pub(crate) struct Release {
+pub struct Release {
     /// The normal form of a version, a whole tag, or a full commit id.
     pub(crate) name: String,
     /// Used for comparisons. Every provider version is also a valid module version. 0.0.0 if the
     /// name has no version.
-    pub(crate) version: ModuleVersion,
+    pub version: ModuleVersion,
     /// Whether the project file denies it.
     pub(super) is_denied: bool,
     pub(super) kind: ReleaseKind,

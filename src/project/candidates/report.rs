@@ -2,52 +2,51 @@
 
 use std::collections::BTreeMap;
 
-use crate::hash::PackageIdentity;
-use crate::module::GitModule;
-use crate::project::candidates::choice::{Choice, HeldBack};
-use crate::project::candidates::dependency::{
-    Constraint, Dependency, DependencyId, Goal, Requirement,
-};
-use crate::project::candidates::planner::RootPlan;
-use crate::project::candidates::release::{Package, Release, ReleaseKind};
-use crate::project::resolve::{CallPackage, ResolvedCall, ResolvedRoot};
-use crate::version::{ModuleVersion, lower_bound};
+use provender_foundation::hash::PackageIdentity;
+use provender_foundation::version::{ModuleVersion, lower_bound};
+use provender_packages::module::GitModule;
+
+use crate::candidates::choice::{Choice, HeldBack};
+use crate::candidates::dependency::{Constraint, Dependency, DependencyId, Goal, Requirement};
+use crate::candidates::planner::RootPlan;
+use crate::candidates::release::{Package, Release, ReleaseKind};
+use crate::resolve::{CallPackage, ResolvedCall, ResolvedRoot};
 
 /// The versions of a provider or a module call in one root module.
 #[derive(Debug)]
-pub(crate) struct Candidates {
-    pub(crate) package: Package,
-    pub(crate) id: DependencyId,
+pub struct Candidates {
+    pub package: Package,
+    pub id: DependencyId,
     /// Only if the run has several root modules.
-    pub(crate) root: Option<String>,
+    pub root: Option<String>,
     /// Canonical for a provider, as written for a module. May be empty.
     pub(crate) constraints: String,
     pub(crate) locked: Option<Release>,
     /// The locked version, or else the installed one, or else the one that `lock` would select.
-    pub(crate) current: Option<Release>,
+    pub current: Option<Release>,
     /// The newest version that the constraints allow.
-    pub(crate) allowed: Option<Release>,
+    pub allowed: Option<Release>,
     /// What `upgrade` selects; `None` if nothing is possible, or if it is no longer needed then.
-    pub(crate) compatible: Option<Release>,
+    pub compatible: Option<Release>,
     /// The newest version that is not a prerelease.
-    pub(crate) newest: Option<Release>,
+    pub newest: Option<Release>,
     /// The newest prerelease, if it is newer than `newest` and `current`.
-    pub(crate) newer_prerelease: Option<Release>,
-    pub(crate) held_back: Option<HeldBack>,
+    pub newer_prerelease: Option<Release>,
+    pub held_back: Option<HeldBack>,
     /// Why a module is not compared with anything.
-    pub(crate) unchecked: Option<&'static str>,
+    pub unchecked: Option<&'static str>,
     /// Whether it can move within its constraints.
-    pub(crate) is_behind: bool,
+    pub is_behind: bool,
 }
 
 impl Candidates {
     /// Whether `upgrade` changes its version.
-    pub(crate) fn can_upgrade(&self) -> bool {
+    pub fn can_upgrade(&self) -> bool {
         self.compatible.is_some() && self.compatible != self.current
     }
 
     /// Whether the newest version needs `--major`.
-    pub(crate) fn has_new_major(&self) -> bool {
+    pub fn has_new_major(&self) -> bool {
         let reached = self.compatible.as_ref().or(self.current.as_ref());
         reached.zip(self.newest.as_ref()).is_some_and(|(reached, newest)| {
             newest > reached && !newest.version.is_compatible_with(&reached.version)

@@ -7,19 +7,20 @@ use std::rc::Rc;
 use tokio::sync::OnceCell;
 use tracing::Instrument;
 
-use crate::address::{PackageId, Platform, ProviderAddr};
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::module::{ModuleFetchError, OfflineVersions, module_versions_error};
-use crate::project::candidates::dependency::{Dependency, NewestReleases};
-use crate::project::candidates::release::{Package, Release};
-use crate::project::roots::{RootContext, SourceId};
-use crate::provider::{
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::settings::BlockedRelease;
+use provender_foundation::version::LatestVersions;
+use provender_packages::module::{ModuleFetchError, OfflineVersions, module_versions_error};
+use provender_packages::provider::{
     VersionCandidates, VersionSelection, report_registry_warnings, select_latest, versions_error,
 };
-use crate::registry::AvailableVersions;
-use crate::report::{Warnings, labelled_span};
-use crate::settings::BlockedRelease;
-use crate::version::LatestVersions;
+use provender_packages::report::{Warnings, labelled_span};
+use provender_protocols::registry::AvailableVersions;
+
+use crate::candidates::dependency::{Dependency, NewestReleases};
+use crate::candidates::release::{Package, Release};
+use crate::roots::{RootContext, SourceId};
 
 /// Releases, newest first.
 type ReleaseList = Result<Rc<[Release]>, Diagnostic>;

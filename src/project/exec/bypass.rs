@@ -2,9 +2,10 @@
 
 use std::path::Path;
 
-use crate::address::Tool;
-use crate::project::exec::files::{has_shims, tool_named};
-use crate::settings::{Environment, environment};
+use provender_foundation::address::Tool;
+use provender_foundation::settings::{Environment, environment};
+
+use crate::exec::files::{has_shims, tool_named};
 
 /// The variables that tell other programs where the tool is.
 const TOOL_VARIABLES: [&str; 3] = [

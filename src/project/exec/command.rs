@@ -7,43 +7,41 @@ use std::path::{Path, PathBuf};
 use serde::Serialize;
 use tempfile::{NamedTempFile, TempPath};
 
-use crate::address::Tool;
-use crate::context::{RunContext, resolve_mirror};
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::fs;
-use crate::process::{current_program, replace_with, run_and_exit, user_command};
-use crate::project::exec::bypass::{warn_about_tool_variables, warn_about_unused_shims};
-use crate::project::exec::files::{ToolSearchPath, tool_named, write_shims};
-use crate::project::exec::invocation::Invocation;
-use crate::settings::{environment, user_data_dir};
+use provender_foundation::address::Tool;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::fs;
+use provender_foundation::process::{current_program, replace_with, run_and_exit, user_command};
+use provender_foundation::settings::{environment, user_data_dir};
+use provender_packages::context::{RunContext, resolve_mirror};
+
+use crate::exec::bypass::{warn_about_tool_variables, warn_about_unused_shims};
+use crate::exec::files::{ToolSearchPath, tool_named, write_shims};
+use crate::exec::invocation::Invocation;
 
 /// The command that `exec` runs.
-pub(crate) struct ExecRequest<'a> {
-    pub(crate) program: &'a OsStr,
-    pub(crate) args: &'a [OsString],
+pub struct ExecRequest<'a> {
+    pub program: &'a OsStr,
+    pub args: &'a [OsString],
     /// Our own command line up to `program`, which each shim parses again.
-    pub(crate) options: &'a [OsString],
+    pub options: &'a [OsString],
 }
 
 /// The result of `exec --shims`.
 #[derive(Debug, Serialize)]
-pub(crate) struct ShimFiles {
+pub struct ShimFiles {
     /// An absolute path for each tool.
-    pub(crate) shims: Vec<PathBuf>,
+    pub shims: Vec<PathBuf>,
 }
 
 /// Writes the shims for both tools into `dir`. Fails if it holds anything but shims.
-pub(crate) fn create_shims(dir: &Path) -> Result<ShimFiles, Diagnostic> {
+pub fn create_shims(dir: &Path) -> Result<ShimFiles, Diagnostic> {
     let files = write_shims(&current_program()?, dir, &Tool::ALL)?;
 
     Ok(ShimFiles { shims: files.iter().map(|file| fs::normalize_path(file)).collect() })
 }
 
 /// Runs the command, and exits as it does. Returns only if it cannot start.
-pub(crate) fn exec(
-    context: &RunContext<'_>,
-    request: &ExecRequest<'_>,
-) -> Result<Infallible, Diagnostic> {
+pub fn exec(context: &RunContext<'_>, request: &ExecRequest<'_>) -> Result<Infallible, Diagnostic> {
     Invocation::record_call(context.environment);
 
     let mut command = user_command(request.program);

@@ -3,10 +3,10 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use crate::address::Tool;
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
-use crate::fs::{self, RootedPath};
-use crate::settings::{Environment, environment};
+use provender_foundation::address::Tool;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
+use provender_foundation::fs::{self, RootedPath};
+use provender_foundation::settings::{Environment, environment};
 
 /// Marks a directory that holds nothing but shims.
 const MARKER: &str = ".provender-shims";
@@ -39,7 +39,7 @@ pub(super) fn has_shims(dir: &Path) -> bool {
 }
 
 /// The tool whose name `program` has.
-pub(crate) fn tool_named(program: &Path) -> Option<Tool> {
+pub fn tool_named(program: &Path) -> Option<Tool> {
     let name = program.file_name()?.to_str()?.to_ascii_lowercase();
     let name = name.strip_suffix(".exe").unwrap_or(&name);
     Tool::ALL.into_iter().find(|tool| tool.name() == name)

@@ -3,12 +3,12 @@
 
 use std::path::Path;
 
-use crate::address::{ModuleSource, Tool};
-use crate::context::{Purpose, RunContext};
-use crate::diagnostic::{Diagnostic, ExitCode, ResultExt as _};
-use crate::fs::{file_names, is_temp_name, normalize_path, to_slash_string};
-use crate::module::copy_module;
-use crate::report::SilentReporter;
+use provender_foundation::address::{ModuleSource, Tool};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt as _};
+use provender_foundation::fs::{file_names, is_temp_name, normalize_path, to_slash_string};
+use provender_packages::context::{Purpose, RunContext};
+use provender_packages::module::copy_module;
+use provender_packages::report::SilentReporter;
 
 /// Whether the tools would copy a module into `dir`.
 pub(super) fn is_empty_target(dir: &Path) -> Result<bool, Diagnostic> {

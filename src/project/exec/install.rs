@@ -2,27 +2,28 @@
 
 use std::ffi::OsString;
 
-use crate::address::Platform;
-use crate::configuration::{ModuleWalk, RootKind, RootModule, data_dir};
-use crate::context::{Purpose, RunContext};
-use crate::diagnostic::{Diagnostic, ExitCode, with_causes};
-use crate::fs::RootedPath;
-use crate::lockfile::LOCK_FILE_NAME;
-use crate::module::{ModulesDir, locked_versions_note, read_module_lock};
-use crate::project::exec::from_module::{copy_into, is_empty_target, parse_source};
-use crate::project::exec::restrictions::Restriction;
-use crate::project::exec::rollback::{LockFileState, Rollback};
-use crate::project::exec::tool_call::{ToolCall, ToolCommand};
-use crate::project::exec::working_dir::WorkingDir;
-use crate::project::{
+use provender_configuration::lockfile::LOCK_FILE_NAME;
+use provender_configuration::{ModuleWalk, RootKind, RootModule, data_dir};
+use provender_foundation::address::Platform;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_foundation::fs::RootedPath;
+use provender_packages::context::{Purpose, RunContext};
+use provender_packages::module::{ModulesDir, locked_versions_note, read_module_lock};
+use provender_packages::provider::{LockMode, ProvidersDir};
+use provender_packages::report::{Action, Reporter, SilentReporter, Summary, Warnings};
+
+use crate::exec::from_module::{copy_into, is_empty_target, parse_source};
+use crate::exec::restrictions::Restriction;
+use crate::exec::rollback::{LockFileState, Rollback};
+use crate::exec::tool_call::{ToolCall, ToolCommand};
+use crate::exec::working_dir::WorkingDir;
+use crate::{
     DependencyScope, InstallRequest, RootContext, UnusedLocks, install_roots, read_locks,
     root_requirements,
 };
-use crate::provider::{LockMode, ProvidersDir};
-use crate::report::{Action, Reporter, SilentReporter, Summary, Warnings};
 
 /// What a shim does after the installation.
-pub(crate) enum NextStep {
+pub enum NextStep {
     /// Runs the tool, with `args` after the user's arguments. If it fails, `rollback` is applied.
     RunTool { args: Vec<OsString>, rollback: Option<Box<Rollback>> },
     /// Fails with these errors, without starting the tool.
@@ -30,14 +31,14 @@ pub(crate) enum NextStep {
 }
 
 impl NextStep {
-    pub(crate) fn run_tool(args: Vec<OsString>) -> Self {
+    pub fn run_tool(args: Vec<OsString>) -> Self {
         Self::RunTool { args, rollback: None }
     }
 }
 
 /// Whether a shim shows the progress of its installation.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ShimProgress {
+pub enum ShimProgress {
     Shown,
     Hidden,
 }
@@ -67,7 +68,7 @@ struct CallInstaller<'a> {
 }
 
 /// Installs what `call` needs in `dir`. After an error, the tool must not start.
-pub(crate) async fn install_for_call(
+pub async fn install_for_call(
     context: &RunContext<'_>,
     call: &ToolCall,
     dir: &WorkingDir,

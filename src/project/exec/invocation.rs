@@ -6,12 +6,12 @@ use std::path::{Path, PathBuf};
 use serde::Deserialize;
 use serde_json::json;
 
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::settings::{Environment, environment};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::settings::{Environment, environment};
 
 /// How `provender exec` was called.
 #[derive(Debug, Deserialize)]
-pub(crate) struct Invocation {
+pub struct Invocation {
     /// The base of the relative paths in `args`. `None` if a shim runs without `exec`.
     dir: Option<PathBuf>,
     /// The command line up to the command to run.
@@ -45,7 +45,7 @@ impl Invocation {
         }
     }
 
-    pub(crate) fn from_environment(environment: &Environment) -> Result<Self, Diagnostic> {
+    pub fn from_environment(environment: &Environment) -> Result<Self, Diagnostic> {
         match environment.non_empty(environment::PROVENDER_EXEC) {
             Some(text) => serde_json::from_str(text).map_err(|_| Self::invalid()),
             None => Ok(Self {
@@ -56,17 +56,17 @@ impl Invocation {
         }
     }
 
-    pub(crate) fn dir(&self) -> Option<&Path> {
+    pub fn dir(&self) -> Option<&Path> {
         self.dir.as_deref()
     }
 
     /// The command line of `provender exec`, up to the command to run.
-    pub(crate) fn args(&self) -> &[String] {
+    pub fn args(&self) -> &[String] {
         &self.args
     }
 
     /// The error for a variable that this program has not written.
-    pub(crate) fn invalid() -> Diagnostic {
+    pub fn invalid() -> Diagnostic {
         let name = environment::PROVENDER_EXEC;
 
         ExitCode::Usage

@@ -19,10 +19,10 @@ mod rollback;
 mod tool_call;
 mod working_dir;
 
-pub(crate) use command::{ExecRequest, ShimFiles, create_shims, exec};
-pub(crate) use files::tool_named;
-pub(crate) use install::{NextStep, ShimProgress, install_for_call};
-pub(crate) use invocation::Invocation;
-pub(crate) use real_tool::RealTool;
-pub(crate) use tool_call::ToolCall;
-pub(crate) use working_dir::WorkingDir;
+pub use command::{ExecRequest, ShimFiles, create_shims, exec};
+pub use files::tool_named;
+pub use install::{NextStep, ShimProgress, install_for_call};
+pub use invocation::Invocation;
+pub use real_tool::RealTool;
+pub use tool_call::ToolCall;
+pub use working_dir::WorkingDir;

@@ -3,26 +3,27 @@
 use std::ffi::OsString;
 use std::process::Command;
 
-use crate::address::Tool;
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::fs::canonicalize;
-use crate::process::{replace_with, run_and_exit, user_command};
-use crate::project::exec::files::{ToolSearchPath, tool_named};
-use crate::project::exec::invocation::Invocation;
-use crate::project::exec::rollback::Rollback;
-use crate::settings::{Environment, environment};
+use provender_foundation::address::Tool;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::fs::canonicalize;
+use provender_foundation::process::{replace_with, run_and_exit, user_command};
+use provender_foundation::settings::{Environment, environment};
+
+use crate::exec::files::{ToolSearchPath, tool_named};
+use crate::exec::invocation::Invocation;
+use crate::exec::rollback::Rollback;
 
 /// The `terraform` or `tofu` on `PATH` that is not a shim.
-pub(crate) struct RealTool {
+pub struct RealTool {
     /// May differ from the shim's name, since some systems have `terraform` as a link to `tofu`.
-    pub(crate) tool: Tool,
+    pub tool: Tool,
     command: Command,
 }
 
 impl RealTool {
     /// Finds the program for a call of the shim for `tool`, and records that a shim was used. Fails
     /// if the program is not on `PATH`.
-    pub(crate) fn for_call(
+    pub fn for_call(
         tool: Tool,
         args: &[OsString],
         environment: &Environment,
@@ -48,7 +49,7 @@ impl RealTool {
 
     /// Runs the tool, and exits as it does. Returns only if it cannot start. `on_error` gets the
     /// error of a `rollback` that fails.
-    pub(crate) fn run(
+    pub fn run(
         mut self,
         args: &[OsString],
         rollback: Option<Box<Rollback>>,

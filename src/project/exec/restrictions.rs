@@ -1,10 +1,10 @@
 //! Decides whether the tool may install by itself what a shim could not.
 
-use crate::address::Tool;
-use crate::context::RunContext;
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::git::parse_pinned_commit;
-use crate::report::ModuleOutcome;
+use provender_foundation::address::Tool;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_packages::context::RunContext;
+use provender_packages::report::ModuleOutcome;
+use provender_protocols::git::parse_pinned_commit;
 
 /// A rule for downloads that the tools do not apply.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

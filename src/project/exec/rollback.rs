@@ -11,8 +11,8 @@ use std::os::unix::fs::symlink;
 use std::os::windows::fs::symlink_file as symlink;
 use std::path::{Path, PathBuf};
 
-use crate::fs::{self, DiskError, RootedPath};
-use crate::hcl::MAX_HCL_BYTES;
+use provender_foundation::fs::{self, DiskError, RootedPath};
+use provender_foundation::hcl::MAX_HCL_BYTES;
 
 /// What is at the path of a lock file.
 #[derive(PartialEq, Eq)]
@@ -54,7 +54,7 @@ impl LockFileState {
 }
 
 /// A change that the shim has made to a lock file.
-pub(crate) struct Rollback {
+pub struct Rollback {
     pub(super) lock_path: PathBuf,
     pub(super) before: LockFileState,
     pub(super) after: LockFileState,

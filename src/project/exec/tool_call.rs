@@ -3,9 +3,9 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-use crate::configuration::{Flag, ParsedFlags, parse_flags, split_words};
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::settings::{Environment, environment};
+use provender_configuration::{Flag, ParsedFlags, parse_flags, split_words};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::settings::{Environment, environment};
 
 /// The commands of the tools that download packages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -16,10 +16,10 @@ pub(super) enum ToolCommand {
 
 /// A call of a tool that downloads packages.
 #[derive(Debug)]
-pub(crate) struct ToolCall {
+pub struct ToolCall {
     pub(super) command: ToolCommand,
     /// `-chdir`; empty without it.
-    pub(crate) dir: PathBuf,
+    pub dir: PathBuf,
     /// The arguments of the command, after those from the environment.
     words: Vec<String>,
     parsed: ParsedFlags,
@@ -29,7 +29,7 @@ pub(crate) struct ToolCall {
 
 impl ToolCall {
     /// `None` for other commands and for help.
-    pub(crate) fn parse(args: &[OsString], environment: &Environment) -> Option<Self> {
+    pub fn parse(args: &[OsString], environment: &Environment) -> Option<Self> {
         let args: Vec<String> = args.iter().map(|arg| arg.to_string_lossy().into_owned()).collect();
         let is_command = |arg: &String| !arg.is_empty() && !arg.starts_with('-');
         let Some(position) = args.iter().position(is_command) else {
@@ -92,7 +92,7 @@ impl ToolCall {
     }
 
     /// The command line `args` of this call with the flags `added`, which must precede a `--`.
-    pub(crate) fn with_flags(&self, args: &[OsString], added: &[OsString]) -> Vec<OsString> {
+    pub fn with_flags(&self, args: &[OsString], added: &[OsString]) -> Vec<OsString> {
         let ends_flags = self.parsed.has_terminator && args.last().is_some_and(|arg| arg == "--");
         let (flags, rest) = args.split_at(args.len() - usize::from(ends_flags));
 
@@ -109,7 +109,7 @@ impl ToolCall {
     }
 
     /// The last value of a boolean flag, as Go parses it.
-    pub(crate) fn switch(&self, name: &str) -> Option<bool> {
+    pub fn switch(&self, name: &str) -> Option<bool> {
         let value = self.flag(name)?.value.as_deref();
         Some(!matches!(value, Some("0" | "f" | "F" | "false" | "False" | "FALSE")))
     }
@@ -141,7 +141,7 @@ impl ToolCall {
 
     /// `base` with all arguments in `TF_CLI_ARGS_init`, where `install` finds `-var`, `-var-file`,
     /// `-plugin-dir` and `-test-directory`.
-    pub(crate) fn environment(&self, base: &Environment) -> Environment {
+    pub fn environment(&self, base: &Environment) -> Environment {
         let quote = |word: &String| format!("'{}'", word.replace('\'', r"'\''"));
         let args = self.words.iter().map(quote).collect::<Vec<_>>().join(" ");
         base.clone().with(environment::TF_CLI_ARGS, "").with(environment::TF_CLI_ARGS_INIT, &args)

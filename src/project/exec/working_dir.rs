@@ -2,21 +2,21 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::configuration::{is_working_copy, unit_of_working_copy};
-use crate::diagnostic::UserDisplay as _;
+use provender_configuration::{is_working_copy, unit_of_working_copy};
+use provender_foundation::diagnostic::UserDisplay as _;
 
 /// Where a tool runs.
-pub(crate) struct WorkingDir {
+pub struct WorkingDir {
     pub(super) path: PathBuf,
     /// The directory with the module lock, if Terragrunt has copied a unit to `path`.
     pub(super) unit: Option<PathBuf>,
     /// Where the search for the project file starts. It is never in a unit's downloaded source.
-    pub(crate) project_dir: PathBuf,
+    pub project_dir: PathBuf,
 }
 
 impl WorkingDir {
     /// `path` is canonical. `exec_dir` is where `provender exec` has started its command.
-    pub(crate) fn new(path: PathBuf, exec_dir: Option<&Path>) -> Self {
+    pub fn new(path: PathBuf, exec_dir: Option<&Path>) -> Self {
         if !is_working_copy(&path) {
             return Self { project_dir: path.clone(), path, unit: None };
         }

@@ -2,16 +2,17 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::address::{ModuleRequest, RegistryModule, clean_path};
-use crate::context::{Purpose, RunContext, parse_platforms};
-use crate::diagnostic::{Diagnostic, ExitCode, hint};
-use crate::module::{InstallModuleRequest, install_module};
-use crate::project::install::directory::{InstallDirRequest, install_into_directory};
-use crate::report::Summary;
+use provender_foundation::address::{ModuleRequest, RegistryModule, clean_path};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_packages::context::{Purpose, RunContext, parse_platforms};
+use provender_packages::module::{InstallModuleRequest, install_module};
+use provender_packages::report::Summary;
+
+use crate::install::directory::{InstallDirRequest, install_into_directory};
 
 /// Installs the providers, or the one module, of `addresses` into `dir`. Without `platforms`,
 /// providers are installed for the current one.
-pub(crate) async fn install_addresses(
+pub async fn install_addresses(
     context: &RunContext<'_>,
     addresses: &[String],
     platforms: &[String],

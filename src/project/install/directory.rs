@@ -3,17 +3,18 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use crate::address::{PackageId, Platform, ProviderRequest};
-use crate::fs::{RootedPath, run_blocking};
-use crate::http::SpecifiedBy;
-use crate::project::install::installer::{InstallJob, InstalledProvider, ProviderInstaller};
-use crate::provider::{
+use provender_foundation::address::{PackageId, Platform, ProviderRequest};
+use provender_foundation::fs::{RootedPath, run_blocking};
+use provender_foundation::version::{LatestVersions, Prereleases};
+use provender_packages::provider::{
     CachedFetcher, LockedHashes, PackageError, PackageSource, PlatformChoice, Prepared,
     ProviderFetcher, ProviderRequirement, ProvidersDir, UnpackMode, VersionChoice, WorkerSlot,
     resolve, run_largest_first,
 };
-use crate::report::{Action, PackageOutcome, Summary, package_span};
-use crate::version::{LatestVersions, Prereleases};
+use provender_packages::report::{Action, PackageOutcome, Summary, package_span};
+use provender_protocols::http::SpecifiedBy;
+
+use crate::install::installer::{InstallJob, InstalledProvider, ProviderInstaller};
 
 /// The providers and platforms to install into `dir`.
 #[derive(Debug, Clone)]

@@ -4,18 +4,19 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use crate::address::PackageId;
-use crate::cache::{CacheEntry, CacheError};
-use crate::fs::{TempFile, run_blocking, run_cpu_bound};
-use crate::hash::PackageHash;
-use crate::package::{PublishedHashes, UnpackedPackage, VerifiedPackage};
-use crate::project::install::plugin_cache;
-use crate::provider::{
+use provender_foundation::address::PackageId;
+use provender_foundation::fs::{TempFile, run_blocking, run_cpu_bound};
+use provender_foundation::hash::PackageHash;
+use provender_packages::cache::{CacheEntry, CacheError};
+use provender_packages::package::{PublishedHashes, UnpackedPackage, VerifiedPackage};
+use provender_packages::provider::{
     AcquiredPackage, CachedFetcher, LockedHashes, PackageError, PackageLocation, PackageMeta,
     PluginCache, ProvidersDir, SourceTrust, StagedPackage, WorkerSlot, tolerate_cache_error,
 };
-use crate::report::Stage;
-use crate::signature::Verdict;
+use provender_packages::report::Stage;
+use provender_protocols::signature::Verdict;
+
+use crate::install::plugin_cache;
 
 /// Installs packages into one directory.
 pub(crate) struct ProviderInstaller<'a> {

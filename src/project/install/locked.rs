@@ -1,12 +1,13 @@
 //! `install --locked`: refuses a root module whose lock files `lock` would change.
 
-use crate::diagnostic::{CommandLine, Diagnostic, ExitCode, Hint, hint};
-use crate::lockfile::LOCK_FILE_NAME;
-use crate::module::module_lock_differs;
-use crate::project::install::request::UnusedLocks;
-use crate::project::resolve::{LockDiff, ProviderChange, ResolvedRoot, UnusedEntries};
-use crate::project::roots::RootContext;
-use crate::report::{Reporter, Summary};
+use provender_configuration::lockfile::LOCK_FILE_NAME;
+use provender_foundation::diagnostic::{CommandLine, Diagnostic, ExitCode, Hint, hint};
+use provender_packages::module::module_lock_differs;
+use provender_packages::report::{Reporter, Summary};
+
+use crate::install::request::UnusedLocks;
+use crate::resolve::{LockDiff, ProviderChange, ResolvedRoot, UnusedEntries};
+use crate::roots::RootContext;
 
 /// Fails unless the diff of `resolved` is empty, which needs no request. `modules` are the results
 /// for its modules, in which the calls that are not locked have failed already.

@@ -16,8 +16,8 @@ mod roots;
 mod run;
 mod units;
 
-pub(crate) use addresses::install_addresses;
+pub use addresses::install_addresses;
 pub use request::{InstallRequest, UnusedLocks};
 pub(crate) use roots::ensure_separate_data_dirs;
 pub use roots::install_roots;
-pub(crate) use run::{InstallOptions, InstallReport, install};
+pub use run::{InstallOptions, InstallReport, install};

@@ -12,15 +12,18 @@ use std::path::PathBuf;
 use futures_util::future::join_all;
 use tokio::sync::{OnceCell, Semaphore};
 
-use crate::address::PackageId;
-use crate::cache::PackageCache;
-use crate::diagnostic::Diagnostic;
-use crate::fs::run_blocking;
-use crate::project::install::installer::InstallJob;
-use crate::project::install::root_install::{PackageResult, RootInstall, VERB};
-use crate::project::roots::SourceId;
-use crate::provider::{PackageError, Prepared, ProviderFetcher, WorkerSlot, run_largest_first};
-use crate::report::{package_error, package_span};
+use provender_foundation::address::PackageId;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::run_blocking;
+use provender_packages::cache::PackageCache;
+use provender_packages::provider::{
+    PackageError, Prepared, ProviderFetcher, WorkerSlot, run_largest_first,
+};
+use provender_packages::report::{package_error, package_span};
+
+use crate::install::installer::InstallJob;
+use crate::install::root_install::{PackageResult, RootInstall, VERB};
+use crate::roots::SourceId;
 
 /// The packages, each with the root modules that need it, in their order.
 pub(crate) type InstallResolution<'a> = BTreeMap<PackageId, Vec<&'a RootInstall<'a>>>;

@@ -2,15 +2,15 @@
 //! adds packages that it had to download. If the cache cannot be written, packages are installed as
 //! if there were none.
 
-use crate::address::PackageId;
-use crate::cache::{CacheError, PackageCache};
-use crate::fs::{poll_until_ready, run_blocking};
-use crate::hash::{HashScheme, PackageHash};
-use crate::provider::{
+use provender_foundation::address::PackageId;
+use provender_foundation::fs::{poll_until_ready, run_blocking};
+use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_packages::cache::{CacheError, PackageCache};
+use provender_packages::provider::{
     LockedHashes, PackageError, PluginCache, PluginCacheLock, ProviderFetcher, ProvidersDir,
     StagedPackage, UnlockedEntryPolicy, warn_cache_unusable,
 };
-use crate::signature::Verdict;
+use provender_protocols::signature::Verdict;
 
 /// The name of the cache in warnings.
 const CACHE_NAME: &str = "plugin cache";

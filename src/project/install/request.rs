@@ -2,10 +2,11 @@
 
 use std::path::PathBuf;
 
-use crate::address::Platform;
-use crate::cache::LinkMode;
-use crate::project::roots::{DependencyScope, RootContext};
-use crate::provider::LockMode;
+use provender_foundation::address::Platform;
+use provender_packages::cache::LinkMode;
+use provender_packages::provider::LockMode;
+
+use crate::roots::{DependencyScope, RootContext};
 
 /// The root modules to install, and the options for all of them.
 #[derive(Debug)]

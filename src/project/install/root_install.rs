@@ -5,29 +5,30 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::address::{PackageId, ProviderAddr, Tool};
-use crate::cache::{CacheError, LinkMode, PackageCache};
-use crate::configuration::{RootModule, UnresolvedCall};
-use crate::diagnostic::{Diagnostic, UserDisplay};
-use crate::fs::{break_hard_links, run_blocking};
-use crate::lockfile::ProviderLock;
-use crate::module::InstalledModules;
-use crate::project::install::installer::{InstallJob, InstalledProvider, ProviderInstaller};
-use crate::project::install::locked::ensure_locks_current;
-use crate::project::install::plugin_cache::link_if_usable;
-use crate::project::install::request::{InstallRequest, UnusedLocks};
-use crate::project::install::units::ProviderCacher;
-use crate::project::lock::HashedPackage;
-use crate::project::resolve::{ResolvedRoot, RootLocks};
-use crate::project::roots::{
-    DependencyScope, RootContext, RootOptions, RootRequirements, RootState, hashes_after_install,
-    hashes_after_link, root_requirements, write_if_changed,
-};
-use crate::provider::{
+use provender_configuration::lockfile::ProviderLock;
+use provender_configuration::{RootModule, UnresolvedCall};
+use provender_foundation::address::{PackageId, ProviderAddr, Tool};
+use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
+use provender_foundation::fs::{break_hard_links, run_blocking};
+use provender_packages::cache::{CacheError, LinkMode, PackageCache};
+use provender_packages::module::InstalledModules;
+use provender_packages::provider::{
     CachedFetcher, HardLinks, HardlinkPool, LockMode, LockedHashes, PackageError, ProviderFetcher,
     ProvidersDir, UnpackMode, WorkerSlot,
 };
-use crate::report::{Action, PackageOutcome, Reporter, Summary, Warnings, WriteMode};
+use provender_packages::report::{Action, PackageOutcome, Reporter, Summary, Warnings, WriteMode};
+
+use crate::install::installer::{InstallJob, InstalledProvider, ProviderInstaller};
+use crate::install::locked::ensure_locks_current;
+use crate::install::plugin_cache::link_if_usable;
+use crate::install::request::{InstallRequest, UnusedLocks};
+use crate::install::units::ProviderCacher;
+use crate::lock::HashedPackage;
+use crate::resolve::{ResolvedRoot, RootLocks};
+use crate::roots::{
+    DependencyScope, RootContext, RootOptions, RootRequirements, RootState, hashes_after_install,
+    hashes_after_link, root_requirements, write_if_changed,
+};
 
 /// The verb for error messages.
 pub(crate) const VERB: &str = "install";

@@ -9,24 +9,23 @@ use std::path::Path;
 
 use tokio::task::yield_now;
 
-use crate::address::PackageId;
-use crate::cache::PackageCache;
-use crate::configuration::RootModule;
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use crate::fs;
-use crate::fs::{ResolvedPath, RootedPath, run_blocking};
-use crate::lockfile::NonCanonicalConstraints;
-use crate::module::{ModuleInstaller, ScratchDir};
-use crate::project::install::packages::{InstallResolution, install_packages};
-use crate::project::install::request::InstallRequest;
-use crate::project::install::root_install::RootInstall;
-use crate::project::install::units::cache_modules;
-use crate::project::resolve::{
-    Pins, ProviderSelection, RootFiles, RootFilesReader, select_providers,
-};
-use crate::project::roots::{RootContext, read_locks, warn_about_lost_platforms};
-use crate::provider::{HardlinkPool, LockMode, ProviderFetcher, ProvidersDir};
-use crate::report::Summary;
+use provender_configuration::RootModule;
+use provender_configuration::lockfile::NonCanonicalConstraints;
+use provender_foundation::address::PackageId;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::fs;
+use provender_foundation::fs::{ResolvedPath, RootedPath, run_blocking};
+use provender_packages::cache::PackageCache;
+use provender_packages::module::{ModuleInstaller, ScratchDir};
+use provender_packages::provider::{HardlinkPool, LockMode, ProviderFetcher, ProvidersDir};
+use provender_packages::report::Summary;
+
+use crate::install::packages::{InstallResolution, install_packages};
+use crate::install::request::InstallRequest;
+use crate::install::root_install::RootInstall;
+use crate::install::units::cache_modules;
+use crate::resolve::{Pins, ProviderSelection, RootFiles, RootFilesReader, select_providers};
+use crate::roots::{RootContext, read_locks, warn_about_lost_platforms};
 
 /// Removes the temporary files that killed runs without a cache have left in data directories.
 fn remove_stale_temps(data_dirs: &[RootedPath]) {

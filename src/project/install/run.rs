@@ -4,21 +4,22 @@ use std::time::{Duration, Instant};
 
 use serde::Serialize;
 
-use crate::address::Platform;
-use crate::configuration::RootKind;
-use crate::context::{Purpose, RunContext};
-use crate::diagnostic::Diagnostic;
-use crate::project::install::request::{InstallRequest, UnusedLocks};
-use crate::project::install::roots::{ensure_separate_data_dirs, install_roots};
-use crate::project::roots::{DependencyScope, RootContext, RootModules, RootsSummary, SearchMode};
-use crate::provider::LockMode;
+use provender_configuration::RootKind;
+use provender_foundation::address::Platform;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_packages::context::{Purpose, RunContext};
+use provender_packages::provider::LockMode;
+
+use crate::install::request::{InstallRequest, UnusedLocks};
+use crate::install::roots::{ensure_separate_data_dirs, install_roots};
+use crate::roots::{DependencyScope, RootContext, RootModules, RootsSummary, SearchMode};
 
 /// What to install in each root module.
 #[derive(Debug)]
-pub(crate) struct InstallOptions {
-    pub(crate) platform: Platform,
-    pub(crate) lock_mode: LockMode,
-    pub(crate) scope: DependencyScope,
+pub struct InstallOptions {
+    pub platform: Platform,
+    pub lock_mode: LockMode,
+    pub scope: DependencyScope,
 }
 
 impl InstallOptions {
@@ -43,18 +44,18 @@ impl InstallOptions {
 
 /// What `install` has done in each root module.
 #[derive(Debug, Serialize)]
-pub(crate) struct InstallReport {
+pub struct InstallReport {
     #[serde(flatten)]
-    pub(crate) roots: RootsSummary,
+    pub roots: RootsSummary,
     #[serde(skip)]
-    pub(crate) duration: Duration,
+    pub duration: Duration,
 }
 
 /// Installs the modules and providers of the run's root modules.
 ///
 /// Fails if there is no root module, or if the only one cannot be read. Other failures are in the
 /// report.
-pub(crate) async fn install(
+pub async fn install(
     context: &RunContext<'_>,
     options: &InstallOptions,
 ) -> Result<InstallReport, Diagnostic> {

@@ -4,18 +4,19 @@
 
 use std::path::Path;
 
-use crate::address::PackageId;
-use crate::configuration::{ModuleWalk, RootModule};
-use crate::diagnostic::Diagnostic;
-use crate::hash::{HashScheme, PackageHash};
-use crate::lockfile::ModuleLock;
-use crate::module::{InstalledModules, ModuleInstaller, ScratchDir};
-use crate::package::LockMatch;
-use crate::project::lock::{HashedPackage, PackageHasher};
-use crate::provider::{
+use provender_configuration::lockfile::ModuleLock;
+use provender_configuration::{ModuleWalk, RootModule};
+use provender_foundation::address::PackageId;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_packages::module::{InstalledModules, ModuleInstaller, ScratchDir};
+use provender_packages::package::LockMatch;
+use provender_packages::provider::{
     CachedFetcher, LockMode, LockedHashes, PackageError, PackageMeta, PackageSource,
     ProviderFetcher, UnpackMode, WorkerSlot,
 };
+
+use crate::lock::{HashedPackage, PackageHasher};
 
 /// Installs the modules of a unit in `scratch`, which checks them and adds them to the cache.
 pub(super) async fn cache_modules(

@@ -4,31 +4,30 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use crate::address::{ModuleRequest, ProviderAddr};
-use crate::context::{Purpose, RunContext};
-use crate::diagnostic::{Diagnostic, ExitCode, hint};
-use crate::project::lock::request::{LockOptions, LockRequest};
-use crate::project::lock::run::lock_roots;
-use crate::project::resolve::{ModuleSelector, UnusedEntries};
-use crate::project::roots::{
-    DependencyScope, RootModules, RootsSummary, SearchMode, reject_directories,
-};
-use crate::report::WriteMode;
+use provender_foundation::address::{ModuleRequest, ProviderAddr};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_packages::context::{Purpose, RunContext};
+use provender_packages::report::WriteMode;
+
+use crate::lock::request::{LockOptions, LockRequest};
+use crate::lock::run::lock_roots;
+use crate::resolve::{ModuleSelector, UnusedEntries};
+use crate::roots::{DependencyScope, RootModules, RootsSummary, SearchMode, reject_directories};
 
 /// Which dependencies to lock.
 #[derive(Debug)]
-pub(crate) struct LockSelection<'a> {
+pub struct LockSelection<'a> {
     /// As the user wrote them. Everything is locked if this is empty.
-    pub(crate) addresses: &'a [String],
-    pub(crate) scope: DependencyScope,
+    pub addresses: &'a [String],
+    pub scope: DependencyScope,
     /// `--upgrade`: selects the newest versions that the constraints allow.
-    pub(crate) is_upgrade: bool,
-    pub(crate) rules: LockRules,
+    pub is_upgrade: bool,
+    pub rules: LockRules,
 }
 
 /// Decides the sources of providers, and what happens to unused entries.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum LockRules {
+pub enum LockRules {
     Default,
     /// `--prune`.
     Prune,
@@ -38,25 +37,25 @@ pub(crate) enum LockRules {
 
 /// What `lock` has done in each root module, or would do.
 #[derive(Debug, Serialize)]
-pub(crate) struct LockReport {
+pub struct LockReport {
     #[serde(flatten)]
-    pub(crate) roots: RootsSummary,
+    pub roots: RootsSummary,
     /// The lock files that would change; empty unless the run is a preview.
-    pub(crate) differences: Vec<LockDifference>,
+    pub differences: Vec<LockDifference>,
     #[serde(skip)]
     pub(crate) write_mode: WriteMode,
 }
 
 /// How one lock file would change.
 #[derive(Debug, Serialize)]
-pub(crate) struct LockDifference {
+pub struct LockDifference {
     /// Empty if the run has only one root module.
     #[serde(skip_serializing_if = "String::is_empty")]
-    pub(crate) root: String,
-    pub(crate) message: String,
+    pub root: String,
+    pub message: String,
     /// Whether it is among the errors, too, as with `--check`.
     #[serde(skip)]
-    pub(crate) is_error: bool,
+    pub is_error: bool,
 }
 
 impl LockReport {
@@ -74,7 +73,7 @@ impl LockReport {
     }
 
     /// Whether a preview has found nothing to change.
-    pub(crate) fn is_up_to_date(&self) -> bool {
+    pub fn is_up_to_date(&self) -> bool {
         self.write_mode == WriteMode::DryRun
             && self.differences.is_empty()
             && self.roots.exit_code().is_none()
@@ -83,7 +82,7 @@ impl LockReport {
 
 /// Locks the run's root modules. Fails if there is none, or if an address is invalid. Other
 /// failures are in the report.
-pub(crate) async fn lock(
+pub async fn lock(
     context: &RunContext<'_>,
     selection: &LockSelection<'_>,
     options: LockOptions,

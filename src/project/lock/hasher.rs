@@ -2,19 +2,19 @@
 
 use std::path::Path;
 
-use crate::address::{PackageId, Tool};
-use crate::cache::CacheError;
-use crate::fs::{RootedPath, TempDir, run_blocking, run_cpu_bound};
-use crate::hash::PackageHash;
-use crate::package::{
+use provender_foundation::address::{PackageId, Tool};
+use provender_foundation::fs::{RootedPath, TempDir, run_blocking, run_cpu_bound};
+use provender_foundation::hash::PackageHash;
+use provender_packages::cache::CacheError;
+use provender_packages::package::{
     ContentHashes, PackageExpectation, PublishedHashes, UnpackedPackage, VerifiedPackage,
 };
-use crate::provider::{
+use provender_packages::provider::{
     AcquiredPackage, CachedFetcher, LockedHashes, PackageError, PackageLocation, PackageMeta,
     PackageSource, ProviderFetcher, UnpackMode, WorkerSlot, tolerate_cache_error,
 };
-use crate::report::Stage;
-use crate::signature::{GpgEnforcement, Verdict};
+use provender_packages::report::Stage;
+use provender_protocols::signature::{GpgEnforcement, Verdict};
 
 /// Gets the hashes of packages from the cache, from registry metadata or by download.
 #[derive(Clone, Copy)]

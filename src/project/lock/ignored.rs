@@ -4,14 +4,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use crate::diagnostic::UserDisplay;
-use crate::fs;
-use crate::git::IgnoredFile;
-use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
-use crate::project::resolve::ResolvedRoot;
-use crate::project::roots::RootContext;
-use crate::report::pluralize;
-use crate::settings::find_repository_root;
+use provender_configuration::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
+use provender_foundation::diagnostic::UserDisplay;
+use provender_foundation::fs;
+use provender_foundation::settings::find_repository_root;
+use provender_packages::report::pluralize;
+use provender_protocols::git::IgnoredFile;
+
+use crate::resolve::ResolvedRoot;
+use crate::roots::RootContext;
 
 /// The lock files that a root module needs, whether they exist or not.
 pub(super) struct NeededLockFiles<'r> {

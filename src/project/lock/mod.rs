@@ -17,9 +17,9 @@ mod providers;
 mod request;
 mod run;
 
-pub(crate) use command::{LockDifference, LockReport, LockRules, LockSelection, lock};
+pub use command::{LockDifference, LockReport, LockRules, LockSelection, lock};
 pub(crate) use hasher::{HashedPackage, PackageHasher};
 pub(crate) use plan::LockPlan;
 pub(crate) use platforms::{LockedPlatforms, likely_platforms};
 pub(crate) use providers::hash_providers;
-pub(crate) use request::LockOptions;
+pub use request::LockOptions;

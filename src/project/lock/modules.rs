@@ -5,13 +5,14 @@
 
 use std::collections::BTreeMap;
 
-use crate::diagnostic::{Diagnostic, hint};
-use crate::fs::run_blocking;
-use crate::lockfile::{MODULE_LOCK_NAME, ModuleLock};
-use crate::module::module_lock_differs;
-use crate::project::resolve::{CallPackage, LockDiff, ModuleChange, ResolvedRoot};
-use crate::project::roots::{RootState, WriteOutcome, write_if_changed};
-use crate::report::{Action, ModuleOutcome, Reporter, Summary, WriteMode};
+use provender_configuration::lockfile::{MODULE_LOCK_NAME, ModuleLock};
+use provender_foundation::diagnostic::{Diagnostic, hint};
+use provender_foundation::fs::run_blocking;
+use provender_packages::module::module_lock_differs;
+use provender_packages::report::{Action, ModuleOutcome, Reporter, Summary, WriteMode};
+
+use crate::resolve::{CallPackage, LockDiff, ModuleChange, ResolvedRoot};
+use crate::roots::{RootState, WriteOutcome, write_if_changed};
 
 /// The outcomes of the calls whose packages are not available.
 pub(super) fn failed_modules(resolved: &ResolvedRoot) -> Vec<ModuleOutcome> {

@@ -2,16 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::address::{Platform, ProviderAddr};
-use crate::diagnostic::{ExitCode, hint};
-use crate::fs::run_blocking;
-use crate::lockfile::{LOCK_FILE_NAME, Locks};
-use crate::project::lock::modules::{apply_module_changes, failed_modules};
-use crate::project::resolve::{LockDiff, ResolvedRoot, UnusedEntries};
-use crate::project::roots::{
+use provender_configuration::lockfile::{LOCK_FILE_NAME, Locks};
+use provender_foundation::address::{Platform, ProviderAddr};
+use provender_foundation::diagnostic::{ExitCode, hint};
+use provender_foundation::fs::run_blocking;
+use provender_packages::report::{Reporter, Summary, WriteMode};
+
+use crate::lock::modules::{apply_module_changes, failed_modules};
+use crate::resolve::{LockDiff, ResolvedRoot, UnusedEntries};
+use crate::roots::{
     DependencyScope, LOCK_VERB, RootContext, RootOptions, RootState, WriteOutcome, write_if_changed,
 };
-use crate::report::{Reporter, Summary, WriteMode};
 
 /// What `lock` does to one root module. Pass it to `hash_providers`, then apply it.
 pub(crate) struct LockPlan<'r> {

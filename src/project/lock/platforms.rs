@@ -10,17 +10,20 @@ use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tracing::Instrument;
 
-use crate::address::{PackageId, Platform, ProviderAddr};
-use crate::diagnostic::{ExitCode, with_causes};
-use crate::fs::run_blocking;
-use crate::hash::{HashScheme, PackageHash};
-use crate::http::SingleFlightCache;
-use crate::lockfile::ProviderLock;
-use crate::project::lock::hasher::PackageHasher;
-use crate::project::lock::request::LockOptions;
-use crate::project::roots::{RootContext, SourceId};
-use crate::provider::{PackageError, PackageMeta, PackageSource, ProviderFetcher, WorkerSlot};
-use crate::report::{package_error, package_span};
+use provender_configuration::lockfile::ProviderLock;
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
+use provender_foundation::diagnostic::{ExitCode, with_causes};
+use provender_foundation::fs::run_blocking;
+use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_packages::provider::{
+    PackageError, PackageMeta, PackageSource, ProviderFetcher, WorkerSlot,
+};
+use provender_packages::report::{package_error, package_span};
+use provender_protocols::http::SingleFlightCache;
+
+use crate::lock::hasher::PackageHasher;
+use crate::lock::request::LockOptions;
+use crate::roots::{RootContext, SourceId};
 
 /// The platforms that lock files usually have, most frequent first.
 const COMMON_PLATFORMS: [&str; 5] =

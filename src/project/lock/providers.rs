@@ -10,21 +10,22 @@ use std::path::Path;
 
 use futures_util::{StreamExt, stream};
 
-use crate::address::{PackageId, Platform, ProviderAddr};
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::hash::{HashScheme, PackageHash};
-use crate::project::lock::hasher::{HashLookup, HashedPackage, PackageHasher};
-use crate::project::lock::plan::LockPlan;
-use crate::project::lock::platforms::LockedPlatforms;
-use crate::project::lock::request::LockOptions;
-use crate::project::roots::{LOCK_VERB, RootState, SourceId, hashes_after_install};
-use crate::provider::{
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_foundation::version::Version;
+use provender_packages::provider::{
     MirrorUse, MissingPlatformPolicy, PackageError, PackageMeta, Prepared, ProviderFetcher,
     WorkerSlot, run_largest_first,
 };
-use crate::report::{Action, PackageOutcome, WriteMode, package_error, package_span};
-use crate::signature::Verdict;
-use crate::version::Version;
+use provender_packages::report::{Action, PackageOutcome, WriteMode, package_error, package_span};
+use provender_protocols::signature::Verdict;
+
+use crate::lock::hasher::{HashLookup, HashedPackage, PackageHasher};
+use crate::lock::plan::LockPlan;
+use crate::lock::platforms::LockedPlatforms;
+use crate::lock::request::LockOptions;
+use crate::roots::{LOCK_VERB, RootState, SourceId, hashes_after_install};
 
 const MISSING_IN_MIRROR_HINT: &str = "on this machine the provider comes only from a mirror; add the package there, or pass `--no-mirror` to ask its registry";
 

@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use crate::address::ProviderAddr;
-use crate::context::RunContext;
-use crate::project::resolve::{ModuleSelector, Pins, Unpinned, UnusedEntries};
-use crate::project::roots::{DependencyScope, RootContext};
-use crate::provider::MissingPlatformPolicy;
-use crate::report::WriteMode;
+use provender_foundation::address::ProviderAddr;
+use provender_packages::context::RunContext;
+use provender_packages::provider::MissingPlatformPolicy;
+use provender_packages::report::WriteMode;
+
+use crate::resolve::{ModuleSelector, Pins, Unpinned, UnusedEntries};
+use crate::roots::{DependencyScope, RootContext};
 
 /// The root modules to lock, and which of their dependencies.
 #[derive(Debug)]
@@ -28,20 +29,20 @@ pub(crate) struct LockRequest<'s> {
 
 /// How `lock` and `upgrade` hash packages and write lock files.
 #[derive(Debug, Clone)]
-pub(crate) struct LockOptions {
-    pub(crate) write_mode: WriteMode,
+pub struct LockOptions {
+    pub write_mode: WriteMode,
     /// `--check`: a dry run in which a difference is an error.
-    pub(crate) is_check: bool,
-    pub(crate) missing_platform: MissingPlatformPolicy,
+    pub is_check: bool,
+    pub missing_platform: MissingPlatformPolicy,
     /// How many packages are processed at once.
-    pub(crate) jobs: usize,
+    pub jobs: usize,
     /// Directory for packages that no cache stores.
-    pub(crate) temp_dir: PathBuf,
+    pub temp_dir: PathBuf,
 }
 
 impl LockOptions {
     /// The defaults, with the settings of the run.
-    pub(crate) fn new(context: &RunContext<'_>, write_mode: WriteMode) -> Self {
+    pub fn new(context: &RunContext<'_>, write_mode: WriteMode) -> Self {
         Self {
             write_mode,
             is_check: false,

@@ -2,23 +2,24 @@
 
 use std::path::PathBuf;
 
-use crate::diagnostic::{Diagnostic, ExitCode, hint};
-use crate::fs;
-use crate::fs::{RootedPath, run_blocking};
-use crate::project::lock::ignored::{NeededLockFiles, warn_about_ignored_lock_files};
-use crate::project::lock::plan::LockPlan;
-use crate::project::lock::platforms::LockedPlatforms;
-use crate::project::lock::providers::hash_providers;
-use crate::project::lock::request::LockRequest;
-use crate::project::resolve::{
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::fs;
+use provender_foundation::fs::{RootedPath, run_blocking};
+use provender_packages::provider::ProviderFetcher;
+use provender_packages::report::Reporter;
+
+use crate::lock::ignored::{NeededLockFiles, warn_about_ignored_lock_files};
+use crate::lock::plan::LockPlan;
+use crate::lock::platforms::LockedPlatforms;
+use crate::lock::providers::hash_providers;
+use crate::lock::request::LockRequest;
+use crate::resolve::{
     ModuleFiles, ModuleSelector, ResolveOptions, ResolvedRoot, Resolver, UnusedEntries,
 };
-use crate::project::roots::{
+use crate::roots::{
     DependencyScope, LOCK_VERB, RootContext, RootsSummary, unlocked_unit_error,
     warn_about_lost_platforms,
 };
-use crate::provider::ProviderFetcher;
-use crate::report::Reporter;
 
 /// Locks the modules that the root modules call, and the providers that they require.
 pub(super) async fn lock_roots(

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::address::{ProviderAddr, Tool};
-use crate::configuration::DependencyGraph;
-use crate::diagnostic::{Diagnostic, Problems, hint};
+use provender_configuration::DependencyGraph;
+use provender_foundation::address::{ProviderAddr, Tool};
+use provender_foundation::diagnostic::{Diagnostic, Problems, hint};
 
 /// The maximum number of constraints that an error lists.
 const MAX_LISTED: usize = 10;

@@ -7,21 +7,22 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use crate::address::{CallKey, ModuleSource};
-use crate::archive::ModuleHashes;
-use crate::configuration::{ModuleWalk, RootModule, UnresolvedCall};
-use crate::fs;
-use crate::git::CommitScope;
-use crate::lockfile::LockedModule;
-use crate::module::{
+use provender_configuration::lockfile::LockedModule;
+use provender_configuration::{ModuleWalk, RootModule, UnresolvedCall};
+use provender_foundation::address::{CallKey, ModuleSource};
+use provender_foundation::archive::ModuleHashes;
+use provender_foundation::fs;
+use provender_foundation::version::ModuleVersion;
+use provender_packages::module::{
     CachedModuleFetcher, DownloadedModule, FetchedModulePackage, ModuleInstallError, ModuleJob,
     ModuleRecord, ModuleVisitor, ModulesDir, ModulesManifest, ResolvedModuleJob, ScratchDir,
     check_directory, check_downloaded, fetch_each, find_lock_entry, pins_package, visit_modules,
 };
-use crate::project::resolve::options::{ModuleFiles, ResolveOptions};
-use crate::project::resolve::pins::Pins;
-use crate::project::resolve::resolved::{CallPackage, ResolvedCall, RootLocks};
-use crate::version::ModuleVersion;
+use provender_protocols::git::CommitScope;
+
+use crate::resolve::options::{ModuleFiles, ResolveOptions};
+use crate::resolve::pins::Pins;
+use crate::resolve::resolved::{CallPackage, ResolvedCall, RootLocks};
 
 /// The module tree of one root module while it is being read.
 pub(super) struct ModuleTree<'t> {

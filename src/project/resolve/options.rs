@@ -2,9 +2,10 @@
 
 use std::path::Path;
 
-use crate::cache::PackageCache;
-use crate::project::roots::DependencyScope;
-use crate::report::Reporter;
+use provender_packages::cache::PackageCache;
+use provender_packages::report::Reporter;
+
+use crate::roots::DependencyScope;
 
 /// How a command resolves its root modules.
 #[derive(Clone, Copy)]

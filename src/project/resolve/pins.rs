@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::address::{CallKey, ProviderAddr};
-use crate::configuration::UnresolvedCall;
-use crate::project::resolve::module_selector::ModuleSelector;
-use crate::version::{ModuleVersion, Version};
+use provender_configuration::UnresolvedCall;
+use provender_foundation::address::{CallKey, ProviderAddr};
+use provender_foundation::version::{ModuleVersion, Version};
+
+use crate::resolve::module_selector::ModuleSelector;
 
 /// How a resolution departs from the lock files. By default, everything keeps its locked version.
 #[derive(Debug, Clone, Default)]

@@ -6,17 +6,20 @@ use std::collections::BTreeMap;
 use futures_util::{StreamExt, stream};
 use tracing::Instrument;
 
-use crate::address::{ProviderAddr, Tool};
-use crate::configuration::DependencyGraph;
-use crate::diagnostic::{Citation, Diagnostic, ExitCode, Location, hint};
-use crate::project::resolve::conflict::explain_conflict;
-use crate::project::resolve::pins::Pins;
-use crate::project::resolve::resolved::ResolvedRoot;
-use crate::project::roots::{RootContext, SourceId};
-use crate::provider::{SourceError, VersionCandidates, report_registry_warnings, versions_error};
-use crate::report::provider_span;
-use crate::settings::ReleaseRules;
-use crate::version::{Prereleases, Version, VersionConstraints};
+use provender_configuration::DependencyGraph;
+use provender_foundation::address::{ProviderAddr, Tool};
+use provender_foundation::diagnostic::{Citation, Diagnostic, ExitCode, Location, hint};
+use provender_foundation::settings::ReleaseRules;
+use provender_foundation::version::{Prereleases, Version, VersionConstraints};
+use provender_packages::provider::{
+    SourceError, VersionCandidates, report_registry_warnings, versions_error,
+};
+use provender_packages::report::provider_span;
+
+use crate::resolve::conflict::explain_conflict;
+use crate::resolve::pins::Pins;
+use crate::resolve::resolved::ResolvedRoot;
+use crate::roots::{RootContext, SourceId};
 
 /// A root module whose modules have been read, and whose providers are to be selected.
 pub(crate) struct ProviderSelection<'r> {

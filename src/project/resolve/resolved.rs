@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use crate::address::{CallKey, ProviderAddr, Tool};
-use crate::configuration::UnresolvedCall;
-use crate::diagnostic::Diagnostic;
-use crate::lockfile::{LockedModule, Locks, ModuleLock};
-use crate::project::resolve::unused::OtherUsers;
-use crate::project::roots::{DependencyScope, RootContext, RootRequirements};
-use crate::version::{ModuleVersion, Version};
+use provender_configuration::UnresolvedCall;
+use provender_configuration::lockfile::{LockedModule, Locks, ModuleLock};
+use provender_foundation::address::{CallKey, ProviderAddr, Tool};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::version::{ModuleVersion, Version};
+
+use crate::resolve::unused::OtherUsers;
+use crate::roots::{DependencyScope, RootContext, RootRequirements};
 
 /// What a root module depends on, with the selected versions and the parts that could not be read.
 #[derive(Debug)]

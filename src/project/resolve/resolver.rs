@@ -1,19 +1,18 @@
 //! Resolves the root modules of a run.
 
-use crate::configuration::ParsedPackages;
-use crate::diagnostic::Diagnostic;
-use crate::lockfile::NonCanonicalConstraints;
-use crate::module::{CachedModuleFetcher, ScratchDir};
-use crate::project::resolve::modules::ModuleTree;
-use crate::project::resolve::options::ResolveOptions;
-use crate::project::resolve::pins::Pins;
-use crate::project::resolve::providers::{ProviderSelection, select_providers};
-use crate::project::resolve::resolved::ResolvedRoot;
-use crate::project::resolve::root_files::{RootFiles, RootFilesReader};
-use crate::project::roots::{
-    DependencyScope, RootContext, RootRequirements, installed_requirements,
-};
-use crate::report::Warnings;
+use provender_configuration::ParsedPackages;
+use provender_configuration::lockfile::NonCanonicalConstraints;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_packages::module::{CachedModuleFetcher, ScratchDir};
+use provender_packages::report::Warnings;
+
+use crate::resolve::modules::ModuleTree;
+use crate::resolve::options::ResolveOptions;
+use crate::resolve::pins::Pins;
+use crate::resolve::providers::{ProviderSelection, select_providers};
+use crate::resolve::resolved::ResolvedRoot;
+use crate::resolve::root_files::{RootFiles, RootFilesReader};
+use crate::roots::{DependencyScope, RootContext, RootRequirements, installed_requirements};
 
 /// Resolves root modules, any number of times. It fetches and parses each module package once,
 /// writes nothing in the checkout, and needs nothing to be installed.

@@ -6,15 +6,16 @@
 use futures_util::StreamExt;
 use futures_util::stream::LocalBoxStream;
 
-use crate::configuration::{ModuleWalk, RootModule};
-use crate::diagnostic::Diagnostic;
-use crate::fs::read_ahead;
-use crate::hcl::share_large_stack;
-use crate::lockfile::NonCanonicalConstraints;
-use crate::module::{read_module_lock, start_walk};
-use crate::project::resolve::resolved::RootLocks;
-use crate::project::roots::{DependencyScope, adopt_terraform_locks, read_locks_with};
-use crate::report::Warnings;
+use provender_configuration::lockfile::NonCanonicalConstraints;
+use provender_configuration::{ModuleWalk, RootModule};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::read_ahead;
+use provender_foundation::hcl::share_large_stack;
+use provender_packages::module::{read_module_lock, start_walk};
+use provender_packages::report::Warnings;
+
+use crate::resolve::resolved::RootLocks;
+use crate::roots::{DependencyScope, adopt_terraform_locks, read_locks_with};
 
 /// What is known about a root module without any package.
 pub(crate) struct RootFiles {

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use crate::address::ProviderAddr;
-use crate::configuration::{RootModule, has_unread_tests, read_workspace_providers};
-use crate::lockfile::Locks;
-use crate::project::roots::RootRequirements;
+use provender_configuration::lockfile::Locks;
+use provender_configuration::{RootModule, has_unread_tests, read_workspace_providers};
+use provender_foundation::address::ProviderAddr;
+
+use crate::roots::RootRequirements;
 
 /// Why the lock entry of a provider stays although nothing that was read requires it.
 #[derive(Debug, Clone, PartialEq, Eq)]

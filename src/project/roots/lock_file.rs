@@ -2,18 +2,18 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::address::Tool;
-use crate::configuration::{RootModule, UnitSource};
-use crate::diagnostic::Diagnostic;
-use crate::fs;
-use crate::fs::{DiskError, ReadRoot, RootedPath};
-use crate::lockfile::{
+use provender_configuration::lockfile::{
     LOCK_FILE_NAME, LockFileError, LockFileText, Locks, NonCanonicalConstraints, OtherBlocks,
 };
-use crate::report::{Warnings, WriteMode};
+use provender_configuration::{RootModule, UnitSource};
+use provender_foundation::address::Tool;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs;
+use provender_foundation::fs::{DiskError, ReadRoot, RootedPath};
+use provender_packages::report::{Warnings, WriteMode};
 
 /// Reads the lock file of a root module. A missing file means no locks.
-pub(crate) fn read_locks(root: &RootModule) -> Result<Locks, Diagnostic> {
+pub fn read_locks(root: &RootModule) -> Result<Locks, Diagnostic> {
     read_locks_with(root, NonCanonicalConstraints::Reject)
 }
 
@@ -41,7 +41,7 @@ pub(super) fn lock_file_to_read(root: &RootModule) -> PathBuf {
 
 /// Reads the lock file at `path`. A missing file means no locks. If a symlink leads out of
 /// `read_root`, the file's text is kept out of errors and unknown blocks are dropped (promise 5).
-pub(crate) fn read_lock_file(
+pub fn read_lock_file(
     path: &Path,
     read_root: Option<&ReadRoot>,
     tool: Tool,
@@ -77,7 +77,7 @@ fn read(
 
 /// The locks that `tool` uses. OpenTofu adopts locks for `registry.terraform.io/hashicorp` for its
 /// own registry, without hashes (facts/providers 5.12).
-pub(crate) fn adopt_terraform_locks(mut locks: Locks, tool: Tool, warnings: Warnings) -> Locks {
+pub fn adopt_terraform_locks(mut locks: Locks, tool: Tool, warnings: Warnings) -> Locks {
     if tool == Tool::Tofu {
         for lock in locks.migrate_terraform_locks() {
             warnings.log(&format!(

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::address::Tool;
-use crate::hash::{HashScheme, PackageHash};
-use crate::package::PublishedHashes;
+use provender_foundation::address::Tool;
+use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_packages::package::PublishedHashes;
 
 /// The hashes to lock for a package that was just installed. `archive` contains the hashes of its
 /// archive, if there was one.
@@ -51,16 +51,17 @@ fn known_hashes<'h>(hashes: impl IntoIterator<Item = &'h PackageHash>) -> BTreeS
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use crate::provider::{
+    use provender_packages::provider::{
         ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, SourceTrust,
     };
+
+    use super::*;
 
     #[test]
     fn only_tofu_locks_matching_hashes_from_a_mirror() {
         let hash = |text: &str| text.parse::<PackageHash>().unwrap();
         let meta = |host: &str, trust| PackageMeta {
-            id: crate::address::PackageId {
+            id: provender_foundation::address::PackageId {
                 addr: format!("{host}/a/b").parse().unwrap(),
                 version: "1.0.0".parse().unwrap(),
                 platform: "linux_amd64".parse().unwrap(),

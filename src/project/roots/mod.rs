@@ -22,24 +22,19 @@ mod sources;
 mod units;
 mod unread;
 
-pub(crate) use lock_file::{
-    WriteOutcome, adopt_terraform_locks, read_lock_file, read_locks, read_locks_with,
-    write_if_changed,
-};
+pub(crate) use lock_file::{WriteOutcome, read_locks_with, write_if_changed};
+pub use lock_file::{adopt_terraform_locks, read_lock_file, read_locks};
 pub(crate) use lock_hashes::{hashes_after_install, hashes_after_link};
 pub(crate) use others::find_other_roots;
-pub(crate) use outcome::RootsSummary;
-pub(crate) use requirements::{
-    Completeness, RootRequirements, installed_requirements, requires_providers, root_requirements,
-    trusted_hosts,
-};
+pub use outcome::RootsSummary;
+pub use requirements::{Completeness, RootRequirements, root_requirements};
+pub(crate) use requirements::{installed_requirements, requires_providers, trusted_hosts};
 pub use root_context::{RootContext, SourceId};
 pub(crate) use root_state::{LOCK_VERB, RootOptions, RootState, warn_about_lost_platforms};
 pub use scope::DependencyScope;
 pub(crate) use search::discover_root_modules;
-pub(crate) use selection::{
-    RootModules, SearchMode, add_named_roots, find_root_modules, reject_directories,
-    search_directories, select_root_modules,
-};
+pub(crate) use selection::{RootModules, add_named_roots, select_root_modules};
+pub use selection::{SearchMode, find_root_modules, reject_directories, search_directories};
 pub(crate) use sources::RootSources;
-pub(crate) use units::{unlocked_unit_error, unverifiable_module_error, warn_about_unknown_parts};
+pub use units::warn_about_unknown_parts;
+pub(crate) use units::{unlocked_unit_error, unverifiable_module_error};

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use crate::configuration::{RootModuleSearch, RootModulesError, data_dir, find_root_modules};
-use crate::context::RunContext;
-use crate::fs;
-use crate::project::candidates::OtherRoots;
-use crate::project::roots::root_context::RootContext;
+use provender_configuration::{RootModuleSearch, RootModulesError, data_dir, find_root_modules};
+use provender_foundation::fs;
+use provender_packages::context::RunContext;
+
+use crate::candidates::OtherRoots;
+use crate::roots::root_context::RootContext;
 
 /// The root modules in the repository of `roots`, besides these. Blocks.
 pub(crate) fn find_other_roots(context: &RunContext<'_>, roots: &[RootContext<'_>]) -> OtherRoots {

@@ -2,25 +2,26 @@
 
 use serde::{Serialize, Serializer};
 
-use crate::address::Tool;
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::project::roots::root_context::RootContext;
-use crate::report::{ErrorRow, Summary, SummaryDocument, Totals};
+use provender_foundation::address::Tool;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_packages::report::{ErrorRow, Summary, SummaryDocument, Totals};
+
+use crate::roots::root_context::RootContext;
 
 /// The results of a command for all of its root modules.
 #[derive(Debug, Default)]
-pub(crate) struct RootsSummary {
+pub struct RootsSummary {
     /// In the order of the request.
-    pub(crate) roots: Vec<RootOutcome>,
+    pub roots: Vec<RootOutcome>,
 }
 
 /// The result for one root module.
 #[derive(Debug)]
-pub(crate) struct RootOutcome {
+pub struct RootOutcome {
     /// The name in reports; empty if the run has only one root module.
-    pub(crate) name: String,
+    pub name: String,
     pub(crate) tool: Tool,
-    pub(crate) summary: Summary,
+    pub summary: Summary,
 }
 
 impl RootsSummary {
@@ -43,14 +44,14 @@ impl RootsSummary {
     }
 
     /// The summary of a run with one root module, which reports do not name.
-    pub(crate) fn only(&self) -> Option<&Summary> {
+    pub fn only(&self) -> Option<&Summary> {
         match self.roots.as_slice() {
             [only] if only.name.is_empty() => Some(&only.summary),
             _ => None,
         }
     }
 
-    pub(crate) fn summaries(&self) -> impl Iterator<Item = &Summary> {
+    pub fn summaries(&self) -> impl Iterator<Item = &Summary> {
         self.roots.iter().map(|root| &root.summary)
     }
 

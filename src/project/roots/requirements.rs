@@ -10,25 +10,30 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use crate::address::{Hostname, ProviderAddr};
-use crate::configuration::{
+use provender_configuration::lockfile::{
+    LOCK_FILE_NAME, MODULE_LOCK_NAME, NonCanonicalConstraints,
+};
+use provender_configuration::{
     DependencyGraph, ModuleCallError, ModuleCallErrorKind, ModuleWalk, RootModule, StateLocation,
     UnresolvedCall, read_state_providers, state_files,
 };
-use crate::diagnostic::{Diagnostic, ExitCode, Location, ResultExt, hint, with_causes};
-use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME, NonCanonicalConstraints};
-use crate::module::{ModulesDir, start_walk};
-use crate::project::roots::lock_file::{adopt_terraform_locks, lock_file_to_read, read_locks_with};
-use crate::project::roots::units::unreadable_unit_error;
-use crate::project::roots::unread::Unread;
-use crate::report::Warnings;
-use crate::version::{Prereleases, VersionConstraints};
+use provender_foundation::address::{Hostname, ProviderAddr};
+use provender_foundation::diagnostic::{
+    Diagnostic, ExitCode, Location, ResultExt, hint, with_causes,
+};
+use provender_foundation::version::{Prereleases, VersionConstraints};
+use provender_packages::module::{ModulesDir, start_walk};
+use provender_packages::report::Warnings;
+
+use crate::roots::lock_file::{adopt_terraform_locks, lock_file_to_read, read_locks_with};
+use crate::roots::units::unreadable_unit_error;
+use crate::roots::unread::Unread;
 
 /// The providers that a root module requires, and how complete that list is.
 #[derive(Debug, Default)]
-pub(crate) struct RootRequirements {
+pub struct RootRequirements {
     /// Every required provider, with the constraints of all modules.
-    pub(crate) requirements: BTreeMap<ProviderAddr, VersionConstraints>,
+    pub requirements: BTreeMap<ProviderAddr, VersionConstraints>,
     /// Where the configuration requires each provider.
     pub(crate) locations: BTreeMap<ProviderAddr, Location>,
     /// Which module requires what.
@@ -38,7 +43,7 @@ pub(crate) struct RootRequirements {
     /// The providers that are only taken from the lock file, since an unread part may need them.
     pub(crate) lock_only: BTreeSet<ProviderAddr>,
     /// The hosts of registries that only third-party modules need.
-    pub(crate) third_party_hosts: BTreeSet<Hostname>,
+    pub third_party_hosts: BTreeSet<Hostname>,
     /// The root module's lock file; may not exist.
     pub(crate) lock_path: PathBuf,
     /// The backend that is declared or may be generated; `None` for the default local state.
@@ -48,7 +53,7 @@ pub(crate) struct RootRequirements {
     /// Whether every module and the state were read; otherwise there may be more requirements.
     pub(crate) is_complete: bool,
     /// Module calls whose source or version cannot be evaluated, unless the lock file is used instead.
-    pub(crate) failures: Vec<Diagnostic>,
+    pub failures: Vec<Diagnostic>,
     /// The calls of modules that are not installed, if only installed modules were read.
     pub(crate) not_installed: Vec<UnresolvedCall>,
 }
@@ -57,7 +62,7 @@ impl RootRequirements {
     /// The requirements of the modules in a finished `walk` from `root`, without the state.
     ///
     /// Fails if a module is invalid, or if nothing was read and there is no lock file to fall back on.
-    pub(crate) fn from_walk(
+    pub fn from_walk(
         walk: ModuleWalk,
         root: &RootModule,
         warnings: Warnings,
@@ -140,11 +145,7 @@ impl RootRequirements {
 
     /// Adds the providers in the local state of the selected workspace, as `init` does. Fails if a
     /// state file is unreadable or invalid. Blocks.
-    pub(crate) fn add_state(
-        &mut self,
-        root: &RootModule,
-        warnings: Warnings,
-    ) -> Result<(), Diagnostic> {
+    pub fn add_state(&mut self, root: &RootModule, warnings: Warnings) -> Result<(), Diagnostic> {
         if self.backend == Some(StateLocation::Unknown) {
             warnings.log("the path of the local backend is not a plain string, so the providers in its state are unknown");
         }
@@ -168,7 +169,7 @@ impl RootRequirements {
 
     /// The error for commands that need the providers of all modules, as the tools' `providers`
     /// commands do.
-    pub(crate) fn missing_module_error(&self, root: &RootModule) -> Option<Diagnostic> {
+    pub fn missing_module_error(&self, root: &RootModule) -> Option<Diagnostic> {
         let UnresolvedCall { key, location, .. } = self.not_installed.first()?;
         let problem = if root.is_cache_only() {
             let message = "it may require providers, and there is no lock file that lists them";
@@ -183,7 +184,7 @@ impl RootRequirements {
 }
 
 /// The requirements of `root`, its installed modules and its local state. Makes no requests.
-pub(crate) fn root_requirements(
+pub fn root_requirements(
     root: &RootModule,
     warnings: Warnings,
 ) -> Result<RootRequirements, Diagnostic> {
@@ -244,7 +245,7 @@ fn walk_installed(root: &RootModule) -> Result<(ModuleWalk, Vec<UnresolvedCall>)
 
 /// Whether all modules of a tree are available.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Completeness {
+pub enum Completeness {
     Complete,
     /// Some are missing; the caller reports which.
     ModulesMissing,

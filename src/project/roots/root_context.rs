@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use crate::address::{Platform, ProviderAddr};
-use crate::configuration::RootModule;
-use crate::context::Clients;
-use crate::http::Client;
-use crate::module::ModuleResolver;
-use crate::provider::{PackageSource, PluginCache, ProviderFetcher};
-use crate::signature::ExpiredKeyPolicy;
+use provender_configuration::RootModule;
+use provender_foundation::address::{Platform, ProviderAddr};
+use provender_packages::context::Clients;
+use provender_packages::module::ModuleResolver;
+use provender_packages::provider::{PackageSource, PluginCache, ProviderFetcher};
+use provender_protocols::http::Client;
+use provender_protocols::signature::ExpiredKeyPolicy;
 
 /// Identifies the sources of a root module within a run. Root modules with the same id have the same
 /// tool, sources and release policy, so they can share responses and packages.

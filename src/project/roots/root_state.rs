@@ -8,16 +8,21 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::address::{PackageId, ProviderAddr, Tool};
-use crate::configuration::RootKind;
-use crate::diagnostic::{Diagnostic, RootOption, Scope, hint};
-use crate::hash::{HashScheme, PackageHash};
-use crate::lockfile::{LOCK_FILE_NAME, Locks, NonCanonicalConstraints, ProviderLock};
-use crate::project::resolve::ResolvedRoot;
-use crate::project::roots::lock_file::read_locks_with;
-use crate::project::roots::root_context::RootContext;
-use crate::report::{Action, ModuleOutcome, PackageOutcome, Reporter, Summary, WriteMode};
-use crate::version::Version;
+use provender_configuration::RootKind;
+use provender_configuration::lockfile::{
+    LOCK_FILE_NAME, Locks, NonCanonicalConstraints, ProviderLock,
+};
+use provender_foundation::address::{PackageId, ProviderAddr, Tool};
+use provender_foundation::diagnostic::{Diagnostic, RootOption, Scope, hint};
+use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_foundation::version::Version;
+use provender_packages::report::{
+    Action, ModuleOutcome, PackageOutcome, Reporter, Summary, WriteMode,
+};
+
+use crate::resolve::ResolvedRoot;
+use crate::roots::lock_file::read_locks_with;
+use crate::roots::root_context::RootContext;
 
 /// The verb in errors of `lock`, which have other hints than those of `install`.
 pub(crate) const LOCK_VERB: &str = "lock";

@@ -14,7 +14,7 @@ pub enum DependencyScope {
 
 impl DependencyScope {
     /// From two flags that exclude each other.
-    pub(crate) fn from_flags(is_providers_only: bool, is_modules_only: bool) -> Self {
+    pub fn from_flags(is_providers_only: bool, is_modules_only: bool) -> Self {
         match (is_providers_only, is_modules_only) {
             (true, _) => Self::Providers,
             (false, true) => Self::Modules,

@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
-use crate::address::DirPattern;
-use crate::configuration::{
+use provender_configuration::{
     DiscoveredRootModules, RootModuleSearch, RootModulesError, ToolChoice, UnitEnvironment,
     data_dir, find_root_modules,
 };
-use crate::fs::run_blocking;
-use crate::settings::{Environment, ProjectFiles};
+use provender_foundation::address::DirPattern;
+use provender_foundation::fs::run_blocking;
+use provender_foundation::settings::{Environment, ProjectFiles};
 
 /// Finds the root modules in `search_dir` and below, except in excluded directories, for `tool` or
 /// for the tool that is detected.

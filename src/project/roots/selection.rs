@@ -3,17 +3,18 @@
 use std::collections::BTreeSet;
 use std::path::{MAIN_SEPARATOR, Path};
 
-use crate::cache::PackageCache;
-use crate::configuration::{
+use provender_configuration::{
     DirectoryRole, DiscoveredRootModule, DiscoveredRootModules, RootModulesError, ToolChoice,
 };
-use crate::context::{Purpose, RunContext, not_a_directory};
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use crate::fs::{self, RootedPath};
-use crate::project::roots::sources::RootSources;
-use crate::project::{RootContext, discover_root_modules, warn_about_unknown_parts};
-use crate::provider::ProviderFetcher;
-use crate::report::{Reporter, pluralize};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::fs::{self, RootedPath};
+use provender_packages::cache::PackageCache;
+use provender_packages::context::{Purpose, RunContext, not_a_directory};
+use provender_packages::provider::ProviderFetcher;
+use provender_packages::report::{Reporter, pluralize};
+
+use crate::roots::sources::RootSources;
+use crate::{RootContext, discover_root_modules, warn_about_unknown_parts};
 
 /// At least one root module, with the clients that serve each.
 pub(crate) struct RootModules {
@@ -90,7 +91,7 @@ impl RootMarkers {
 }
 
 /// Fails if an address names a directory: the user probably meant to choose a root module.
-pub(crate) fn reject_directories(
+pub fn reject_directories(
     context: &RunContext<'_>,
     addresses: &[String],
 ) -> Result<(), Diagnostic> {
@@ -106,7 +107,7 @@ pub(crate) fn reject_directories(
 
 /// How the search for root modules treats a directory that it cannot read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum SearchMode {
+pub enum SearchMode {
     /// It is an error. For commands that check.
     Strict,
     /// It is a warning.
@@ -121,7 +122,7 @@ impl SearchMode {
 
 /// The root modules of `--root`, and with `--recursive`, those in `--chdir` and below that are not
 /// excluded. Each appears once. Fails if a `--root` is not a directory.
-pub(crate) async fn find_root_modules(
+pub async fn find_root_modules(
     context: &RunContext<'_>,
     mode: SearchMode,
 ) -> Result<Vec<DiscoveredRootModule>, RootModulesError> {
@@ -224,7 +225,7 @@ fn note_libraries(context: &RunContext<'_>, discovered: &DiscoveredRootModules) 
 }
 
 /// Decides the role of each directory in `--chdir` and below, except the excluded ones.
-pub(crate) async fn search_directories(
+pub async fn search_directories(
     context: &RunContext<'_>,
     mode: SearchMode,
 ) -> Result<DiscoveredRootModules, RootModulesError> {

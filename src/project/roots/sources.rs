@@ -4,14 +4,15 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::address::{Platform, Tool};
-use crate::cache::PackageCache;
-use crate::configuration::{RootModule, ToolChoice, plugin_dirs};
-use crate::context::{Clients, Purpose, RunContext, SourceKind};
-use crate::diagnostic::Diagnostic;
-use crate::project::{RootContext, SourceId};
-use crate::provider::{ProviderFetcher, ReleasePolicy};
-use crate::report::Reporter;
+use provender_configuration::{RootModule, ToolChoice, plugin_dirs};
+use provender_foundation::address::{Platform, Tool};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_packages::cache::PackageCache;
+use provender_packages::context::{Clients, Purpose, RunContext, SourceKind};
+use provender_packages::provider::{ProviderFetcher, ReleasePolicy};
+use provender_packages::report::Reporter;
+
+use crate::{RootContext, SourceId};
 
 /// The clients and platforms for a list of root modules.
 pub(crate) struct RootSources {

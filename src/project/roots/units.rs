@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use crate::configuration::{RootModule, UnitSource, UnknownPart};
-use crate::diagnostic::{CommandLine, Diagnostic, ExitCode, UserDisplay, hint};
-use crate::fs::normalize_path;
-use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
-use crate::project::roots::lock_file::lock_file_to_read;
-use crate::report::pluralize;
+use provender_configuration::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
+use provender_configuration::{RootModule, UnitSource, UnknownPart};
+use provender_foundation::diagnostic::{CommandLine, Diagnostic, ExitCode, UserDisplay, hint};
+use provender_foundation::fs::normalize_path;
+use provender_packages::report::pluralize;
+
+use crate::roots::lock_file::lock_file_to_read;
 
 /// The hint for a unit without a lock file, if `--allow-env` would not help.
 const TERRAGRUNT_LOCK_HINT: &str = "let Terragrunt write it: `terragrunt run -- providers lock`";
@@ -73,7 +74,7 @@ fn sufficient_allow_env(parts: &[UnknownPart]) -> Option<String> {
 
 /// Warns about the units among `roots` that have parts which cannot be computed: once about those
 /// with a lock file, and once about the others. Blocks.
-pub(crate) fn warn_about_unknown_parts<'r>(roots: impl IntoIterator<Item = &'r RootModule>) {
+pub fn warn_about_unknown_parts<'r>(roots: impl IntoIterator<Item = &'r RootModule>) {
     let mut locked = IncompleteUnits::default();
     let mut unlocked = IncompleteUnits::default();
     for root in roots {

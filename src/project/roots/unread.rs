@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::configuration::{DependencyGraph, ModuleWalk, UnknownPart};
-use crate::diagnostic::Diagnostic;
+use provender_configuration::{DependencyGraph, ModuleWalk, UnknownPart};
+use provender_foundation::diagnostic::Diagnostic;
 
 /// What is missing from a module graph. Each part may call modules and require providers.
 #[derive(Debug, Default)]

@@ -2,48 +2,48 @@
 
 use std::collections::BTreeMap;
 
-use crate::address::{CallKey, ModuleSource, ProviderAddr};
-use crate::configuration::{DeclaredProvider, DependencyGraph, GraphCall, GraphModule};
-use crate::diagnostic::Location;
-use crate::version::Version;
+use provender_configuration::{DeclaredProvider, DependencyGraph, GraphCall, GraphModule};
+use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr};
+use provender_foundation::diagnostic::Location;
+use provender_foundation::version::Version;
 
 /// What a root module depends on.
 #[derive(Debug)]
-pub(crate) struct RootTree {
+pub struct RootTree {
     /// `None` if the run has only one root module.
-    pub(crate) name: Option<String>,
-    pub(crate) graph: DependencyGraph,
+    pub name: Option<String>,
+    pub graph: DependencyGraph,
     /// Sorted by the module that has them, so callers come first.
-    pub(crate) dependencies: Vec<DependencyEdge>,
+    pub dependencies: Vec<DependencyEdge>,
 }
 
 /// One requirement of a provider, or one call of a module.
 #[derive(Debug)]
-pub(crate) struct DependencyEdge {
-    pub(crate) required_by: CallKey,
+pub struct DependencyEdge {
+    pub required_by: CallKey,
     /// Only for modules: the key and the name of the call.
-    pub(crate) call: Option<(CallKey, String)>,
+    pub call: Option<(CallKey, String)>,
     /// The address of a provider, or the source of a module without secrets.
-    pub(crate) address: String,
+    pub address: String,
     /// The selected version of a provider or a registry module.
-    pub(crate) version: Option<String>,
+    pub version: Option<String>,
     /// May be empty.
-    pub(crate) constraints: String,
-    pub(crate) location: Location,
+    pub constraints: String,
+    pub location: Location,
     /// Whether it is a module whose own dependencies are unknown.
-    pub(crate) is_unread: bool,
+    pub is_unread: bool,
     /// Whether it is the package that `--invert` names.
-    pub(crate) is_target: bool,
+    pub is_target: bool,
     /// Only for that package: its newest version, if that is newer than `version`.
-    pub(crate) newer: Option<NewerVersion>,
+    pub newer: Option<NewerVersion>,
 }
 
 /// The newest version that the release rules allow.
 #[derive(Debug)]
-pub(crate) struct NewerVersion {
-    pub(crate) version: String,
+pub struct NewerVersion {
+    pub version: String,
     /// Whether the constraints of this dependency rule it out.
-    pub(crate) is_excluded: bool,
+    pub is_excluded: bool,
 }
 
 /// The selected versions of the providers of one root module.
@@ -83,12 +83,12 @@ impl DependencyEdge {
     }
 
     /// The key of a module's call; `None` for a provider.
-    pub(crate) fn key(&self) -> Option<&CallKey> {
+    pub fn key(&self) -> Option<&CallKey> {
         self.call.as_ref().map(|(key, _)| key)
     }
 
     /// Whether the address is a path relative to the caller.
-    pub(crate) fn is_local(&self) -> bool {
+    pub fn is_local(&self) -> bool {
         ModuleSource::is_local(&self.address)
     }
 }

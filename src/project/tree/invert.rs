@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use crate::address::{CallKey, ModuleSource, ProviderAddr, Tool, short_repository};
-use crate::configuration::DependencyGraph;
-use crate::diagnostic::with_causes;
-use crate::project::candidates::{Package, Release, ReleaseLists};
-use crate::project::roots::RootContext;
-use crate::project::tree::dependency::{DependencyEdge, NewerVersion, ProviderVersions};
-use crate::version::Prereleases;
+use provender_configuration::DependencyGraph;
+use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr, Tool, short_repository};
+use provender_foundation::diagnostic::with_causes;
+use provender_foundation::version::Prereleases;
+
+use crate::candidates::{Package, Release, ReleaseLists};
+use crate::roots::RootContext;
+use crate::tree::dependency::{DependencyEdge, NewerVersion, ProviderVersions};
 
 /// The dependencies on the provider or module `address`, and the calls that lead to them.
 pub(super) async fn dependencies_on(

@@ -8,6 +8,6 @@ mod invert;
 mod report;
 mod resolve;
 
-pub(crate) use dependency::{DependencyEdge, RootTree};
-pub(crate) use report::TreeReport;
-pub(crate) use resolve::{TreeRequest, tree};
+pub use dependency::{DependencyEdge, RootTree};
+pub use report::TreeReport;
+pub use resolve::{TreeRequest, tree};

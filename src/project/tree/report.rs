@@ -2,20 +2,21 @@
 
 use serde::{Serialize, Serializer};
 
-use crate::diagnostic::Diagnostic;
-use crate::fs::to_slash_string;
-use crate::project::tree::dependency::{DependencyEdge, RootTree};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::to_slash_string;
+
+use crate::tree::dependency::{DependencyEdge, RootTree};
 
 /// The trees of the root modules, as far as they can be resolved.
 #[derive(Debug, Serialize)]
-pub(crate) struct TreeReport {
+pub struct TreeReport {
     #[serde(rename = "dependencies", serialize_with = "serialize_edges")]
-    pub(crate) trees: Vec<RootTree>,
+    pub trees: Vec<RootTree>,
     /// Only with `--invert`: how many levels above the package the trees have.
     #[serde(skip)]
-    pub(crate) inverted_depth: Option<usize>,
+    pub inverted_depth: Option<usize>,
     #[serde(skip)]
-    pub(crate) failures: Vec<Diagnostic>,
+    pub failures: Vec<Diagnostic>,
 }
 
 fn serialize_edges<S: Serializer>(trees: &[RootTree], serializer: S) -> Result<S::Ok, S::Error> {

@@ -1,29 +1,30 @@
 //! Reads the graphs of root modules and selects versions, without changing any of their files.
 
-use crate::context::{Purpose, RunContext};
-use crate::diagnostic::{Diagnostic, ExitCode, Scope, hint};
-use crate::project::candidates::ReleaseLists;
-use crate::project::resolve::{ModuleFiles, ResolveOptions, ResolvedRoot, Resolver};
-use crate::project::roots::{DependencyScope, RootContext, RootModules, SearchMode};
-use crate::project::tree::dependency::{ProviderVersions, RootTree, all_dependencies};
-use crate::project::tree::invert::dependencies_on;
-use crate::project::tree::report::TreeReport;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Scope, hint};
+use provender_packages::context::{Purpose, RunContext};
+
+use crate::candidates::ReleaseLists;
+use crate::resolve::{ModuleFiles, ResolveOptions, ResolvedRoot, Resolver};
+use crate::roots::{DependencyScope, RootContext, RootModules, SearchMode};
+use crate::tree::dependency::{ProviderVersions, RootTree, all_dependencies};
+use crate::tree::invert::dependencies_on;
+use crate::tree::report::TreeReport;
 
 /// The verb in errors.
 const VERB: &str = "resolve";
 
 /// The input of `tree`.
 #[derive(Debug)]
-pub(crate) struct TreeRequest<'s> {
+pub struct TreeRequest<'s> {
     /// The address of `--invert`, as the user wrote it. Its default host depends on the root module.
-    pub(crate) target: Option<&'s str>,
+    pub target: Option<&'s str>,
     /// How many levels to keep, counted from the root module or from the target.
-    pub(crate) depth: usize,
+    pub depth: usize,
 }
 
 /// Resolves the run's root modules, and fails only if there is none. With a target, root modules
 /// that do not require it are left out.
-pub(crate) async fn tree(
+pub async fn tree(
     context: &RunContext<'_>,
     request: &TreeRequest<'_>,
 ) -> Result<TreeReport, Diagnostic> {

@@ -5,36 +5,37 @@ use std::collections::{BTreeMap, BTreeSet};
 use futures_util::{StreamExt, stream};
 use jiff::Timestamp;
 
-use crate::address::{PackageId, ProviderAddr};
-use crate::diagnostic::Diagnostic;
-use crate::project::candidates::{Package, Release, ResolvedReleases};
-use crate::project::roots::RootContext;
-use crate::signature::Verdict;
-use crate::version::Version;
+use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::version::Version;
+use provender_protocols::signature::Verdict;
+
+use crate::candidates::{Package, Release, ResolvedReleases};
+use crate::roots::RootContext;
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct VersionChange {
-    pub(crate) package: Package,
+pub struct VersionChange {
+    pub package: Package,
     /// `None` if a new module version adds the dependency.
-    pub(crate) old: Option<Release>,
+    pub old: Option<Release>,
     /// `None` if a new module version drops it.
-    pub(crate) new: Option<Release>,
+    pub new: Option<Release>,
 }
 
 /// The affected root modules, the release date and the signers of a change.
-pub(crate) struct ChangeDetails {
+pub struct ChangeDetails {
     /// The index of one of the root modules, for its sources.
     index: usize,
     /// Empty if the run has only one root module.
-    pub(crate) roots: BTreeSet<String>,
-    pub(crate) released: Option<Timestamp>,
+    pub roots: BTreeSet<String>,
+    pub released: Option<Timestamp>,
     /// The old and the new key id, if they differ. `None` is an unsigned release.
-    pub(crate) signers: Option<[Option<String>; 2]>,
+    pub signers: Option<[Option<String>; 2]>,
 }
 
 /// The changes in all root modules; each appears once.
 #[derive(Default)]
-pub(crate) struct VersionChanges(pub(crate) BTreeMap<VersionChange, ChangeDetails>);
+pub struct VersionChanges(pub BTreeMap<VersionChange, ChangeDetails>);
 
 impl VersionChanges {
     /// Adds the difference between two resolutions of `root`, which has this `index` in the run.

@@ -8,6 +8,6 @@ mod report;
 mod run;
 mod write;
 
-pub(crate) use changes::{ChangeDetails, VersionChange, VersionChanges};
-pub(crate) use report::UpgradeReport;
-pub(crate) use run::{UpgradeOptions, upgrade};
+pub use changes::{ChangeDetails, VersionChange, VersionChanges};
+pub use report::UpgradeReport;
+pub use run::{UpgradeOptions, upgrade};

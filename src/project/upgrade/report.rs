@@ -5,29 +5,30 @@ use std::path::PathBuf;
 
 use serde::{Serialize, Serializer};
 
-use crate::diagnostic::{Diagnostic, ExitCode, Scope, hint};
-use crate::project::candidates::{Candidates, EditedFile, HeldBack, Release};
-use crate::project::roots::RootsSummary;
-use crate::project::upgrade::changes::VersionChanges;
-use crate::report::{WriteMode, pluralize};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Scope, hint};
+use provender_packages::report::{WriteMode, pluralize};
+
+use crate::candidates::{Candidates, EditedFile, HeldBack, Release};
+use crate::roots::RootsSummary;
+use crate::upgrade::changes::VersionChanges;
 
 /// What an upgrade has changed, or would change.
-pub(crate) struct UpgradeReport {
-    pub(crate) roots: RootsSummary,
-    pub(crate) files: Vec<EditedFile>,
+pub struct UpgradeReport {
+    pub roots: RootsSummary,
+    pub files: Vec<EditedFile>,
     /// The paths of `files` are shown relative to this directory.
-    pub(crate) dir: PathBuf,
-    pub(crate) changes: VersionChanges,
+    pub dir: PathBuf,
+    pub changes: VersionChanges,
     /// The rows that `outdated` would have shown.
-    pub(crate) candidates: Vec<Candidates>,
-    pub(crate) write_mode: WriteMode,
+    pub candidates: Vec<Candidates>,
+    pub write_mode: WriteMode,
     /// `--check`: a change is an error.
     pub(super) is_check: bool,
 }
 
 impl UpgradeReport {
     /// The error of `--check`, if a version or a configuration file would change.
-    pub(crate) fn check_error(&self) -> Option<Diagnostic> {
+    pub fn check_error(&self) -> Option<Diagnostic> {
         if !self.is_check {
             return None;
         }

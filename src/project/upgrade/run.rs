@@ -5,34 +5,35 @@ use std::path::Path;
 
 use futures_util::FutureExt;
 
-use crate::context::{Purpose, RunContext};
-use crate::diagnostic::Diagnostic;
-use crate::project::candidates::{Planner, UpgradeGoals, UpgradeRequest};
-use crate::project::lock::{LockOptions, LockPlan, hash_providers};
-use crate::project::resolve::{ModuleFiles, UnusedEntries};
-use crate::project::roots::{
+use provender_foundation::diagnostic::Diagnostic;
+use provender_packages::context::{Purpose, RunContext};
+use provender_packages::provider::ProviderFetcher;
+use provender_packages::report::{Summary, WriteMode};
+
+use crate::candidates::{Planner, UpgradeGoals, UpgradeRequest};
+use crate::lock::{LockOptions, LockPlan, hash_providers};
+use crate::resolve::{ModuleFiles, UnusedEntries};
+use crate::roots::{
     RootModules, RootsSummary, SearchMode, find_other_roots, warn_about_lost_platforms,
 };
-use crate::project::upgrade::changes::VersionChanges;
-use crate::project::upgrade::report::UpgradeReport;
-use crate::project::upgrade::write::write_upgrade;
-use crate::provider::ProviderFetcher;
-use crate::report::{Summary, WriteMode};
+use crate::upgrade::changes::VersionChanges;
+use crate::upgrade::report::UpgradeReport;
+use crate::upgrade::write::write_upgrade;
 
 /// The input of `upgrade`.
 #[derive(Debug)]
-pub(crate) struct UpgradeOptions {
-    pub(crate) goals: UpgradeGoals,
-    pub(crate) lock: LockOptions,
+pub struct UpgradeOptions {
+    pub goals: UpgradeGoals,
+    pub lock: LockOptions,
     /// Whether to look up the release dates and signers of the new versions.
-    pub(crate) needs_details: bool,
+    pub needs_details: bool,
 }
 
 /// Upgrades the run's root modules, and locks them.
 ///
 /// Fails, with nothing changed, if no root module has a dependency that the user names, or if a
 /// configuration file cannot be written. Other failures are in the report.
-pub(crate) async fn upgrade(
+pub async fn upgrade(
     context: &RunContext<'_>,
     options: UpgradeOptions,
 ) -> Result<UpgradeReport, Diagnostic> {

@@ -3,14 +3,15 @@
 //! An interruption waits until all are written. After a kill in between, the old lock entries still
 //! fix the major versions, so the same command chooses the same releases and finishes (promise 10).
 
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use crate::fs;
-use crate::fs::RootedPath;
-use crate::hcl::MAX_CONFIG_BYTES;
-use crate::process::defer_interruption;
-use crate::project::candidates::EditedFile;
-use crate::project::lock::LockPlan;
-use crate::report::WriteMode;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::fs;
+use provender_foundation::fs::RootedPath;
+use provender_foundation::hcl::MAX_CONFIG_BYTES;
+use provender_foundation::process::defer_interruption;
+use provender_packages::report::WriteMode;
+
+use crate::candidates::EditedFile;
+use crate::lock::LockPlan;
 
 /// Fails, with nothing changed, if one of `files` cannot be written or was changed meanwhile.
 pub(super) async fn write_upgrade(

@@ -13,27 +13,28 @@ use std::path::{Path, PathBuf};
 
 use futures_util::{StreamExt, stream};
 
-use crate::address::{PackageId, Platform, ProviderAddr};
-use crate::archive::{DirectoryHashError, hash_directory};
-use crate::diagnostic::{Classify, Diagnostic, ExitCode, with_causes};
-use crate::fs;
-use crate::fs::{FileFingerprint, RootedPath, run_blocking};
-use crate::hash::{HashScheme, PackageHash};
-use crate::lockfile::{MODULE_LOCK_NAME, ProviderLock};
-use crate::project::lock::{HashedPackage, PackageHasher};
-use crate::project::roots::{RootContext, root_requirements};
-use crate::project::verify::lock_file::{
-    LockFileLocation, ParsedLockFile, comparable_hashes, format_hashes,
-};
-use crate::project::verify::modules::verify_modules;
-use crate::project::verify::registry_hashes::hash_package;
-use crate::provider::{
+use provender_configuration::lockfile::{MODULE_LOCK_NAME, ProviderLock};
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
+use provender_foundation::archive::{DirectoryHashError, hash_directory};
+use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, with_causes};
+use provender_foundation::fs;
+use provender_foundation::fs::{FileFingerprint, RootedPath, run_blocking};
+use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_packages::provider::{
     PackageError, Prepared, ProviderFetcher, ProvidersDir, WorkerSlot, run_largest_first,
 };
-use crate::report::{
+use provender_packages::report::{
     CheckedDetails, CheckedPackage, Finding, FindingKind, FindingSubject, VerifyReport, Warnings,
     package_span,
 };
+
+use crate::lock::{HashedPackage, PackageHasher};
+use crate::roots::{RootContext, root_requirements};
+use crate::verify::lock_file::{
+    LockFileLocation, ParsedLockFile, comparable_hashes, format_hashes,
+};
+use crate::verify::modules::verify_modules;
+use crate::verify::registry_hashes::hash_package;
 
 /// The root modules whose installed packages to verify.
 #[derive(Debug)]

@@ -3,28 +3,31 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use crate::address::{PackageId, Platform, Tool};
-use crate::configuration::RootModule;
-use crate::diagnostic::Diagnostic;
-use crate::fs::ReadRoot;
-use crate::hash::PackageHash;
-use crate::hcl::HclProblem;
-use crate::lockfile::{LOCK_FILE_NAME, LockFileError, Locks, ProviderLock, no_lock_file};
-use crate::project::roots::{installed_requirements, read_lock_file};
-use crate::report::{Finding, FindingKind, FindingSubject, Warnings};
+use provender_configuration::RootModule;
+use provender_configuration::lockfile::{
+    LOCK_FILE_NAME, LockFileError, Locks, ProviderLock, no_lock_file,
+};
+use provender_foundation::address::{PackageId, Platform, Tool};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::ReadRoot;
+use provender_foundation::hash::PackageHash;
+use provender_foundation::hcl::HclProblem;
+use provender_packages::report::{Finding, FindingKind, FindingSubject, Warnings};
+
+use crate::roots::{installed_requirements, read_lock_file};
 
 /// The location of a lock file, and the tool whose rules apply.
 #[derive(Debug, Clone)]
-pub(crate) struct LockFileLocation {
+pub struct LockFileLocation {
     /// Name in reports; `None` if there is only one lock file.
     pub(crate) name: Option<String>,
-    pub(crate) path: PathBuf,
-    pub(crate) tool: Tool,
+    pub path: PathBuf,
+    pub tool: Tool,
     /// `None` if the user named the file.
     pub(crate) root: Option<RootModule>,
     /// The repository that limits reads. `None` if the user named the file, and its path has no
     /// symlink from the checkout.
-    pub(crate) read_root: Option<ReadRoot>,
+    pub read_root: Option<ReadRoot>,
 }
 
 impl LockFileLocation {
@@ -50,10 +53,10 @@ impl LockFileLocation {
 }
 
 /// A lock file, and the problems in its text.
-pub(crate) struct ParsedLockFile {
-    pub(crate) location: LockFileLocation,
+pub struct ParsedLockFile {
+    pub location: LockFileLocation,
     /// `None` if the file cannot be parsed.
-    pub(crate) locks: Option<Locks>,
+    pub locks: Option<Locks>,
     /// Why it cannot be parsed.
     pub(crate) findings: Vec<Finding>,
 }
@@ -107,7 +110,7 @@ impl ParsedLockFile {
     }
 
     /// Adds the name of this lock file to a finding.
-    pub(crate) fn label(&self, finding: Finding) -> Finding {
+    pub fn label(&self, finding: Finding) -> Finding {
         Finding { lock_name: self.location.name.clone(), ..finding }
     }
 }
@@ -143,7 +146,7 @@ fn lint_locks(locks: &Locks, path: &Path) -> Vec<Finding> {
 }
 
 /// Joins hashes with spaces; `none` if there are none.
-pub(crate) fn format_hashes(hashes: &[&PackageHash]) -> String {
+pub fn format_hashes(hashes: &[&PackageHash]) -> String {
     if hashes.is_empty() {
         return "none".to_owned();
     }
@@ -153,7 +156,7 @@ pub(crate) fn format_hashes(hashes: &[&PackageHash]) -> String {
 }
 
 /// The locked hashes that can be compared with the verified package, sorted.
-pub(crate) fn comparable_hashes(
+pub fn comparable_hashes(
     lock: &ProviderLock,
     is_comparable: impl Fn(&PackageHash) -> bool,
 ) -> Vec<&PackageHash> {

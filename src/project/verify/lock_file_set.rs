@@ -4,36 +4,37 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use crate::address::{PackageId, Platform};
-use crate::diagnostic::Diagnostic;
-use crate::lockfile::ProviderLock;
-use crate::project::verify::lock_file::{LockFileLocation, ParsedLockFile};
-use crate::report::Finding;
+use provender_configuration::lockfile::ProviderLock;
+use provender_foundation::address::{PackageId, Platform};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_packages::report::Finding;
+
+use crate::verify::lock_file::{LockFileLocation, ParsedLockFile};
 
 /// The lock files to compare with a registry or a mirror.
 #[derive(Debug, Clone)]
-pub(crate) struct VerifyLocksRequest {
+pub struct VerifyLocksRequest {
     pub(crate) locks: Vec<LockFileLocation>,
     /// The platforms for which each locked provider has to be available, by lock file.
-    pub(crate) platforms: BTreeMap<PathBuf, BTreeSet<Platform>>,
+    pub platforms: BTreeMap<PathBuf, BTreeSet<Platform>>,
     /// How many packages are processed at once.
-    pub(crate) jobs: usize,
+    pub jobs: usize,
 }
 
 /// The lock files that could be read, with the findings about their text, and the errors for the
 /// others.
-pub(crate) struct LockFileSet {
-    pub(crate) locks: Vec<ParsedLockFile>,
-    pub(crate) findings: Vec<Finding>,
-    pub(crate) failures: Vec<Diagnostic>,
+pub struct LockFileSet {
+    pub locks: Vec<ParsedLockFile>,
+    pub findings: Vec<Finding>,
+    pub failures: Vec<Diagnostic>,
 }
 
 /// The locks of a package, each with its lock file.
-pub(crate) type PackageLocks<'l> = Vec<(&'l ParsedLockFile, &'l ProviderLock)>;
+pub type PackageLocks<'l> = Vec<(&'l ParsedLockFile, &'l ProviderLock)>;
 
 impl LockFileSet {
     /// Reads and lints all lock files. Blocks.
-    pub(crate) fn read(request: &VerifyLocksRequest) -> Self {
+    pub fn read(request: &VerifyLocksRequest) -> Self {
         let mut locks = Vec::new();
         let mut findings = Vec::new();
         let mut failures = Vec::new();
@@ -54,7 +55,7 @@ impl LockFileSet {
     }
 
     /// Every locked package, with its locks.
-    pub(crate) fn locked_packages(
+    pub fn locked_packages(
         &self,
         platforms: &BTreeMap<PathBuf, BTreeSet<Platform>>,
     ) -> BTreeMap<PackageId, PackageLocks<'_>> {

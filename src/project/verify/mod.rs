@@ -18,8 +18,8 @@ mod results;
 mod run;
 mod targets;
 
-pub(crate) use lock_file::{LockFileLocation, ParsedLockFile, comparable_hashes, format_hashes};
-pub(crate) use lock_file_set::{LockFileSet, PackageLocks, VerifyLocksRequest};
-pub(crate) use results::{VerifyResults, finding_kind};
-pub(crate) use run::{VerifyTarget, hashing_jobs, locks_request, verify};
-pub(crate) use targets::find_lock_files;
+pub use lock_file::{LockFileLocation, ParsedLockFile, comparable_hashes, format_hashes};
+pub use lock_file_set::{LockFileSet, PackageLocks, VerifyLocksRequest};
+pub use results::{VerifyResults, finding_kind};
+pub use run::{VerifyTarget, hashing_jobs, locks_request, verify};
+pub use targets::find_lock_files;

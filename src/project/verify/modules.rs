@@ -16,24 +16,25 @@ use std::path::{Path, PathBuf};
 
 use futures_util::{StreamExt, stream};
 
-use crate::address::{CallKey, ModuleSource};
-use crate::archive::hash_module;
-use crate::configuration::{RootModule, TreeModule, UnresolvedCall};
-use crate::diagnostic::{Classify, Diagnostic, ExitCode, UserDisplay, with_causes};
-use crate::fs::run_blocking;
-use crate::lockfile::{LockFileError, LockedModule, ModuleLock};
-use crate::module::{
+use provender_configuration::lockfile::{LockFileError, LockedModule, ModuleLock};
+use provender_configuration::{RootModule, TreeModule, UnresolvedCall};
+use provender_foundation::address::{CallKey, ModuleSource};
+use provender_foundation::archive::hash_module;
+use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, UserDisplay, with_causes};
+use provender_foundation::fs::run_blocking;
+use provender_foundation::secret::redact_url;
+use provender_foundation::version::ModuleVersion;
+use provender_packages::module::{
     CachedModuleFetcher, ChangeFinder, ModuleLockGap, ModuleRecord, ModulesDir, ModulesManifest,
     ScratchDir, find_lock_gap, is_locked_package, read_module_lock, start_walk,
 };
-use crate::project::roots::RootContext;
-use crate::project::verify::lock_file::parse_finding;
-use crate::provider::ProviderFetcher;
-use crate::report::{
+use provender_packages::provider::ProviderFetcher;
+use provender_packages::report::{
     Action, Finding, FindingKind, FindingSubject, ModuleOutcome, ModuleSubject, Reporter,
 };
-use crate::secret::redact_url;
-use crate::version::ModuleVersion;
+
+use crate::roots::RootContext;
+use crate::verify::lock_file::parse_finding;
 
 const WRONG_DIRECTORY: &str = "`modules.json` points to another directory";
 

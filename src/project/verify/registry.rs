@@ -10,25 +10,26 @@ use std::path::PathBuf;
 use futures_util::{StreamExt, stream};
 use tracing::Instrument;
 
-use crate::address::{PackageId, ProviderAddr};
-use crate::diagnostic::{Classify, ExitCode, with_causes};
-use crate::http::AccessRules;
-use crate::project::lock::PackageHasher;
-use crate::project::roots::{RootContext, trusted_hosts};
-use crate::project::verify::lock_file::ParsedLockFile;
-use crate::project::verify::lock_file_set::{LockFileSet, PackageLocks, VerifyLocksRequest};
-use crate::project::verify::registry_hashes::{LockedRelease, check_metadata};
-use crate::project::verify::registry_modules::verify_published_modules;
-use crate::project::verify::results::{VerifyResults, finding_kind};
-use crate::provider::{
+use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::diagnostic::{Classify, ExitCode, with_causes};
+use provender_foundation::version::Version;
+use provender_packages::provider::{
     CachedFetcher, PackageError, PackageMeta, PackageSource, Prepared, ProviderFetcher,
     SourceError, run_largest_first,
 };
-use crate::report::{
+use provender_packages::report::{
     CheckedDetails, Finding, FindingKind, FindingSubject, PackageOutcome, VerifyReport,
     package_span, release_span,
 };
-use crate::version::Version;
+use provender_protocols::http::AccessRules;
+
+use crate::lock::PackageHasher;
+use crate::roots::{RootContext, trusted_hosts};
+use crate::verify::lock_file::ParsedLockFile;
+use crate::verify::lock_file_set::{LockFileSet, PackageLocks, VerifyLocksRequest};
+use crate::verify::registry_hashes::{LockedRelease, check_metadata};
+use crate::verify::registry_modules::verify_published_modules;
+use crate::verify::results::{VerifyResults, finding_kind};
 
 /// The lock files and module locks for `verify --registry`.
 pub(crate) struct VerifyPublishedRequest<'s> {
@@ -243,12 +244,13 @@ fn record_source_error(
 
 #[cfg(test)]
 mod tests {
+    use provender_configuration::{RootModule, ToolChoice};
+    use provender_foundation::address::Tool;
+    use provender_foundation::settings::Environment;
+    use provender_protocols::http::SpecifiedBy;
+
     use super::*;
-    use crate::address::Tool;
-    use crate::configuration::{RootModule, ToolChoice};
-    use crate::http::SpecifiedBy;
-    use crate::project::verify::lock_file::LockFileLocation;
-    use crate::settings::Environment;
+    use crate::verify::lock_file::LockFileLocation;
 
     #[test]
     fn registry_named_only_in_the_lock_file_is_untrusted() {

@@ -6,16 +6,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::address::{PackageId, Platform};
-use crate::diagnostic::Diagnostic;
-use crate::hash::{HashScheme, PackageHash};
-use crate::lockfile::ProviderLock;
-use crate::package::PackageExpectation;
-use crate::project::lock::{HashedPackage, PackageHasher, likely_platforms};
-use crate::project::verify::lock_file::{comparable_hashes, format_hashes};
-use crate::project::verify::lock_file_set::PackageLocks;
-use crate::provider::{PackageError, PackageMeta, ProviderFetcher, WorkerSlot};
-use crate::report::{Action, Finding, FindingKind, FindingSubject, PackageOutcome, package_error};
+use provender_configuration::lockfile::ProviderLock;
+use provender_foundation::address::{PackageId, Platform};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_packages::package::PackageExpectation;
+use provender_packages::provider::{PackageError, PackageMeta, ProviderFetcher, WorkerSlot};
+use provender_packages::report::{
+    Action, Finding, FindingKind, FindingSubject, PackageOutcome, package_error,
+};
+
+use crate::lock::{HashedPackage, PackageHasher, likely_platforms};
+use crate::verify::lock_file::{comparable_hashes, format_hashes};
+use crate::verify::lock_file_set::PackageLocks;
 
 /// A provider version and its locks.
 pub(crate) struct LockedRelease<'l> {

@@ -6,15 +6,16 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use crate::project::resolve::{
+use provender_packages::report::{
+    Action, Finding, FindingKind, FindingSubject, ModuleOutcome, ModuleSubject, SilentReporter,
+};
+
+use crate::resolve::{
     CallPackage, LockDiff, ModuleChange, ModuleFiles, ResolveOptions, ResolvedRoot, Resolver,
     UnusedEntries,
 };
-use crate::project::roots::{DependencyScope, RootContext, unverifiable_module_error};
-use crate::project::verify::modules::ModuleVerification;
-use crate::report::{
-    Action, Finding, FindingKind, FindingSubject, ModuleOutcome, ModuleSubject, SilentReporter,
-};
+use crate::roots::{DependencyScope, RootContext, unverifiable_module_error};
+use crate::verify::modules::ModuleVerification;
 
 /// Verifies the module lock of each root module.
 pub(crate) async fn verify_published_modules(

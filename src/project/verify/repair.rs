@@ -2,18 +2,19 @@
 
 use std::collections::BTreeSet;
 
-use crate::address::Platform;
-use crate::cache::remove_damaged_packages;
-use crate::context::{Purpose, RunContext};
-use crate::diagnostic::Diagnostic;
-use crate::fs::run_blocking;
-use crate::lockfile::LOCK_FILE_NAME;
-use crate::module::remove_install_records;
-use crate::project::install::{InstallOptions, ensure_separate_data_dirs, install_roots};
-use crate::project::roots::{DependencyScope, RootSources, RootsSummary};
-use crate::project::verify::targets::NamedRoot;
-use crate::provider::LockMode;
-use crate::report::{Finding, Fixability, Reporter};
+use provender_configuration::lockfile::LOCK_FILE_NAME;
+use provender_foundation::address::Platform;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::run_blocking;
+use provender_packages::cache::remove_damaged_packages;
+use provender_packages::context::{Purpose, RunContext};
+use provender_packages::module::remove_install_records;
+use provender_packages::provider::LockMode;
+use provender_packages::report::{Finding, Fixability, Reporter};
+
+use crate::install::{InstallOptions, ensure_separate_data_dirs, install_roots};
+use crate::roots::{DependencyScope, RootSources, RootsSummary};
+use crate::verify::targets::NamedRoot;
 
 /// Reinstalls packages with findings. Its methods return the errors of the packages that failed.
 pub(super) struct Reinstaller<'a> {

@@ -2,21 +2,21 @@
 
 use std::collections::BTreeMap;
 
-use crate::address::PackageId;
-use crate::diagnostic::Diagnostic;
-use crate::provider::PackageError;
-use crate::report::{CheckedDetails, Finding, FindingKind};
+use provender_foundation::address::PackageId;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_packages::provider::PackageError;
+use provender_packages::report::{CheckedDetails, Finding, FindingKind};
 
 /// The checked packages, findings and errors so far; the input of a `VerifyReport`.
 #[derive(Default)]
-pub(crate) struct VerifyResults {
-    pub(crate) checked: BTreeMap<PackageId, CheckedDetails>,
-    pub(crate) findings: Vec<Finding>,
-    pub(crate) failures: Vec<Diagnostic>,
+pub struct VerifyResults {
+    pub checked: BTreeMap<PackageId, CheckedDetails>,
+    pub findings: Vec<Finding>,
+    pub failures: Vec<Diagnostic>,
 }
 
 /// The kind of finding for a package that failed verification.
-pub(crate) fn finding_kind(failure: &PackageError) -> FindingKind {
+pub fn finding_kind(failure: &PackageError) -> FindingKind {
     match failure {
         PackageError::Archive(_) | PackageError::Unpacked(_) | PackageError::DirectoryHash(_) => {
             FindingKind::Damaged

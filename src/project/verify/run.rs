@@ -5,24 +5,23 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::thread;
 
-use crate::address::Platform;
-use crate::configuration::ToolChoice;
-use crate::context::{Purpose, RunContext};
-use crate::diagnostic::Diagnostic;
-use crate::project::roots::{RootSources, SearchMode};
-use crate::project::verify::installed::{VerifyInstalledRequest, verify_installed};
-use crate::project::verify::lock_file::LockFileLocation;
-use crate::project::verify::lock_file_set::VerifyLocksRequest;
-use crate::project::verify::registry::{
-    PublishedProviders, VerifyPublishedRequest, verify_published,
-};
-use crate::project::verify::repair::Reinstaller;
-use crate::project::verify::targets::{NamedRoot, PublishedTargets, named_roots};
-use crate::report::{FindingKind, FixState, Reporter, VerifyReport};
+use provender_configuration::ToolChoice;
+use provender_foundation::address::Platform;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_packages::context::{Purpose, RunContext};
+use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport};
+
+use crate::roots::{RootSources, SearchMode};
+use crate::verify::installed::{VerifyInstalledRequest, verify_installed};
+use crate::verify::lock_file::LockFileLocation;
+use crate::verify::lock_file_set::VerifyLocksRequest;
+use crate::verify::registry::{PublishedProviders, VerifyPublishedRequest, verify_published};
+use crate::verify::repair::Reinstaller;
+use crate::verify::targets::{NamedRoot, PublishedTargets, named_roots};
 
 /// What the lock files are compared with.
 #[derive(Debug)]
-pub(crate) enum VerifyTarget<'a> {
+pub enum VerifyTarget<'a> {
     /// The packages in the data directories. `fix` reinstalls those with problems.
     Installed { platforms: BTreeSet<Platform>, fix: bool },
     /// The packages in registries and other sources. Any `lock_files` replace those of the run's
@@ -32,7 +31,7 @@ pub(crate) enum VerifyTarget<'a> {
 
 /// Verifies the run's root modules. Fails if they cannot be found, or if their settings are
 /// invalid. Other failures are in the report.
-pub(crate) async fn verify(
+pub async fn verify(
     context: &RunContext<'_>,
     target: &VerifyTarget<'_>,
 ) -> Result<VerifyReport, Diagnostic> {
@@ -147,7 +146,7 @@ fn root_sources(
 }
 
 /// Checks each lock file for the platforms of its own project files.
-pub(crate) fn locks_request(
+pub fn locks_request(
     context: &RunContext<'_>,
     locks: &[LockFileLocation],
     jobs: usize,
@@ -164,7 +163,7 @@ pub(crate) fn locks_request(
 
 /// How many files to read and hash at once: `--jobs`, or else the number of processors, because
 /// more would only wait for each other.
-pub(crate) fn hashing_jobs(context: &RunContext<'_>) -> usize {
+pub fn hashing_jobs(context: &RunContext<'_>) -> usize {
     let processors = || thread::available_parallelism().map_or(1, NonZeroUsize::get);
     context.settings.explicit_jobs.unwrap_or_else(processors)
 }

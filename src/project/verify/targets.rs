@@ -6,16 +6,15 @@ use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use crate::address::DirPattern;
-use crate::configuration::{RootModule, ToolChoice};
-use crate::context::RunContext;
-use crate::diagnostic::Diagnostic;
-use crate::fs::real_path;
-use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
-use crate::project::roots::{
-    SearchMode, discover_root_modules, requires_providers, select_root_modules,
-};
-use crate::project::verify::lock_file::LockFileLocation;
+use provender_configuration::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
+use provender_configuration::{RootModule, ToolChoice};
+use provender_foundation::address::DirPattern;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::real_path;
+use provender_packages::context::RunContext;
+
+use crate::roots::{SearchMode, discover_root_modules, requires_providers, select_root_modules};
+use crate::verify::lock_file::LockFileLocation;
 
 /// A root module, with its name in reports.
 pub(super) type NamedRoot = (Option<String>, RootModule);
@@ -61,7 +60,7 @@ impl PublishedTargets {
 
 /// The providers' lock files: `lock_files`, or else those that the run's root modules have or
 /// should have.
-pub(crate) async fn find_lock_files(
+pub async fn find_lock_files(
     context: &RunContext<'_>,
     lock_files: &[PathBuf],
 ) -> Result<Vec<LockFileLocation>, Diagnostic> {

@@ -11,9 +11,9 @@ use aws_runtime::env_config::EnvConfigValue;
 use aws_runtime::env_config::file::{EnvConfigFileKind, EnvConfigFiles};
 use aws_types::os_shim_internal::{Env, Fs};
 
-use crate::diagnostic::{Diagnostic, ExitCode, with_causes};
-use crate::fs;
-use crate::settings::{Environment, environment, home_dir};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_foundation::fs;
+use provender_foundation::settings::{Environment, environment, home_dir};
 
 /// The region of AWS hostnames that name none, such as `s3.amazonaws.com`.
 pub(super) const DEFAULT_REGION: &str = "us-east-1";
@@ -34,10 +34,10 @@ const CREDENTIAL_SETTINGS: [&str; 5] =
 
 /// What a profile adds to the environment. The default adds nothing.
 #[derive(Debug, Default)]
-pub(crate) struct AwsProfile {
+pub struct AwsProfile {
     pub(super) region: Option<String>,
     /// The URL of the S3 server, if it is not Amazon's.
-    pub(crate) endpoint: Option<String>,
+    pub endpoint: Option<String>,
     pub(super) login: Option<ProfileLogin>,
 }
 
@@ -55,7 +55,7 @@ impl AwsProfile {
     /// The profile in `AWS_PROFILE`, or `default`, without the settings that the environment has.
     ///
     /// Fails if a file is malformed, unless the environment has credentials.
-    pub(crate) async fn selected(environment: &Environment) -> Result<Self, Diagnostic> {
+    pub async fn selected(environment: &Environment) -> Result<Self, Diagnostic> {
         let name = environment.non_empty(environment::AWS_PROFILE).unwrap_or("default");
         let mut profile = match Self::named(environment, name).await {
             Err(error) if has_aws_credential_variables(environment) => {
@@ -82,7 +82,7 @@ impl AwsProfile {
     /// no program.
     ///
     /// Fails if a file is malformed.
-    pub(crate) async fn named(environment: &Environment, name: &str) -> Result<Self, Diagnostic> {
+    pub async fn named(environment: &Environment, name: &str) -> Result<Self, Diagnostic> {
         let (profiles, files) = read_profiles(environment, name).await?;
 
         let region = profiles.get("region").filter(|region| is_valid_aws_region(region));
@@ -104,7 +104,7 @@ impl AwsProfile {
     }
 
     /// Whether the profile has a key, or says how to get one.
-    pub(crate) fn has_credentials(&self) -> bool {
+    pub fn has_credentials(&self) -> bool {
         self.login.is_some()
     }
 
@@ -117,7 +117,7 @@ impl AwsProfile {
 }
 
 /// Whether the environment has a key, or a token that is exchanged for one.
-pub(crate) fn has_aws_credential_variables(environment: &Environment) -> bool {
+pub fn has_aws_credential_variables(environment: &Environment) -> bool {
     let names = [environment::AWS_ACCESS_KEY_ID, environment::AWS_WEB_IDENTITY_TOKEN_FILE];
     names.iter().any(|name| environment.non_empty(name).is_some())
 }

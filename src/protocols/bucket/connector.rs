@@ -27,12 +27,13 @@ use reqwest::header::HeaderMap;
 use reqwest::{Method, Response, StatusCode};
 use url::{Host, Url};
 
+use provender_foundation::secret::{RedactedUrl, Secret};
+
 use crate::bucket::object_listing::{has_valid_continuation_token, remove_directory_markers};
 use crate::http::{
     AttemptError, Client, HttpError, MIN_UPLOAD_BYTES_PER_SEC, SpecifiedBy, TransportErrorKind,
     is_https_or_loopback, receive_with_timeout,
 };
-use crate::secret::{RedactedUrl, Secret};
 
 /// A metadata endpoint exists only inside a cloud, where it responds quickly.
 const METADATA_TIMEOUT: Duration = Duration::from_secs(2);

@@ -5,12 +5,13 @@ use std::error::Error;
 use std::io;
 use std::path::Path;
 
+use provender_foundation::diagnostic::{Classification, Classify, ExitCode, with_causes};
+use provender_foundation::fs::{DiskError, RemoteIoError};
+
 use crate::bucket::aws_credentials::ProfileLoginError;
 use crate::bucket::connector::ErrorResponse;
 use crate::bucket::location::BucketKind;
 use crate::bucket::transfer::TransferError;
-use crate::diagnostic::{Classification, Classify, ExitCode, with_causes};
-use crate::fs::{DiskError, RemoteIoError};
 use crate::http::HttpError;
 
 /// Why a store refuses a request.
@@ -116,7 +117,7 @@ impl StoreErrorKind {
 
 /// The error for an `action`, such as `read`, on the object or directory at `location`. Its I/O
 /// kind is `NotFound` only if the object is missing, not if the bucket is.
-pub(crate) fn store_error(
+pub fn store_error(
     kind: BucketKind,
     action: &'static str,
     location: &Path,
@@ -141,7 +142,7 @@ pub(crate) fn store_error(
 }
 
 /// The error for an `action` that moves an object between `location` and the local `file`.
-pub(crate) fn transfer_error(
+pub fn transfer_error(
     kind: BucketKind,
     action: &'static str,
     location: &Path,
@@ -168,11 +169,7 @@ pub(crate) fn transfer_error(
 }
 
 /// The error for settings in the environment that cannot be used.
-pub(crate) fn config_error(
-    kind: BucketKind,
-    location: &Path,
-    error: &object_store::Error,
-) -> DiskError {
+pub fn config_error(kind: BucketKind, location: &Path, error: &object_store::Error) -> DiskError {
     let cause = error.source().map_or_else(|| error.to_string(), ToString::to_string);
     let cause = redact_quoted(&cause);
     let message = format!("its settings in the environment cannot be used: {cause}");
@@ -194,12 +191,12 @@ fn redact_quoted(text: &str) -> String {
 }
 
 /// Whether only the object is missing, and not the whole bucket.
-pub(crate) fn is_not_found(error: &object_store::Error) -> bool {
+pub fn is_not_found(error: &object_store::Error) -> bool {
     StoreErrorKind::from_error(error) == StoreErrorKind::NoSuchObject
 }
 
 /// Whether the store lacks a feature that the request needs.
-pub(crate) fn is_not_implemented(error: &object_store::Error) -> bool {
+pub fn is_not_implemented(error: &object_store::Error) -> bool {
     matches!(error, object_store::Error::NotImplemented { .. })
         || response_status(error) == Some(501)
 }

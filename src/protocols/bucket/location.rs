@@ -12,25 +12,26 @@ use object_store::path::Path as Key;
 use object_store::{ObjectStore, RetryConfig};
 use url::Url;
 
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::settings::{Environment, environment};
+
 use crate::bucket::aws_credentials::ProfileCredentials;
 use crate::bucket::aws_profile::{AwsProfile, ProfileLogin};
 use crate::bucket::connector::BucketConnector;
-use crate::diagnostic::Diagnostic;
 use crate::http::Client;
-use crate::settings::{Environment, environment};
 
 /// `s3://BUCKET/PREFIX`, `gs://BUCKET/PREFIX` or `az://CONTAINER/PREFIX`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct BucketLocation {
-    pub(crate) kind: BucketKind,
+pub struct BucketLocation {
+    pub kind: BucketKind,
     pub(crate) bucket: String,
     /// The directory in the bucket; empty for its root.
-    pub(crate) prefix: Key,
+    pub prefix: Key,
 }
 
 /// The API of an object store. `S3` includes compatible servers such as MinIO.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum BucketKind {
+pub enum BucketKind {
     S3,
     Google,
     Azure,
@@ -38,7 +39,7 @@ pub(crate) enum BucketKind {
 
 /// Why a text is not a [`BucketLocation`]. Each variant holds the whole text.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum BucketLocationError {
+pub enum BucketLocationError {
     /// The text may be something else, such as an https URL.
     #[error("`{0}` is not the URL of a bucket")]
     UnsupportedScheme(String),
@@ -50,7 +51,7 @@ pub(crate) enum BucketLocationError {
 
 /// The endpoint, region and credentials for a bucket.
 #[derive(Default)]
-pub(crate) struct BucketSettings {
+pub struct BucketSettings {
     /// Variables such as `AWS_REGION`, with upper-case names. Later ones take precedence.
     variables: Vec<(String, String)>,
     login: Option<ProfileLogin>,
@@ -58,10 +59,7 @@ pub(crate) struct BucketSettings {
 
 impl BucketSettings {
     /// Reads the user's settings for this kind of store. Fails like [`AwsProfile::selected`].
-    pub(crate) async fn load(
-        kind: BucketKind,
-        environment: &Environment,
-    ) -> Result<Self, Diagnostic> {
+    pub async fn load(kind: BucketKind, environment: &Environment) -> Result<Self, Diagnostic> {
         let settings = Self::default().with_variables(environment.iter());
 
         Ok(match kind {
@@ -71,7 +69,8 @@ impl BucketSettings {
     }
 
     /// Overrides settings with environment variables. Empty ones are ignored.
-    pub(crate) fn with_variables<'v>(
+    #[must_use]
+    pub fn with_variables<'v>(
         mut self,
         variables: impl IntoIterator<Item = (&'v str, &'v str)>,
     ) -> Self {
@@ -86,7 +85,8 @@ impl BucketSettings {
     }
 
     /// Overrides settings with those of a profile.
-    pub(crate) fn with_profile(self, profile: AwsProfile) -> Self {
+    #[must_use]
+    pub fn with_profile(self, profile: AwsProfile) -> Self {
         let settings = self.with_variables(profile.variables());
         Self { login: profile.login, ..settings }
     }
@@ -173,7 +173,7 @@ impl fmt::Display for BucketLocation {
 impl BucketLocation {
     /// Creates a client for the whole bucket, without making a request. Fails if a setting is
     /// invalid.
-    pub(crate) fn open(
+    pub fn open(
         &self,
         settings: &BucketSettings,
         http: &Client,

@@ -19,11 +19,9 @@ mod object_listing;
 mod object_reader;
 mod transfer;
 
-pub(crate) use aws_profile::{AwsProfile, has_aws_credential_variables};
-pub(crate) use error::{
-    config_error, is_not_found, is_not_implemented, store_error, transfer_error,
-};
-pub(crate) use location::{BucketKind, BucketLocation, BucketLocationError, BucketSettings};
-pub(crate) use object_address::{InlineCredentials, ObjectAddress};
-pub(crate) use object_reader::{ListedObject, ObjectReader};
-pub(crate) use transfer::{TransferError, Uploader, download};
+pub use aws_profile::{AwsProfile, has_aws_credential_variables};
+pub use error::{config_error, is_not_found, is_not_implemented, store_error, transfer_error};
+pub use location::{BucketKind, BucketLocation, BucketLocationError, BucketSettings};
+pub use object_address::{InlineCredentials, ObjectAddress};
+pub use object_reader::{ListedObject, ObjectReader};
+pub use transfer::{TransferError, Uploader, download};

@@ -10,12 +10,13 @@
 use object_store::path::Path as Key;
 use url::Url;
 
-use crate::address::query_pairs;
+use provender_foundation::address::query_pairs;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::secret::Secret;
+use provender_foundation::settings::environment;
+
 use crate::bucket::aws_profile::{DEFAULT_REGION, is_valid_aws_region};
 use crate::bucket::location::{BucketKind, BucketLocation, is_bucket_name};
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::secret::Secret;
-use crate::settings::environment;
 
 /// The domains of Amazon's servers. The second one is that of China.
 const AWS_DOMAINS: [&str; 2] = [".amazonaws.com", ".amazonaws.com.cn"];
@@ -29,19 +30,19 @@ const GCS_FORM_HINT: &str = "write `gcs::https://www.googleapis.com/storage/v1/B
 
 /// A parsed `s3::` or `gcs::` module source: one object, or a directory of objects.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct ObjectAddress {
-    pub(crate) location: BucketLocation,
+pub struct ObjectAddress {
+    pub location: BucketLocation,
     /// The version or generation of a single object.
     pub(crate) version: Option<String>,
     region: Option<String>,
     /// The server; `None` for the default endpoints of Amazon and Google.
     endpoint: Option<Url>,
-    pub(crate) credentials: Option<InlineCredentials>,
+    pub credentials: Option<InlineCredentials>,
 }
 
 /// Credentials in the query of an `s3::` source, such as `aws_profile` or `aws_access_key_id`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum InlineCredentials {
+pub enum InlineCredentials {
     /// The name of a profile of the AWS CLI.
     Profile(String),
     Key {
@@ -54,7 +55,7 @@ pub(crate) enum InlineCredentials {
 impl ObjectAddress {
     /// Parses the URL after `s3::` or `gcs::`; `getter` is `s3` or `gcs`. Fails if the URL has no
     /// bucket and path, or an invalid region or generation.
-    pub(crate) fn parse(getter: &str, url: &Url) -> Result<Self, Diagnostic> {
+    pub fn parse(getter: &str, url: &Url) -> Result<Self, Diagnostic> {
         // The library panics if an address is too long for a request.
         if url.as_str().len() > MAX_URL_LEN {
             return Err(
@@ -132,7 +133,7 @@ impl ObjectAddress {
 
     /// The URL to check against the allowed hosts. For Amazon and Google its host includes the
     /// bucket, so allowing one bucket does not allow the others.
-    pub(crate) fn allowlist_url(&self) -> Option<Url> {
+    pub fn allowlist_url(&self) -> Option<Url> {
         let bucket = &self.location.bucket;
         let url = match (&self.endpoint, self.location.kind) {
             (Some(endpoint), _) => match endpoint.host_str().filter(|host| is_aws_host(host)) {
@@ -148,11 +149,11 @@ impl ObjectAddress {
     }
 
     /// The endpoint from the source; `None` for the default endpoints of Amazon and Google.
-    pub(crate) fn custom_endpoint(&self) -> Option<&Url> {
+    pub fn custom_endpoint(&self) -> Option<&Url> {
         self.endpoint.as_ref()
     }
 
-    pub(crate) fn is_gcs(&self) -> bool {
+    pub fn is_gcs(&self) -> bool {
         self.location.kind == BucketKind::Google
     }
 

@@ -19,18 +19,19 @@ use object_store::path::Path as Key;
 use object_store::{GetOptions, ObjectMeta, ObjectStore};
 use tokio::time::{Instant, timeout_at};
 
+use provender_foundation::fs::DiskError;
+
 use crate::bucket::error::{config_error, transfer_error};
 use crate::bucket::location::{BucketLocation, BucketSettings};
 use crate::bucket::object_address::ObjectAddress;
 use crate::bucket::transfer::{TransferError, download};
-use crate::fs::DiskError;
 use crate::http::Client;
 
 /// For the whole listing, since a server may return one object per page.
 const LIST_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
 /// A client for the object or directory at one [`ObjectAddress`].
-pub(crate) struct ObjectReader {
+pub struct ObjectReader {
     address: ObjectAddress,
     store: Arc<dyn ObjectStore>,
     stall_timeout: Duration,
@@ -40,11 +41,11 @@ pub(crate) struct ObjectReader {
 
 /// An object below a directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct ListedObject {
+pub struct ListedObject {
     key: Key,
     /// Its path from the directory.
-    pub(crate) name: String,
-    pub(crate) size: u64,
+    pub name: String,
+    pub size: u64,
 }
 
 /// Leaves out the store, whose `Debug` output contains credentials.
@@ -56,7 +57,7 @@ impl fmt::Debug for ObjectReader {
 
 impl ObjectReader {
     /// Makes no request. The region and endpoint of the address override those of `settings`.
-    pub(crate) fn open(
+    pub fn open(
         address: ObjectAddress,
         settings: BucketSettings,
         http: &Client,
@@ -72,24 +73,20 @@ impl ObjectReader {
     }
 
     /// The object or directory, for messages.
-    pub(crate) fn location(&self) -> String {
+    pub fn location(&self) -> String {
         self.address.location.to_string()
     }
 
     /// Writes the object that the address names to a file. Fails if it exceeds `max_size` bytes.
     /// Blocks while it writes.
-    pub(crate) async fn download(&self, to: &File, max_size: u64) -> Result<(), DiskError> {
+    pub async fn download(&self, to: &File, max_size: u64) -> Result<(), DiskError> {
         let version = self.address.version.clone();
         let options = GetOptions { version, ..GetOptions::default() };
         self.download_key(&self.address.location.prefix, options, to, max_size).await
     }
 
     /// Writes an object below the directory to a file. Blocks while it writes.
-    pub(crate) async fn download_listed(
-        &self,
-        object: &ListedObject,
-        to: &File,
-    ) -> Result<(), DiskError> {
+    pub async fn download_listed(&self, object: &ListedObject, to: &File) -> Result<(), DiskError> {
         self.download_key(&object.key, GetOptions::default(), to, object.size).await
     }
 
@@ -113,7 +110,7 @@ impl ObjectReader {
 
     /// Lists the objects below the directory, recursively. Stops after `limit + 1`, so that the
     /// caller can detect too many.
-    pub(crate) async fn list(&self, limit: usize) -> Result<Vec<ListedObject>, DiskError> {
+    pub async fn list(&self, limit: usize) -> Result<Vec<ListedObject>, DiskError> {
         let dir = &self.address.location.prefix;
         let mut listing = self.store.list(Some(dir)).take(limit + 1);
 

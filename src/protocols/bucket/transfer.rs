@@ -25,7 +25,7 @@ const MAX_CONCURRENT_PARTS: usize = 4;
 
 /// Why a transfer failed.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum TransferError {
+pub enum TransferError {
     #[error(transparent)]
     Store(#[from] object_store::Error),
     /// The file on this machine's disk cannot be read or written.
@@ -41,7 +41,7 @@ pub(crate) enum TransferError {
 
 /// Uploads files. All uploads share one limit on the parts in memory.
 #[derive(Debug)]
-pub(crate) struct Uploader {
+pub struct Uploader {
     permits: Arc<Semaphore>,
 }
 
@@ -57,7 +57,7 @@ impl Uploader {
     ///
     /// The library cannot make a multipart upload conditional. There, [`PutMode::Create`] is
     /// emulated with a HEAD request just before the upload is completed.
-    pub(crate) async fn upload(
+    pub async fn upload(
         &self,
         store: &dyn ObjectStore,
         key: &Key,
@@ -139,7 +139,7 @@ impl Uploader {
 
 /// Streams an object to `to`. Fails if it exceeds `max_size` bytes, or if the server is too slow
 /// for a period of `stall_timeout`. Blocks while it writes.
-pub(crate) async fn download(
+pub async fn download(
     store: &dyn ObjectStore,
     key: &Key,
     options: GetOptions,

@@ -7,17 +7,18 @@
 
 use keyring::Entry;
 
-use crate::address::Hostname;
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ExitCode, hint};
+use provender_foundation::secret::Secret;
+
 use crate::credentials::file::CredentialsResponse;
-use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode, hint};
-use crate::secret::Secret;
 
 /// The service name for tokens.
 const SERVICE_NAME: &str = "terraform";
 
 /// Why the keyring cannot be used. Callers may tolerate `Unavailable`.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum KeyringError {
+pub enum KeyringError {
     /// There is no keyring, or it cannot be reached or unlocked.
     #[error("no keyring is available")]
     Unavailable(#[source] keyring::Error),
@@ -38,7 +39,7 @@ impl Classify for KeyringError {
 }
 
 /// The token for `host`; `None` without an entry. An entry without a token is an error.
-pub(crate) fn read_token(host: &Hostname) -> Result<Option<Secret>, KeyringError> {
+pub fn read_token(host: &Hostname) -> Result<Option<Secret>, KeyringError> {
     let text = match entry(host)?.get_password() {
         Ok(text) => text,
         Err(keyring::Error::NoEntry) => return Ok(None),
@@ -55,7 +56,7 @@ pub(crate) fn read_token(host: &Hostname) -> Result<Option<Secret>, KeyringError
 }
 
 /// Stores the token for `host`. If that fails, the old token is deleted as well.
-pub(crate) fn store_token(host: &Hostname, token: &Secret) -> Result<(), KeyringError> {
+pub fn store_token(host: &Hostname, token: &Secret) -> Result<(), KeyringError> {
     let object = CredentialsResponse::new(Some(token)).render();
     let entry = entry(host)?;
 
@@ -68,7 +69,7 @@ pub(crate) fn store_token(host: &Hostname, token: &Secret) -> Result<(), Keyring
 }
 
 /// Removes the token for `host`. Returns whether there was one.
-pub(crate) fn delete_token(host: &Hostname) -> Result<bool, KeyringError> {
+pub fn delete_token(host: &Hostname) -> Result<bool, KeyringError> {
     match entry(host)?.delete_credential() {
         Ok(()) => Ok(true),
         Err(keyring::Error::NoEntry) => Ok(false),

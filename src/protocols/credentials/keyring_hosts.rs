@@ -6,27 +6,27 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::address::Hostname;
-use crate::fs;
-use crate::fs::{DiskError, FileLock, RootedPath};
+use provender_foundation::address::Hostname;
+use provender_foundation::fs;
+use provender_foundation::fs::{DiskError, FileLock, RootedPath};
 
 /// Far longer than any real list.
 const MAX_FILE_SIZE: u64 = 1 << 20;
 
 /// `keyring-hosts.txt`: one host per line.
 #[derive(Debug, Clone)]
-pub(crate) struct KeyringHosts {
+pub struct KeyringHosts {
     path: PathBuf,
 }
 
 impl KeyringHosts {
     /// The list in the data directory `dir`.
-    pub(crate) fn in_dir(dir: &Path) -> Self {
+    pub fn in_dir(dir: &Path) -> Self {
         Self { path: dir.join("keyring-hosts.txt") }
     }
 
     /// The listed hosts. A missing file counts as empty, and invalid lines are skipped.
-    pub(crate) fn read(&self) -> Result<BTreeSet<Hostname>, DiskError> {
+    pub fn read(&self) -> Result<BTreeSet<Hostname>, DiskError> {
         let bytes = match fs::read_capped(&self.path, MAX_FILE_SIZE) {
             Ok(bytes) => bytes,
             Err(error) if error.source.kind() == io::ErrorKind::NotFound => Vec::new(),
@@ -39,12 +39,12 @@ impl KeyringHosts {
     }
 
     /// Adds `host`. Returns `false` if it is already in the list. Blocks.
-    pub(crate) fn add(&self, host: &Hostname) -> Result<bool, DiskError> {
+    pub fn add(&self, host: &Hostname) -> Result<bool, DiskError> {
         self.edit(|hosts| hosts.insert(host.clone()))
     }
 
     /// Removes `host`. Returns `false` if it is not in the list. Blocks.
-    pub(crate) fn remove(&self, host: &Hostname) -> Result<bool, DiskError> {
+    pub fn remove(&self, host: &Hostname) -> Result<bool, DiskError> {
         self.edit(|hosts| hosts.remove(host))
     }
 

@@ -6,17 +6,18 @@ use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use crate::address::Hostname;
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
+use provender_foundation::secret::Secret;
+use provender_foundation::settings::{CliConfig, Environment, SettingLocation};
+
 use crate::credentials::helper::CredentialsHelper;
 use crate::credentials::token_variable::parse_token_variable;
-use crate::diagnostic::{Diagnostic, UserDisplay};
 use crate::http::SingleFlightCache;
-use crate::secret::Secret;
-use crate::settings::{CliConfig, Environment, SettingLocation};
 
 /// Where a token comes from. Displays as a phrase for messages.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum CredentialsSource {
+pub enum CredentialsSource {
     /// The name of an environment variable.
     Variable(String),
     /// A `credentials` block in a CLI configuration file, including `credentials.tfrc.json`.
@@ -40,7 +41,7 @@ impl fmt::Display for CredentialsSource {
 pub struct HostCredentials {
     /// The token without surrounding white space. It is not empty and is valid in a header.
     pub token: Secret,
-    pub(crate) source: CredentialsSource,
+    pub source: CredentialsSource,
 }
 
 /// The credentials of all hosts in one run of the program.
@@ -173,16 +174,13 @@ impl Credentials {
     }
 
     /// The hosts with an entry in variables or files, whether or not the token is usable.
-    pub(crate) fn hosts(&self) -> impl Iterator<Item = &Hostname> {
+    pub fn hosts(&self) -> impl Iterator<Item = &Hostname> {
         self.entries.keys()
     }
 
     /// The source that ends the search for this host without a usable token: an empty variable, or
     /// a block without a string `token`. Used in error messages after a host has refused a request.
-    pub(crate) fn source_without_usable_token(
-        &self,
-        host: &Hostname,
-    ) -> Option<&CredentialsSource> {
+    pub fn source_without_usable_token(&self, host: &Hostname) -> Option<&CredentialsSource> {
         if self.configured_token(host).is_some() {
             return None;
         }
@@ -206,9 +204,10 @@ pub(crate) fn usable_token(token: &Secret) -> Option<Secret> {
 mod tests {
     use std::path::PathBuf;
 
+    use provender_foundation::diagnostic::Position;
+    use provender_foundation::settings::CredentialsEntry;
+
     use super::*;
-    use crate::diagnostic::Position;
-    use crate::settings::CredentialsEntry;
 
     fn environment(variables: &[(&str, &str)]) -> Environment {
         variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()

@@ -7,27 +7,25 @@
 //!   `credentials.tfrc.json`, credentials helpers and the operating system's keyring.
 //!
 //! `login` obtains tokens; `http` and `registry` send them. Tokens are
-//! [`Secret`](crate::secret::Secret)s and never appear in messages.
+//! [`Secret`](provender_foundation::secret::Secret)s and never appear in messages.
 
 mod file;
 mod helper;
-pub(crate) mod keyring;
+pub mod keyring;
 mod keyring_hosts;
 mod lookup;
 mod paths;
 mod token_storage;
 mod token_variable;
 
-pub use file::{CredentialsFile, CredentialsFileError};
-pub(crate) use file::{CredentialsResponse, EditOutcome};
-pub use helper::CredentialsHelper;
-pub(crate) use helper::{
-    HELPER_NAME, HELPER_PROGRAM, HelperOutput, error_message, install_helper, run_helper,
-};
-pub(crate) use keyring::KeyringError;
-pub(crate) use keyring_hosts::KeyringHosts;
-pub use lookup::Credentials;
-pub(crate) use lookup::{CredentialsSource, usable_token};
-pub(crate) use paths::CredentialsPaths;
-pub(crate) use token_storage::TokenStorage;
+pub(crate) use file::EditOutcome;
+pub use file::{CredentialsFile, CredentialsFileError, CredentialsResponse};
+pub use helper::{CredentialsHelper, HELPER_NAME, HELPER_PROGRAM};
+pub(crate) use helper::{HelperOutput, error_message, install_helper, run_helper};
+pub use keyring::KeyringError;
+pub use keyring_hosts::KeyringHosts;
+pub(crate) use lookup::usable_token;
+pub use lookup::{Credentials, CredentialsSource};
+pub use paths::CredentialsPaths;
+pub use token_storage::TokenStorage;
 pub use token_variable::token_variable_name;

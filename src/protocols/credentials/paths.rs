@@ -2,19 +2,22 @@
 
 use std::path::PathBuf;
 
-use crate::address::Tool;
+use provender_foundation::address::Tool;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::settings::{
+    Checkout, CliConfig, Environment, credentials_file, helper_dirs, home_dir,
+};
+
 use crate::credentials::{Credentials, CredentialsHelper};
-use crate::diagnostic::Diagnostic;
-use crate::settings::{Checkout, CliConfig, Environment, credentials_file, helper_dirs, home_dir};
 
 /// Where the credentials file and the credentials helpers of a tool are.
-pub(crate) struct CredentialsPaths {
+pub struct CredentialsPaths {
     pub(crate) file: Option<PathBuf>,
     helper_dirs: Vec<PathBuf>,
 }
 
 impl CredentialsPaths {
-    pub(crate) fn new(tool: Tool, environment: &Environment, checkout: &Checkout) -> Self {
+    pub fn new(tool: Tool, environment: &Environment, checkout: &Checkout) -> Self {
         let home = home_dir(environment);
 
         Self {
@@ -29,7 +32,7 @@ impl CredentialsPaths {
 
     /// Variables, files and the helper, in this order. Logs a warning if the helper is not
     /// installed.
-    pub(crate) fn credentials(&self, environment: &Environment, config: &CliConfig) -> Credentials {
+    pub fn credentials(&self, environment: &Environment, config: &CliConfig) -> Credentials {
         let mut credentials = Credentials::new(environment, config);
         match self.helper(config) {
             Some(Ok(helper)) => credentials = credentials.with_helper(helper),

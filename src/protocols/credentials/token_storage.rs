@@ -3,18 +3,19 @@
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-use crate::address::Hostname;
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::fs::run_blocking;
+use provender_foundation::secret::Secret;
+use provender_foundation::settings::CliConfig;
+
 use crate::credentials::file::{EditOutcome, edit};
 use crate::credentials::helper::CredentialsHelper;
 use crate::credentials::keyring;
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use crate::fs::run_blocking;
-use crate::secret::Secret;
-use crate::settings::CliConfig;
 
 /// Where `login` stores a token: the credentials file or a credentials helper.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum TokenStorage {
+pub enum TokenStorage {
     File(PathBuf),
     Helper(CredentialsHelper),
 }

@@ -8,7 +8,9 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use url::Url;
 
-use crate::diagnostic::ExitCode;
+use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::secret::{RedactedUrl, Secret};
+
 use crate::git::client::GitClient;
 use crate::git::command::{CommandKind, GitInput};
 use crate::git::error::GitError;
@@ -18,7 +20,6 @@ use crate::git::source::{GitSource, SCHEMES};
 use crate::git::source_errors;
 use crate::git::user_config::{GitUserConfig, keep_url_config, quote};
 use crate::http::{AccessLevel, Client, DownloadPurpose, SpecifiedBy, host_and_port};
-use crate::secret::{RedactedUrl, Secret};
 
 const MAX_REDIRECTS: usize = 5;
 
@@ -210,7 +211,7 @@ impl GitClient {
     }
 
     /// Fails if git cannot run, or is too old to mirror what third parties name.
-    pub(crate) async fn check_version(&self) -> Result<(), GitError> {
+    pub async fn check_version(&self) -> Result<(), GitError> {
         let version = self.version().await?;
         if supports_address_pinning(&version) {
             return Ok(());

@@ -8,20 +8,21 @@ use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, Seek as _, SeekFrom};
 use std::path::Path;
 
-use crate::fs::{DiskError, RootedPath, run_blocking};
+use provender_foundation::fs::{DiskError, RootedPath, run_blocking};
+use provender_foundation::hash::CommitId;
+
 use crate::git::client::GitClient;
 use crate::git::command::{CommandKind, GitInput, write_private};
 use crate::git::error::GitError;
 use crate::git::refs::{BRANCH_PREFIX, Head, Refs, is_branch_or_tag, parse_head};
 use crate::git::repository::{GitRepository, list_remote_refs};
 use crate::git::source::GitSource;
-use crate::hash::CommitId;
 
 const SHA256_ID_LEN: usize = 64;
 
 impl GitClient {
     /// Creates an empty repository for objects whose ids are as long as `sample`.
-    pub(crate) async fn create_repository(
+    pub async fn create_repository(
         &self,
         sample: Option<&CommitId>,
     ) -> Result<GitRepository, GitError> {
@@ -37,7 +38,7 @@ impl GitClient {
     }
 
     /// The branches, tags and default branch of the repository of `source`.
-    pub(crate) async fn list_refs(&self, source: &GitSource) -> Result<Refs, GitError> {
+    pub async fn list_refs(&self, source: &GitSource) -> Result<Refs, GitError> {
         let mut attempts = self.start_attempts(source).await?;
         loop {
             let workspace = self.create_workspace(Some(attempts.remote())).await?;
@@ -50,7 +51,7 @@ impl GitClient {
     }
 
     /// Fetches `objects` and their history from `source`, unless `repository` already has them.
-    pub(crate) async fn fetch_objects(
+    pub async fn fetch_objects(
         &self,
         repository: &mut GitRepository,
         source: &GitSource,
@@ -76,7 +77,7 @@ impl GitClient {
 
 impl GitRepository {
     /// Adds the objects of a bundle. The repository must have the bundle's prerequisites.
-    pub(crate) async fn add_bundle(&self, path: &Path) -> Result<(), GitError> {
+    pub async fn add_bundle(&self, path: &Path) -> Result<(), GitError> {
         let path = path.to_owned();
         let pack =
             run_blocking(move || open_pack(&path).map_err(DiskError::wrap("read", &path))).await?;
@@ -87,7 +88,7 @@ impl GitRepository {
 
     /// Replaces all refs. `head` is `refs/heads/NAME` or a commit. Each branch also gets a
     /// remote-tracking ref, as in a clone. These are hidden from clients of this repository.
-    pub(crate) fn set_refs(
+    pub fn set_refs(
         &mut self,
         refs: &BTreeMap<String, CommitId>,
         head: Option<&str>,
@@ -117,13 +118,13 @@ impl GitRepository {
     }
 
     /// Fails unless the repository has every object that is reachable from its refs.
-    pub(crate) async fn check_connectivity(&self) -> Result<(), GitError> {
+    pub async fn check_connectivity(&self) -> Result<(), GitError> {
         let arguments = ["fsck", "--no-progress", "--no-dangling", "--connectivity-only"];
         self.run(&arguments, String::new()).await.map(drop)
     }
 
     /// Whether all of `objects` are reachable from the `known` objects.
-    pub(crate) async fn leads_to<'o>(
+    pub async fn leads_to<'o>(
         &self,
         known: impl IntoIterator<Item = &'o CommitId>,
         objects: impl IntoIterator<Item = &'o CommitId>,
@@ -134,7 +135,7 @@ impl GitRepository {
 
     /// Writes a bundle with the objects that all refs lead to, but not the `known` ones. The file
     /// exists until the next call.
-    pub(crate) async fn write_bundle<'o>(
+    pub async fn write_bundle<'o>(
         &self,
         known: impl IntoIterator<Item = &'o CommitId>,
     ) -> Result<RootedPath, GitError> {
@@ -160,7 +161,7 @@ impl GitRepository {
     }
 
     /// The tags, each with the commit that it points to.
-    pub(crate) async fn peeled_tags(&self) -> Result<Refs, GitError> {
+    pub async fn peeled_tags(&self) -> Result<Refs, GitError> {
         let format = "--format=%(objectname) %(refname)%0a%(*objectname) %(refname)^{}";
         Ok(Refs::parse(&self.run(&["for-each-ref", format, "refs/tags"], String::new()).await?))
     }

@@ -15,11 +15,13 @@ use std::path::Path;
 use std::pin::pin;
 use std::time::Duration;
 
-use crate::address::OutsidePackageError;
-use crate::archive::{ModuleLimits, is_within_limits};
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::fs;
-use crate::fs::{DiskError, RootedPath, SafePath, run_blocking};
+use provender_foundation::address::OutsidePackageError;
+use provender_foundation::archive::{ModuleLimits, is_within_limits};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::fs;
+use provender_foundation::fs::{DiskError, RootedPath, SafePath, run_blocking};
+use provender_foundation::hash::CommitId;
+
 use crate::git::checkout_job::CheckoutJob;
 use crate::git::client::{GitClient, LfsPointers};
 use crate::git::command::GitWorkspace;
@@ -27,7 +29,6 @@ use crate::git::error::GitError;
 use crate::git::repository::{GitRepository, require_utf8};
 use crate::git::source::GitSource;
 use crate::git::source_errors;
-use crate::hash::CommitId;
 
 /// The maximum nesting depth of submodules.
 const MAX_SUBMODULE_DEPTH: usize = 10;
@@ -42,7 +43,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A directory that receives the files of a repository and then those of its submodules.
 #[derive(Debug)]
-pub(crate) struct GitCheckout {
+pub struct GitCheckout {
     dest: RootedPath,
     usage: SizeCounter,
     pending: Vec<CheckoutJob>,
@@ -61,7 +62,7 @@ struct SizeCounter {
 impl GitClient {
     /// Writes the files of `source` with all submodules to the empty directory `dest`, and returns
     /// their commit.
-    pub(crate) async fn fetch_module(
+    pub async fn fetch_module(
         &self,
         source: GitSource,
         dest: &RootedPath,
@@ -85,7 +86,7 @@ impl GitClient {
 
 impl GitCheckout {
     /// Starts with the repository of `source`, to be written to the empty directory `dest`.
-    pub(crate) fn new(source: GitSource, dest: &RootedPath, limits: ModuleLimits) -> Self {
+    pub fn new(source: GitSource, dest: &RootedPath, limits: ModuleLimits) -> Self {
         Self {
             dest: dest.to_owned(),
             usage: SizeCounter::new(limits),
@@ -95,18 +96,19 @@ impl GitCheckout {
         }
     }
 
-    pub(crate) fn with_lfs_pointers(self, lfs_pointers: LfsPointers) -> Self {
+    #[must_use]
+    pub fn with_lfs_pointers(self, lfs_pointers: LfsPointers) -> Self {
         Self { lfs_pointers, ..self }
     }
 
     /// The next repository to check out. The caller clones it and passes it to `check_out`.
-    pub(crate) fn next_job(&mut self) -> Option<CheckoutJob> {
+    pub fn next_job(&mut self) -> Option<CheckoutJob> {
         self.pending.pop()
     }
 
     /// Writes the files of `commit`, and queues its submodules. Fails if the package exceeds the
     /// limits.
-    pub(crate) async fn check_out(
+    pub async fn check_out(
         &mut self,
         job: &CheckoutJob,
         repository: &GitRepository,

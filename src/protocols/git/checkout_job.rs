@@ -4,9 +4,9 @@ use crate::git::source::GitSource;
 
 /// A repository that still has to be checked out.
 #[derive(Debug, Clone)]
-pub(crate) struct CheckoutJob {
+pub struct CheckoutJob {
     /// The repository and the requested ref.
-    pub(crate) source: GitSource,
+    pub source: GitSource,
     /// The directory of a submodule; `None` for the main repository.
     pub(super) submodule_path: Option<String>,
     /// The number of repositories above this one.
@@ -19,7 +19,7 @@ impl CheckoutJob {
         Self { source, submodule_path: None, depth: 0 }
     }
 
-    pub(crate) fn is_submodule(&self) -> bool {
+    pub fn is_submodule(&self) -> bool {
         self.submodule_path.is_some()
     }
 }

@@ -8,7 +8,9 @@ use std::time::Duration;
 
 use tokio::sync::OnceCell;
 
-use crate::fs::{DiskError, RootedPath, TempDir, run_blocking};
+use provender_foundation::fs::{DiskError, RootedPath, TempDir, run_blocking};
+use provender_foundation::secret::Secret;
+
 use crate::git::command::{
     CLONE_DIR, CommandKind, GitInput, GitWorkspace, ServerAccess, write_private,
 };
@@ -20,13 +22,12 @@ use crate::git::user_config::{
     ConfigEntry, GitUserConfig, keep_url_config, parse_config_list, secrets_in_address,
 };
 use crate::http::Client;
-use crate::secret::Secret;
 
 const LIST_ARGUMENTS: [&str; 3] = ["config", "--null", "--list"];
 
 /// What to do if a checkout has git-lfs pointers in place of its large files.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum LfsPointers {
+pub enum LfsPointers {
     Warn,
     Refuse,
 }
@@ -35,30 +36,30 @@ pub(crate) enum LfsPointers {
 #[derive(Debug, Clone)]
 pub struct GitClient {
     /// The client whose access rules apply to git's servers; `None` with `--offline`.
-    pub(crate) http: Option<Client>,
+    pub http: Option<Client>,
     /// Where the user runs the command. Relative paths in the user's settings start here.
-    pub(crate) working_dir: PathBuf,
+    pub working_dir: PathBuf,
     /// The user's home directory, to expand `~/` in settings for an anonymous git.
-    pub(crate) home: Option<PathBuf>,
+    pub home: Option<PathBuf>,
     /// `GIT_SSH_COMMAND`, to which the `sshkey` of a source is added.
-    pub(crate) ssh_command: Option<String>,
+    pub ssh_command: Option<String>,
     /// Passwords from `.netrc` and from the proxy variables, to mask in git's messages.
-    pub(crate) secrets: Vec<Secret>,
+    pub secrets: Vec<Secret>,
     /// `None` if git cannot prompt.
-    pub(crate) terminal: Option<PromptTerminal>,
+    pub terminal: Option<PromptTerminal>,
     /// The user's git settings, loaded on first use. Clones share them.
-    pub(crate) user_config: Arc<OnceCell<GitUserConfig>>,
+    pub user_config: Arc<OnceCell<GitUserConfig>>,
     /// The directory for temporary repositories.
-    pub(crate) temp_dir: PathBuf,
+    pub temp_dir: PathBuf,
     /// How long a server may send nothing.
-    pub(crate) stall_timeout: Duration,
+    pub stall_timeout: Duration,
     /// The maximum size of a repository with its history, in bytes.
-    pub(crate) max_repository_size: u64,
+    pub max_repository_size: u64,
     /// Whether to ignore the user's `insteadOf` rules that lead to `provender serve`. A server
     /// whose user is also its client would fetch from itself.
-    pub(crate) bypasses_servers: bool,
+    pub bypasses_servers: bool,
     /// Applies to modules that are packed for a mirror, or checked out from one.
-    pub(crate) mirrored_lfs_pointers: LfsPointers,
+    pub mirrored_lfs_pointers: LfsPointers,
 }
 
 impl Default for GitClient {
@@ -131,13 +132,13 @@ impl GitClient {
         let temp_dir = std::path::absolute(&self.temp_dir);
         let temp_dir = RootedPath::new(&temp_dir.map_err(DiskError::wrap("use", &self.temp_dir))?);
         CLEANED.call_once(|| {
-            if let Err(error) = crate::fs::remove_stale_temps(&temp_dir) {
+            if let Err(error) = provender_foundation::fs::remove_stale_temps(&temp_dir) {
                 tracing::info!("{error}: {}", error.source);
             }
         });
 
         let dir = TempDir::create_private_in(&temp_dir)?;
-        crate::fs::create_dir_all(&dir.path().join(CLONE_DIR))?;
+        provender_foundation::fs::create_dir_all(&dir.path().join(CLONE_DIR))?;
 
         // Promise 1: `git clone` prefers a directory such as `https:/HOST/PATH` to the server.
         let has_no_colon = fs::read_dir(&self.working_dir).map(|entries| {
@@ -176,7 +177,7 @@ impl GitClient {
         }
 
         let view = dir.join("view");
-        crate::fs::remove_dir_all(&view)?;
+        provender_foundation::fs::remove_dir_all(&view)?;
         if create_sanitized_view(&remote.source, &view)? {
             let url = format!("file://{}", view.unchecked().to_string_lossy().replace('%', "%25"));
             config.push_str(&keep_url_config(&url));
@@ -215,7 +216,7 @@ impl GitClient {
 
         if remote.credentials == GitCredentials::Anonymous {
             let home = dir.join("home");
-            crate::fs::create_dir_all(&home)?;
+            provender_foundation::fs::create_dir_all(&home)?;
             let homes =
                 ["HOME", "XDG_CONFIG_HOME"].map(|name| (name, home.unchecked().as_os_str().into()));
             environment.extend(homes);
@@ -269,7 +270,7 @@ impl GitClient {
         }
 
         let modules = workspace.dir.path().join(".terraform").join("modules");
-        crate::fs::create_dir_all(&modules)?;
+        provender_foundation::fs::create_dir_all(&modules)?;
         Ok(path_through(modules.unchecked(), repository.unchecked()))
     }
 }
@@ -282,7 +283,7 @@ fn disable_filter(key: &str) -> String {
 
 /// A path to the absolute `target` that starts with `dir`.
 fn path_through(dir: &Path, target: &Path) -> PathBuf {
-    let dir = crate::fs::real_path(dir).unwrap_or_else(|_| dir.to_owned());
+    let dir = provender_foundation::fs::real_path(dir).unwrap_or_else(|_| dir.to_owned());
     let is_name = |component: &Component<'_>| {
         matches!(component, Component::Normal(_) | Component::ParentDir)
     };

@@ -18,13 +18,14 @@ use tokio::process::{ChildStdin, Command};
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
-use crate::diagnostic::ExitCode;
-use crate::fs::{DiskError, RootedPath, TempDir, WalkLimits, run_blocking, walk};
+use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::fs::{DiskError, RootedPath, TempDir, WalkLimits, run_blocking, walk};
+use provender_foundation::process::ProcessTree;
+use provender_foundation::secret::Secret;
+
 use crate::git::error::GitError;
 use crate::git::remote::{FOREIGN_URL_MARKER, GitCredentials};
 use crate::git::stderr::Stderr;
-use crate::process::ProcessTree;
-use crate::secret::Secret;
 
 /// Settings for every call. Nothing is synced to disk, since lost data can be fetched again.
 const BASE_CONFIG: [&str; 16] = [
@@ -102,7 +103,7 @@ pub(super) const CLONE_DIR: &str = "clone";
 
 /// A private directory for one repository, with everything that git needs to fetch it.
 #[derive(Debug)]
-pub(crate) struct GitWorkspace {
+pub struct GitWorkspace {
     pub(super) dir: TempDir,
     /// The current directory of git while it talks to a server.
     pub(super) working_dir: PathBuf,
@@ -155,7 +156,7 @@ pub(crate) enum CommandKind {
 pub(crate) type OutputSink<'s> = &'s mut (dyn FnMut(&[u8]) -> Result<(), GitError> + Send);
 
 pub(super) fn write_private(path: &RootedPath, text: &str) -> Result<(), DiskError> {
-    crate::fs::write_atomically_private(path, text.as_bytes())
+    provender_foundation::fs::write_atomically_private(path, text.as_bytes())
 }
 
 impl GitWorkspace {
@@ -240,7 +241,7 @@ impl GitWorkspace {
             tracing::debug!("{error}");
         }
 
-        let trace = crate::fs::read_capped(file.unchecked(), MAX_TRACE_LEN)?;
+        let trace = provender_foundation::fs::read_capped(file.unchecked(), MAX_TRACE_LEN)?;
         Ok(String::from_utf8_lossy(&trace).into_owned())
     }
 
@@ -445,7 +446,7 @@ impl Drop for GitWorkspace {
         // A helper that was just killed may still finish a write, so the first attempts may find
         // the directory not empty.
         for _ in 0..10 {
-            if crate::fs::remove_dir_all(self.dir.path()).is_ok() {
+            if provender_foundation::fs::remove_dir_all(self.dir.path()).is_ok() {
                 return;
             }
             std::thread::sleep(Duration::from_millis(5));

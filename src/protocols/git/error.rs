@@ -7,15 +7,18 @@ use std::sync::LazyLock;
 use regex::Regex;
 use url::Url;
 
-use crate::address::Organisation;
-use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode, UserDisplay};
-use crate::fs::DiskError;
+use provender_foundation::address::Organisation;
+use provender_foundation::diagnostic::{
+    Classification, Classify, Diagnostic, ExitCode, UserDisplay,
+};
+use provender_foundation::fs::DiskError;
+
 use crate::git::source_errors;
 use crate::http::host_and_port;
 
 /// Why a repository cannot be fetched, read or checked out.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum GitError {
+pub enum GitError {
     #[error("the package must be downloaded, but `--offline` forbids that")]
     Offline,
     /// Git exited with an error.
@@ -83,7 +86,7 @@ impl GitError {
     }
 
     /// The error for a tag that has another commit in the mirror.
-    pub(crate) fn moved_tag(tag: &str) -> Self {
+    pub fn moved_tag(tag: &str) -> Self {
         ExitCode::Verification
             .error(format!("the tag `{tag}` has moved since it was mirrored"))
             .hint("ask the publisher why; to accept the moved tag, run again with `--replace`")

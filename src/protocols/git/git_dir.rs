@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use crate::fs;
-use crate::fs::DiskError;
+use provender_foundation::fs;
+use provender_foundation::fs::DiskError;
 
 /// The content of the file `config` of a bare repository.
 pub(crate) fn bare_config(is_sha256: bool) -> &'static str {

@@ -6,8 +6,9 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use crate::fs;
-use crate::fs::{DiskError, RootedPath, to_slash_string};
+use provender_foundation::fs;
+use provender_foundation::fs::{DiskError, RootedPath, to_slash_string};
+
 use crate::git::client::GitClient;
 use crate::git::command::{CommandKind, GitInput};
 use crate::git::error::GitError;
@@ -20,10 +21,10 @@ const MAX_EXCLUDE_BYTES: u64 = 1 << 20;
 
 /// A file that `git add` skips. Both paths are absolute.
 #[derive(Debug)]
-pub(crate) struct IgnoredFile {
-    pub(crate) path: PathBuf,
+pub struct IgnoredFile {
+    pub path: PathBuf,
     /// The `.gitignore` in which an exception takes effect. It may not exist yet.
-    pub(crate) gitignore: PathBuf,
+    pub gitignore: PathBuf,
 }
 
 impl GitClient {
@@ -31,7 +32,7 @@ impl GitClient {
     /// `files` are relative to the absolute path `work_tree`, and need not exist.
     ///
     /// Like `git check-ignore`, fails if no rule matches any of them.
-    pub(crate) async fn ignored_files(
+    pub async fn ignored_files(
         &self,
         work_tree: &Path,
         files: &[PathBuf],
@@ -61,7 +62,7 @@ impl GitClient {
     }
 
     /// The tracked files and submodules below `dir`, relative to it. Both arguments are absolute.
-    pub(crate) async fn tracked_files(
+    pub async fn tracked_files(
         &self,
         work_tree: &Path,
         dir: &Path,

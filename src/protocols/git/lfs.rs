@@ -9,16 +9,17 @@ use std::path::Path;
 
 use url::Url;
 
-use crate::diagnostic::ExitCode;
-use crate::fs::{ReadRoot, run_blocking};
+use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::fs::{ReadRoot, run_blocking};
+use provender_foundation::hash::CommitId;
+use provender_foundation::secret::redact_url;
+
 use crate::git::client::{GitClient, LfsPointers};
 use crate::git::command::{CommandKind, GitInput, GitWorkspace};
 use crate::git::error::GitError;
 use crate::git::remote::is_http;
 use crate::git::source::GitSource;
 use crate::git::user_config::{GitUserConfig, quote};
-use crate::hash::CommitId;
-use crate::secret::redact_url;
 
 const FILTER_KEYS: [&str; 3] = ["filter.lfs.smudge", "filter.lfs.clean", "filter.lfs.process"];
 
@@ -79,7 +80,7 @@ impl GitClient {
     }
 
     /// Whether the checkout in `dir` may have pointers in place of its large files.
-    pub(crate) async fn has_lfs_pointers(&self, dir: &Path) -> bool {
+    pub async fn has_lfs_pointers(&self, dir: &Path) -> bool {
         let has_lfs =
             |config: &GitUserConfig| FILTER_KEYS.iter().any(|key| config.value(key).is_some());
         let accepts_pointers = self.mirrored_lfs_pointers == LfsPointers::Warn;

@@ -6,10 +6,11 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::address::unescape;
-use crate::diagnostic::ExitCode;
-use crate::fs;
-use crate::fs::{DiskError, RootedPath};
+use provender_foundation::address::unescape;
+use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::fs;
+use provender_foundation::fs::{DiskError, RootedPath};
+
 use crate::git::error::GitError;
 use crate::git::git_dir::{bare_config, is_dir, is_file};
 use crate::git::source::GitSource;

@@ -3,12 +3,13 @@
 //! Only branches are expected to move. For a tag or a commit id, the ref decides, and the comparison
 //! with the module lock then reports the difference (promise 4).
 
+use provender_foundation::hash::CommitId;
+
 use crate::git::command::{CommandKind, GitInput};
 use crate::git::error::GitError;
 use crate::git::refs::{BRANCH_PREFIX, DEFAULT_BRANCH_ALIASES, Head, TAG_PREFIX};
 use crate::git::repository::{CommitLookup, GitRepository};
 use crate::git::source::{CommitScope, GitSource, LockedCommit};
-use crate::hash::CommitId;
 
 /// Where a clone has the branches of its origin.
 const CLONED_BRANCH_PREFIX: &str = "refs/remotes/origin/";
@@ -22,7 +23,7 @@ const WHOLE_HISTORY: &str = "--depth=2147483647";
 
 impl GitRepository {
     /// Looks for the commit to check out for `source`. Makes no requests.
-    pub(crate) async fn look_up(&self, source: &GitSource) -> Result<CommitLookup, GitError> {
+    pub async fn look_up(&self, source: &GitSource) -> Result<CommitLookup, GitError> {
         let Some(tip) = self.find_commit(source).await? else {
             return Ok(CommitLookup::NoSuchRef);
         };

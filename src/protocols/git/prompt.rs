@@ -12,7 +12,7 @@ static TERMINAL_LOCK: Mutex<()> = Mutex::const_new(());
 
 /// The user's terminal, which one git process at a time may use for prompts.
 #[derive(Clone)]
-pub(crate) struct PromptTerminal {
+pub struct PromptTerminal {
     show_progress: Arc<dyn Fn(bool) + Send + Sync>,
 }
 
@@ -24,7 +24,7 @@ pub(crate) struct PromptGuard {
 
 impl PromptTerminal {
     /// `show_progress` hides the progress bars with `false`, and shows them again with `true`.
-    pub(crate) fn new(show_progress: impl Fn(bool) + Send + Sync + 'static) -> Self {
+    pub fn new(show_progress: impl Fn(bool) + Send + Sync + 'static) -> Self {
         Self { show_progress: Arc::new(show_progress) }
     }
 

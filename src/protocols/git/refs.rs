@@ -5,20 +5,21 @@
 
 use std::collections::BTreeMap;
 
+use provender_foundation::hash::CommitId;
+
 use crate::git::source::GitSource;
-use crate::hash::CommitId;
 
 /// Other names of the default branch in a clone.
 pub(crate) const DEFAULT_BRANCH_ALIASES: [&str; 2] = ["origin", "origin/HEAD"];
 
-pub(crate) const BRANCH_PREFIX: &str = "refs/heads/";
-pub(crate) const TAG_PREFIX: &str = "refs/tags/";
+pub const BRANCH_PREFIX: &str = "refs/heads/";
+pub const TAG_PREFIX: &str = "refs/tags/";
 /// The suffix of a tag's name on the line with the tag's target.
 const PEELED_SUFFIX: &str = "^{}";
 
 /// The target of `HEAD`: the default branch, or a commit.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Head {
+pub enum Head {
     /// The name of a branch, without `refs/heads/`.
     Branch(String),
     Commit(CommitId),
@@ -40,13 +41,13 @@ impl RefTarget {
 /// All branches and tags by their full names, and the default branch.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Refs {
-    pub(crate) head: Option<Head>,
+    pub head: Option<Head>,
     by_name: BTreeMap<String, RefTarget>,
 }
 
 impl Refs {
     /// From object ids by full name. `head` is the full name of a branch, or a commit.
-    pub(crate) fn new(objects: &BTreeMap<String, CommitId>, head: Option<&str>) -> Self {
+    pub fn new(objects: &BTreeMap<String, CommitId>, head: Option<&str>) -> Self {
         let head = head.and_then(|head| parse_branch(head).or_else(|| parse_head(head)));
 
         let mut refs = Self { head, ..Self::default() };
@@ -57,7 +58,7 @@ impl Refs {
     }
 
     /// Parses the output of `git ls-remote`.
-    pub(crate) fn parse(text: &str) -> Self {
+    pub fn parse(text: &str) -> Self {
         let mut refs = Self::default();
         for (object, name) in text.lines().filter_map(|line| line.split_once(['\t', ' '])) {
             if object == "ref:"
@@ -86,7 +87,7 @@ impl Refs {
     }
 
     /// The full names, each with its object.
-    pub(crate) fn objects(&self) -> impl Iterator<Item = (&str, &CommitId)> {
+    pub fn objects(&self) -> impl Iterator<Item = (&str, &CommitId)> {
         self.by_name.iter().map(|(name, target)| (name.as_str(), &target.object))
     }
 
@@ -104,19 +105,19 @@ impl Refs {
     }
 
     /// The names of the tags, without `refs/tags/`.
-    pub(crate) fn tag_names(&self) -> Vec<String> {
+    pub fn tag_names(&self) -> Vec<String> {
         let names = self.by_name.keys().filter_map(|name| name.strip_prefix(TAG_PREFIX));
         names.map(str::to_owned).collect()
     }
 
     /// The commit of the tag that a `ref` names.
-    pub(crate) fn tag_commit(&self, reference: &str) -> Option<CommitId> {
+    pub fn tag_commit(&self, reference: &str) -> Option<CommitId> {
         let mut prefixes = ["", "tags/", TAG_PREFIX].into_iter();
         prefixes.find_map(|prefix| self.commit(TAG_PREFIX, reference.strip_prefix(prefix)?))
     }
 
     /// The newest commit of the branch that a `ref` names; `None` if it may name a tag.
-    pub(crate) fn branch_head(&self, reference: &str) -> Option<CommitId> {
+    pub fn branch_head(&self, reference: &str) -> Option<CommitId> {
         if self.tag_commit(reference).is_some() {
             return None;
         }

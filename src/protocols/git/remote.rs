@@ -4,9 +4,10 @@
 
 use url::Url;
 
+use provender_foundation::secret::Secret;
+
 use crate::git::source::GitSource;
 use crate::git::user_config::quote;
-use crate::secret::Secret;
 
 /// An invalid value for `http.noEPSV`. Git fails and prints it if a server sends git to another
 /// address, see `restrict_to_url_config`.

@@ -1,8 +1,10 @@
 //! Clones a repository into a private workspace, and resolves refs to commits in it.
 
-use crate::diagnostic::ExitCode;
-use crate::fs;
-use crate::fs::run_blocking;
+use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::fs;
+use provender_foundation::fs::run_blocking;
+use provender_foundation::hash::CommitId;
+
 use crate::git::checkout_job::CheckoutJob;
 use crate::git::client::GitClient;
 use crate::git::command::{CommandKind, GitInput, GitWorkspace};
@@ -11,22 +13,21 @@ use crate::git::git_dir::pack_names;
 use crate::git::refs::{DEFAULT_BRANCH_ALIASES, Head, Refs, parse_head};
 use crate::git::remote::GitRemote;
 use crate::git::source::{GitSource, LockedCommit};
-use crate::hash::CommitId;
 
 /// The maximum size of the file `HEAD`.
 const MAX_HEAD_LEN: u64 = 64 << 10;
 
 /// A private clone without a working tree. It is deleted when dropped.
 #[derive(Debug)]
-pub(crate) struct GitRepository {
-    pub(crate) workspace: GitWorkspace,
+pub struct GitRepository {
+    pub workspace: GitWorkspace,
     /// The default branch or commit.
     pub(crate) head: Option<Head>,
 }
 
 /// The commit to check out for a source.
 #[derive(Debug)]
-pub(crate) enum CommitLookup {
+pub enum CommitLookup {
     /// The locked commit of a branch, or else the commit of the ref.
     Found(CommitId),
     /// The ref is a branch at `tip`, and the locked commit is not within its scope.
@@ -93,10 +94,7 @@ impl GitClient {
 
     /// The current commit of the source; `None` if only a clone can resolve it, as for short
     /// commits.
-    pub(crate) async fn current_commit(
-        &self,
-        source: &GitSource,
-    ) -> Result<Option<CommitId>, GitError> {
+    pub async fn current_commit(&self, source: &GitSource) -> Result<Option<CommitId>, GitError> {
         let reference = source.reference.as_deref().unwrap_or("HEAD");
         // The commit of a tag is listed only if requested by name.
         let peeled = format!("{reference}^{{}}");
@@ -127,7 +125,7 @@ fn bad_index_error() -> GitError {
 }
 
 /// The error for a source whose ref does not exist.
-pub(crate) fn no_such_ref_error(source: &GitSource) -> GitError {
+pub fn no_such_ref_error(source: &GitSource) -> GitError {
     let reference = source.reference.as_deref().unwrap_or("HEAD");
     GitError::no_such_ref(reference)
 }

@@ -15,13 +15,14 @@ use std::net::Ipv6Addr;
 
 use url::Url;
 
-use crate::address::{Organisation, encode_pairs, query_pairs, unescape};
+use provender_foundation::address::{Organisation, encode_pairs, query_pairs, unescape};
+use provender_foundation::hash::CommitId;
+use provender_foundation::secret::{Secret, redact_url};
+
 use crate::git::error::GitError;
 use crate::git::source_errors;
-use crate::hash::CommitId;
 use crate::http::SpecifiedBy;
 use crate::registry::SpecifiedModule;
-use crate::secret::{Secret, redact_url};
 
 /// The transports that git may use.
 pub(crate) const SCHEMES: [&str; 7] = ["file", "git", "http", "https", "ssh", "git+ssh", "ssh+git"];
@@ -31,34 +32,34 @@ pub(crate) const SCHEMES: [&str; 7] = ["file", "git", "http", "https", "ssh", "g
 pub struct GitSource {
     /// The URL of the repository, without credentials and without the query keys for `terraform`
     /// and `tofu`.
-    pub(crate) url: String,
+    pub url: String,
     /// A branch, tag or commit.
-    pub(crate) reference: Option<String>,
+    pub reference: Option<String>,
     /// The commit to check out instead of the tip, if the ref is a branch.
-    pub(crate) locked: Option<LockedCommit>,
+    pub locked: Option<LockedCommit>,
     /// The number of commits to fetch; `None` for the whole history.
-    pub(crate) depth: Option<u64>,
+    pub depth: Option<u64>,
     /// The credentials in an http(s) URL.
-    pub(crate) credentials: Option<UrlCredentials>,
+    pub credentials: Option<UrlCredentials>,
     /// The private key for ssh.
-    pub(crate) ssh_key: Option<Secret>,
+    pub ssh_key: Option<Secret>,
     /// The address to fetch from if it is not `url`: the target of a redirect, or a submodule's
     /// `USER@HOST:PATH`. Such a path is relative to the home directory, which a URL cannot express.
-    pub(crate) fetch_address: Option<String>,
+    pub fetch_address: Option<String>,
     /// Who specified the source.
-    pub(crate) specified_by: SpecifiedBy,
+    pub specified_by: SpecifiedBy,
 }
 
 /// The commit that a module lock has for a source.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LockedCommit {
-    pub(crate) id: CommitId,
-    pub(crate) scope: CommitScope,
+    pub id: CommitId,
+    pub scope: CommitScope,
 }
 
 /// Where the locked commit of a branch may be.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum CommitScope {
+pub enum CommitScope {
     /// Anywhere, so that a force push breaks nothing as long as the server has the commit.
     Repository,
     /// In the history of the branch, for a lock that is not trusted (promise 3). Hosts also serve
@@ -68,14 +69,14 @@ pub(crate) enum CommitScope {
 
 impl LockedCommit {
     /// A commit from a trusted lock file or catalog.
-    pub(crate) fn trusted(id: &CommitId) -> Self {
+    pub fn trusted(id: &CommitId) -> Self {
         Self { id: id.clone(), scope: CommitScope::Repository }
     }
 }
 
 /// The credentials in a URL.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct UrlCredentials {
+pub struct UrlCredentials {
     /// As in the URL, with its escapes.
     encoded: Secret,
     pub(crate) user: String,
@@ -85,12 +86,12 @@ pub(crate) struct UrlCredentials {
 
 impl GitSource {
     /// Parses the URL of `module`. Fails if git or ssh could misread a part of it.
-    pub(crate) fn from_module(module: &SpecifiedModule) -> Result<Self, GitError> {
+    pub fn from_module(module: &SpecifiedModule) -> Result<Self, GitError> {
         Ok(Self { specified_by: module.specified_by, ..Self::parse(module.module.url())? })
     }
 
     /// Parses the URL of a module source.
-    pub(crate) fn parse(url: &str) -> Result<Self, GitError> {
+    pub fn parse(url: &str) -> Result<Self, GitError> {
         let (address, query) = url.split_once('?').unwrap_or((url, ""));
         // The tools leave a fragment in the URL for git, which then finds no repository.
         if query.contains('#') {
@@ -157,28 +158,29 @@ impl GitSource {
     }
 
     /// This source with the commit that a module lock has for it.
-    pub(crate) fn with_locked(self, locked: Option<&LockedCommit>) -> Self {
+    #[must_use]
+    pub fn with_locked(self, locked: Option<&LockedCommit>) -> Self {
         Self { locked: locked.cloned(), ..self }
     }
 
     /// The commit, if the source names a full one. Branches and tags with that name are ignored.
-    pub(crate) fn commit(&self) -> Option<CommitId> {
+    pub fn commit(&self) -> Option<CommitId> {
         parse_pinned_commit(self.reference.as_ref()?)
     }
 
     /// Whether the ref may depend on this tag, as `refs/tags/v1` and `v1~2` depend on `v1`.
-    pub(crate) fn may_refer_to_tag(&self, tag: &str) -> bool {
+    pub fn may_refer_to_tag(&self, tag: &str) -> bool {
         let name = self.reference.as_deref().and_then(|name| name.split(['~', '^']).next());
         matches!(name.and_then(|name| name.strip_suffix(tag)), Some("" | "tags/" | "refs/tags/"))
     }
 
     /// Whether the repository is on the local disk.
-    pub(crate) fn is_local(&self) -> bool {
+    pub fn is_local(&self) -> bool {
         self.url.split_once(':').is_some_and(|(scheme, _)| scheme.eq_ignore_ascii_case("file"))
     }
 
     /// The URL with its user but without the password. A server's response depends on both.
-    pub(crate) fn url_with_user(&self) -> String {
+    pub fn url_with_user(&self) -> String {
         let with_user = |credentials: &UrlCredentials| {
             let mut url = Url::parse(&self.url).ok()?;
             url.set_username(&credentials.user).ok()?;
@@ -205,7 +207,7 @@ impl GitSource {
 
     /// The address as it was written, which for a submodule may be `USER@HOST:PATH`. A login that may
     /// be a secret is left out.
-    pub(crate) fn public_address(&self) -> Option<String> {
+    pub fn public_address(&self) -> Option<String> {
         let url = self
             .public_url()
             .or_else(|| Some(self.url.clone()).filter(|url| redact_url(url) == *url))?;
@@ -321,7 +323,7 @@ impl GitSource {
 }
 
 /// Parses a full commit id, either alone or in the form `NAME-gID` that `git describe` prints.
-pub(crate) fn parse_pinned_commit(name: &str) -> Option<CommitId> {
+pub fn parse_pinned_commit(name: &str) -> Option<CommitId> {
     name.rsplit("-g").next()?.to_ascii_lowercase().parse().ok()
 }
 

@@ -2,32 +2,33 @@
 //!
 //! They are defined here because `git` is the lowest layer that reports them.
 
-use crate::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::secret::RedactedUrl;
+
 use crate::http::{HttpError, allow_host_hint};
-use crate::secret::RedactedUrl;
 
 /// The URL of the source cannot be parsed.
-pub(crate) fn bad_url() -> Diagnostic {
+pub fn bad_url() -> Diagnostic {
     ExitCode::Local.error("its URL is not valid")
 }
 
 /// A redirect chain is longer than `limit`.
-pub(crate) fn too_many_redirects(limit: usize) -> Diagnostic {
+pub fn too_many_redirects(limit: usize) -> Diagnostic {
     ExitCode::Remote.error(format!("the servers redirect more than {limit} times"))
 }
 
 /// A downloaded module names a source on the local disk (promise 5).
-pub(crate) fn local_path_in_download() -> Diagnostic {
+pub fn local_path_in_download() -> Diagnostic {
     ExitCode::Verification.error("a downloaded module refers to the local disk")
 }
 
 /// The source has a `checksum`, but is not an archive.
-pub(crate) fn checksum_of_directory() -> Diagnostic {
+pub fn checksum_of_directory() -> Diagnostic {
     ExitCode::Local.error("`checksum` is only supported for archives")
 }
 
 /// A request failed. Status 404 and 410 only mean that the package does not exist.
-pub(crate) fn request_failed(source: HttpError) -> Diagnostic {
+pub fn request_failed(source: HttpError) -> Diagnostic {
     if let HttpError::UnexpectedStatus { url, status: status @ (404 | 410), .. } = source {
         return unexpected_status(&url, status);
     }
@@ -35,7 +36,7 @@ pub(crate) fn request_failed(source: HttpError) -> Diagnostic {
 }
 
 /// `url`, the URL after redirects, responded with an error status.
-pub(crate) fn unexpected_status(url: &RedactedUrl, status: u16) -> Diagnostic {
+pub fn unexpected_status(url: &RedactedUrl, status: u16) -> Diagnostic {
     let message = format!("the server answered {status} (`{url}`)");
     match status {
         401 | 403 => ExitCode::Authentication.error(message),
@@ -47,12 +48,12 @@ pub(crate) fn unexpected_status(url: &RedactedUrl, status: u16) -> Diagnostic {
 }
 
 /// A server redirects to an address that servers must not use.
-pub(crate) fn refused_redirect(to: &str, reason: &str) -> Diagnostic {
+pub fn refused_redirect(to: &str, reason: &str) -> Diagnostic {
     ExitCode::Verification.error(format!("refused the server's redirect to `{to}`: {reason}"))
 }
 
 /// `server` requires credentials, but the user has neither named nor allowed it (promise 6).
-pub(crate) fn host_not_allowed(server: &str) -> Diagnostic {
+pub fn host_not_allowed(server: &str) -> Diagnostic {
     let error = format!(
         "`{server}` requires credentials, but only a registry, server or downloaded module names it"
     );

@@ -1,8 +1,9 @@
 //! Collects git's standard error, and reduces it to one line without progress and secrets.
 
-use crate::diagnostic::ExitCode;
+use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::secret::{Secret, redact, redact_ranges};
+
 use crate::git::error::GitError;
-use crate::secret::{Secret, redact, redact_ranges};
 
 /// How much of the end of the messages is kept, in bytes.
 const TAIL_SIZE: usize = 16 << 10;

@@ -9,7 +9,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use crate::diagnostic::ExitCode;
+use provender_foundation::diagnostic::ExitCode;
+
 use crate::git::command::{CommandKind, GitInput};
 use crate::git::error::GitError;
 use crate::git::repository::{GitRepository, require_utf8};

@@ -8,15 +8,16 @@ use futures_util::Stream;
 use futures_util::stream::try_unfold;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
+use provender_foundation::process::ProcessTree;
+
 use crate::git::command::GitWorkspace;
 use crate::git::error::GitError;
-use crate::process::ProcessTree;
 
 const CHUNK_LEN: usize = 64 << 10;
 
 /// The version of git's wire protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum WireProtocol {
+pub enum WireProtocol {
     V0,
     V2,
 }
@@ -24,7 +25,7 @@ pub(crate) enum WireProtocol {
 impl GitWorkspace {
     /// Runs `git upload-pack` on a client's request, or without one, lists refs or capabilities.
     /// Git reports failures to the client in its output. Dropping the stream ends git.
-    pub(crate) fn upload_pack(
+    pub fn upload_pack(
         &self,
         protocol: WireProtocol,
         request: Option<Bytes>,

@@ -9,8 +9,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use url::Url;
 
-use crate::address::unescape;
-use crate::secret::{Secret, looks_like_token};
+use provender_foundation::address::unescape;
+use provender_foundation::secret::{Secret, looks_like_token};
 
 /// The last parts of the `http.*` settings for trusted certificates, in lower case.
 const TLS_TRUST_KEYS: [&str; 4] = ["sslbackend", "sslcainfo", "sslcapath", "sslverify"];
@@ -19,7 +19,7 @@ const TLS_TRUST_KEYS: [&str; 4] = ["sslbackend", "sslcainfo", "sslcapath", "sslv
 pub(super) type ConfigEntry = (String, Secret);
 
 #[derive(Debug, Default)]
-pub(crate) struct GitUserConfig {
+pub struct GitUserConfig {
     /// All settings that apply in the user's working directory.
     pub(super) all: Vec<ConfigEntry>,
     /// The settings in `all` that come from an `includeIf "gitdir:…"` that matches this directory.
@@ -112,7 +112,7 @@ fn secrets_in_header(header: &str) -> impl Iterator<Item = Secret> {
 
 /// The forms of the credentials in `address` that git or a server may print. The address need not
 /// be a valid URL.
-pub(crate) fn secrets_in_address(address: &str) -> Vec<Secret> {
+pub fn secrets_in_address(address: &str) -> Vec<Secret> {
     let rest = address.split_once("://").map_or(address, |(_, rest)| rest);
     let (credentials, _) = rest.rsplit_once('@').unwrap_or_default();
     let (user, password) = credentials.split_once(':').unwrap_or((credentials, ""));

@@ -27,11 +27,11 @@ use std::str::FromStr;
 use parking_lot::Mutex;
 use url::Url;
 
-use crate::address::unescape;
+use provender_foundation::address::unescape;
 
 /// The networks and credentials that a request may use. Each value includes the ones before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum AccessLevel {
+pub enum AccessLevel {
     /// Public addresses only, without credentials.
     PublicNetwork,
     /// Private networks, too.
@@ -44,7 +44,7 @@ pub(crate) enum AccessLevel {
 
 /// Who chose a URL: the user or a third party.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(crate) enum SpecifiedBy {
+pub enum SpecifiedBy {
     #[default]
     User,
     /// A registry, a server, or a module from someone else.
@@ -53,7 +53,7 @@ pub(crate) enum SpecifiedBy {
 
 /// What happens to the downloaded files.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(crate) enum DownloadPurpose {
+pub enum DownloadPurpose {
     /// They stay on this machine.
     #[default]
     LocalUse,
@@ -66,7 +66,7 @@ pub(crate) enum DownloadPurpose {
 
 /// A value of `--allow-host`: `HOST[:PORT][/PATH]`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct AllowedHost {
+pub struct AllowedHost {
     host: String,
     /// `None` for all ports.
     port: Option<u16>,
@@ -125,7 +125,7 @@ fn segments(url: &Url) -> Option<Vec<String>> {
 
 /// The values of `--allow-host`.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct AllowedHosts(Vec<AllowedHost>);
+pub struct AllowedHosts(Vec<AllowedHost>);
 
 impl FromIterator<AllowedHost> for AllowedHosts {
     fn from_iter<I: IntoIterator<Item = AllowedHost>>(values: I) -> Self {
@@ -135,12 +135,12 @@ impl FromIterator<AllowedHost> for AllowedHosts {
 
 impl AllowedHosts {
     /// Whether the option was not given.
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
     /// Whether any entry has the host of `url`, whatever its port and path.
-    pub(crate) fn names_host(&self, url: &Url) -> bool {
+    pub fn names_host(&self, url: &Url) -> bool {
         self.0.iter().any(|allowed| url.host_str() == Some(allowed.host.as_str()))
     }
 
@@ -167,25 +167,25 @@ pub struct AccessRules {
 }
 
 impl AccessRules {
-    pub(crate) fn new(purpose: DownloadPurpose, allowed: AllowedHosts) -> Self {
+    pub fn new(purpose: DownloadPurpose, allowed: AllowedHosts) -> Self {
         Self { purpose, allowed, ..Self::default() }
     }
 
     /// The same rules for a user who has tokens for these servers.
     #[must_use]
-    pub(crate) fn with_tokens(self, servers: impl IntoIterator<Item = Url>) -> Self {
+    pub fn with_tokens(self, servers: impl IntoIterator<Item = Url>) -> Self {
         Self {
             hosts_with_token: servers.into_iter().filter_map(|url| host_and_port(&url)).collect(),
             ..self
         }
     }
 
-    pub(crate) fn purpose(&self) -> DownloadPurpose {
+    pub fn purpose(&self) -> DownloadPurpose {
         self.purpose
     }
 
     /// Remembers a URL as chosen by the user.
-    pub(crate) fn add_user_origin(&self, url: &Url) {
+    pub fn add_user_origin(&self, url: &Url) {
         insert_origin(&self.user_origins, url);
 
         let mut encrypted = url.clone();
@@ -195,13 +195,13 @@ impl AccessRules {
     }
 
     /// Remembers that a third-party module needs the registry at `url`.
-    pub(crate) fn add_third_party_registry(&self, url: &Url) {
+    pub fn add_third_party_registry(&self, url: &Url) {
         insert_origin(&self.third_party_registries, url);
     }
 
     /// Who chose the registry at `url`. A registry that the user has not named counts as
     /// third-party if the files are published, or if a third-party module needs it.
-    pub(crate) fn registry_specified_by(&self, url: &Url) -> SpecifiedBy {
+    pub fn registry_specified_by(&self, url: &Url) -> SpecifiedBy {
         let is_third_party = self.purpose != DownloadPurpose::LocalUse
             || contains_origin(&self.third_party_registries, url);
         if is_third_party && !self.is_user_origin(url) {
@@ -248,7 +248,7 @@ impl AccessRules {
 
     /// Like [`Self::access`]. Naming a server does not grant the user's cloud credentials to every
     /// bucket on it.
-    pub(crate) fn access_to_bucket(&self, specified_by: SpecifiedBy, url: &Url) -> AccessLevel {
+    pub fn access_to_bucket(&self, specified_by: SpecifiedBy, url: &Url) -> AccessLevel {
         let max_access = match self.purpose {
             _ if specified_by == SpecifiedBy::User || self.allowed.contains(url) => {
                 AccessLevel::Full
@@ -304,7 +304,7 @@ fn origin(url: &Url) -> Option<String> {
 }
 
 /// `HOST:PORT`, or `HOST` for the default port.
-pub(crate) fn host_and_port(url: &Url) -> Option<String> {
+pub fn host_and_port(url: &Url) -> Option<String> {
     let host = url.host_str()?;
     Some(match url.port() {
         Some(port) => format!("{host}:{port}"),

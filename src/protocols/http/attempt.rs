@@ -9,6 +9,8 @@ use reqwest::header::{
 };
 use url::Url;
 
+use provender_foundation::secret::{RedactedUrl, Secret};
+
 use crate::http::access::SpecifiedBy;
 use crate::http::basic_auth::url_secrets;
 use crate::http::client::{Client, Pool};
@@ -19,7 +21,6 @@ use crate::http::request_body::RequestBody;
 use crate::http::response::header_str;
 use crate::http::retry_policy::{is_transient_status, parse_retry_after};
 use crate::http::transport_error::{TransportError, TransportErrorKind};
-use crate::secret::{RedactedUrl, Secret};
 
 pub(crate) struct OutgoingRequest<'a> {
     pub(crate) method: Method,

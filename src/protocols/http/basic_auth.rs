@@ -4,11 +4,12 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use url::Url;
 
-use crate::address::unescape;
+use provender_foundation::address::unescape;
+use provender_foundation::secret::Secret;
+
 use crate::http::access::{AccessLevel, host_and_port};
 use crate::http::client::Client;
 use crate::http::options::BasicCredentials;
-use crate::secret::Secret;
 
 pub(crate) fn has_userinfo(url: &Url) -> bool {
     !url.username().is_empty() || url.password().is_some()
@@ -67,12 +68,12 @@ fn with_credentials(url: &Url, logins: &[BasicCredentials], access: AccessLevel)
 
 impl Client {
     /// Whether the login for the host must not be sent to `url`.
-    pub(crate) fn denies_credentials(&self, url: &Url) -> bool {
+    pub fn denies_credentials(&self, url: &Url) -> bool {
         self.access_rules().access(self.specified_by(), url) < AccessLevel::HostCredentials
     }
 
     /// Adds the login for its host to `url`, for requests that are part of a download.
-    pub(crate) fn url_with_credentials(&self, url: &Url) -> Url {
+    pub fn url_with_credentials(&self, url: &Url) -> Url {
         with_credentials(
             url,
             self.netrc_credentials(),

@@ -9,6 +9,8 @@ use rustls::ClientConfig;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use url::Url;
 
+use provender_foundation::secret::RedactedUrl;
+
 use crate::http::access::{AccessLevel, AccessRules, SpecifiedBy, host_and_port};
 use crate::http::error::HttpError;
 use crate::http::options::{BasicCredentials, ClientOptions};
@@ -18,7 +20,6 @@ use crate::http::proxy::ProxyUrl;
 use crate::http::rate_limiter::{HostRateLimiters, RateLimiter};
 use crate::http::tls_config::{LazyTlsConfigs, TlsConfigs};
 use crate::http::transport_error::TransportError;
-use crate::secret::RedactedUrl;
 
 /// Limits the memory of downloads. Each download takes one permit. A range download takes several
 /// more, so it cannot start while many downloads are running.
@@ -124,11 +125,11 @@ impl Pool {
 
 /// Timeouts for the steps of one attempt.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct AttemptTimeouts {
+pub struct AttemptTimeouts {
     /// From sending the request to receiving the head of the response.
     pub(crate) response_head: Duration,
     /// Between two parts of a body.
-    pub(crate) stall: Duration,
+    pub stall: Duration,
 }
 
 impl Client {
@@ -163,7 +164,7 @@ impl Client {
 
     /// The same client for URLs chosen by `specified_by`.
     #[must_use]
-    pub(crate) fn with_specified_by(&self, specified_by: SpecifiedBy) -> Self {
+    pub fn with_specified_by(&self, specified_by: SpecifiedBy) -> Self {
         Self { specified_by, ..self.clone() }
     }
 
@@ -176,7 +177,7 @@ impl Client {
 
     /// The same client for downloads that get no login from `.netrc`.
     #[must_use]
-    pub(crate) fn without_netrc(&self) -> Self {
+    pub fn without_netrc(&self) -> Self {
         Self { uses_netrc: false, ..self.clone() }
     }
 
@@ -186,7 +187,7 @@ impl Client {
     }
 
     /// The rules for the credentials and networks that requests may use.
-    pub(crate) fn access_rules(&self) -> &AccessRules {
+    pub fn access_rules(&self) -> &AccessRules {
         &self.inner.options.access
     }
 
@@ -280,7 +281,7 @@ impl Client {
         if self.uses_netrc { &self.inner.options.netrc_credentials } else { &[] }
     }
 
-    pub(crate) fn timeouts(&self) -> AttemptTimeouts {
+    pub fn timeouts(&self) -> AttemptTimeouts {
         let stall = self.inner.options.stall_timeout;
         AttemptTimeouts {
             response_head: self.inner.options.connect_timeout.saturating_add(stall),

@@ -1,11 +1,12 @@
 //! Downloads packages: large responses, written to disk and hashed while they arrive.
 
-use crate::fs::TempFile;
+use provender_foundation::fs::TempFile;
+use provender_foundation::secret::RedactedUrl;
+
 use crate::http::client::Client;
 use crate::http::download_request::{DownloadProgress, DownloadRequest, DownloadedFile};
 use crate::http::error::HttpError;
 use crate::http::transfer::{Transfer, TransferOutcome};
-use crate::secret::RedactedUrl;
 
 impl Client {
     /// Downloads a package into `target` and hashes it while it arrives.

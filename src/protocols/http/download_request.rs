@@ -3,10 +3,11 @@
 use futures_util::future::BoxFuture;
 use url::Url;
 
-use crate::hash::Sha256Digest;
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::secret::Secret;
+
 use crate::http::range_download::RangeSource;
 use crate::http::retry_policy::RetryPolicy;
-use crate::secret::Secret;
 
 /// Receives the progress of a download.
 pub trait DownloadProgress: Send + Sync {

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::error::Error;
 use std::path::PathBuf;
 
-use crate::diagnostic::{Classification, Classify, ExitCode, UserDisplay};
-use crate::fs::DiskError;
+use provender_foundation::diagnostic::{Classification, Classify, ExitCode, UserDisplay};
+use provender_foundation::fs::DiskError;
+use provender_foundation::secret::RedactedUrl;
+
 use crate::http::transport_error::{TransportError, TransportErrorKind};
-use crate::secret::RedactedUrl;
 
 /// A failed request, or invalid client settings. All URLs in it are redacted.
 #[derive(Debug, thiserror::Error)]

@@ -6,6 +6,8 @@ use reqwest::Method;
 use reqwest::header::{ACCEPT, ACCEPT_ENCODING, HeaderMap, HeaderName, HeaderValue};
 use url::Url;
 
+use provender_foundation::secret::{RedactedUrl, Secret};
+
 use crate::http::attempt::{
     AttemptError, OutgoingRequest, ResponseStream, send_following_redirects,
 };
@@ -17,7 +19,6 @@ use crate::http::response::{Response, header_pairs, header_str};
 use crate::http::retry_loop::Attempts;
 use crate::http::retry_policy::{RetryPolicy, is_transient_status};
 use crate::http::transport_error::{TransportError, TransportErrorKind};
-use crate::secret::{RedactedUrl, Secret};
 
 /// The body of an error response is only shown to the user, so the rest is not needed.
 const MAX_ERROR_BODY_SIZE: u64 = 64 << 10;

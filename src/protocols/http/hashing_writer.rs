@@ -10,8 +10,8 @@ use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::sync::oneshot;
 use tokio::task::{JoinHandle, spawn_blocking};
 
-use crate::fs::{DiskError, ReadBuffer, TempFile};
-use crate::hash::{Sha256Digest, Sha256Hasher};
+use provender_foundation::fs::{DiskError, ReadBuffer, TempFile};
+use provender_foundation::hash::{Sha256Digest, Sha256Hasher};
 
 /// How many chunks may wait. The HTTP library returns up to about 400 KiB at once, so this limits
 /// the memory of a download.
@@ -22,7 +22,7 @@ const WRITE_SIZE: usize = 256 << 10;
 
 /// How many received bytes can stay out of the file until more arrive. All earlier ones are written
 /// as soon as the worker gets to them.
-pub(crate) const MAX_BUFFERED_BYTES: u64 = WRITE_SIZE as u64;
+pub const MAX_BUFFERED_BYTES: u64 = WRITE_SIZE as u64;
 
 enum Command {
     Append(Bytes),
@@ -164,8 +164,9 @@ fn truncate(file: &mut File) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::fs::RootedPath;
+
     use super::*;
-    use crate::fs::RootedPath;
 
     fn sha256(bytes: &[u8]) -> Sha256Digest {
         Sha256Digest(Sha256Hasher::digest(bytes).into())

@@ -4,6 +4,8 @@ use reqwest::Method;
 use reqwest::header::HeaderMap;
 use url::Url;
 
+use provender_foundation::secret::Secret;
+
 use crate::http::attempt::{OutgoingRequest, send_following_redirects};
 use crate::http::client::Client;
 use crate::http::error::HttpError;
@@ -11,12 +13,11 @@ use crate::http::get::with_timeout;
 use crate::http::response::header_str;
 use crate::http::retry_loop::Attempts;
 use crate::http::retry_policy::RetryPolicy;
-use crate::secret::Secret;
 
 impl Client {
     /// The size of the package at `url`, if its server announces it. Uses the same credentials as a
     /// download, and does not retry.
-    pub(crate) async fn content_length(
+    pub async fn content_length(
         &self,
         url: &Url,
         bearer: Option<&Secret>,

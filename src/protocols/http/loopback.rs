@@ -3,13 +3,13 @@
 use url::{Host, Url};
 
 /// Whether data sent to `url` stays secret: it uses https or leads to this machine.
-pub(crate) fn is_https_or_loopback(url: &Url) -> bool {
+pub fn is_https_or_loopback(url: &Url) -> bool {
     url.scheme() == "https" || is_loopback(url)
 }
 
 /// Whether the host of `url` is a loopback address or exactly `localhost`. Unlike the check for
 /// private networks, this does not count `*.localhost`, which may resolve to another machine.
-pub(crate) fn is_loopback(url: &Url) -> bool {
+pub fn is_loopback(url: &Url) -> bool {
     match url.host() {
         Some(Host::Domain(name)) => name == "localhost",
         Some(Host::Ipv4(address)) => address.is_loopback(),

@@ -24,7 +24,7 @@
 //! | a resumed package combines parts of two different files | resuming requires the exact range and a strong validator with `If-Range`; a partial file from an earlier run is only resumed if the digest is known, and downloaded again if the result does not match it |
 //! | a rate limit of one host delays everything | only requests to this host wait (see `rate_limiter`) |
 //! | `Retry-After` makes the program wait for a year | the wait is limited |
-//! | a URL in a message or log exposes a signed query | only [`RedactedUrl`](crate::secret::RedactedUrl) is printed |
+//! | a URL in a message or log exposes a signed query | only [`RedactedUrl`](provender_foundation::secret::RedactedUrl) is printed |
 
 mod access;
 mod attempt;
@@ -63,35 +63,35 @@ mod transfer;
 mod transport_error;
 mod trust_store;
 
-pub(crate) use access::{
+pub use access::{
     AccessLevel, AccessRules, AllowedHost, AllowedHosts, DownloadPurpose, SpecifiedBy,
     host_and_port,
 };
 pub(crate) use attempt::{AttemptError, MIN_UPLOAD_BYTES_PER_SEC, receive_with_timeout};
 pub(crate) use basic_auth::set_userinfo;
 pub use client::Client;
-pub(crate) use download_request::{DownloadProgress, DownloadedFile};
-pub use download_request::{DownloadRequest, NoProgress};
-pub(crate) use error::{HttpError, allow_host_hint};
+pub use download_request::{DownloadProgress, DownloadRequest, DownloadedFile, NoProgress};
+pub use error::HttpError;
+pub(crate) use error::allow_host_hint;
 pub use get::{DocumentRequest, OverflowPolicy};
-pub(crate) use hashing_writer::MAX_BUFFERED_BYTES;
-pub(crate) use loopback::{is_https_or_loopback, is_loopback};
-pub(crate) use no_proxy::NoProxy;
-pub use options::ClientOptions;
-pub(crate) use options::{BasicCredentials, ClientIdentity};
-pub(crate) use origin::{is_safe_reference, is_same_origin};
-pub(crate) use post::PostRequest;
-pub(crate) use private_network::{is_private_ip, resolve_host};
-pub(crate) use proxy::{Proxies, ProxyUrl};
-pub(crate) use range_download::RangeSource;
+pub use hashing_writer::MAX_BUFFERED_BYTES;
+pub use loopback::{is_https_or_loopback, is_loopback};
+pub use no_proxy::NoProxy;
+pub use options::{BasicCredentials, ClientIdentity, ClientOptions};
+pub use origin::is_safe_reference;
+pub(crate) use origin::is_same_origin;
+pub use post::PostRequest;
+pub use private_network::{is_private_ip, resolve_host};
+pub use proxy::{Proxies, ProxyUrl};
+pub use range_download::RangeSource;
 pub use request_body::RequestBody;
-pub(crate) use response::Response;
+pub use response::Response;
 pub use retry_policy::RetryPolicy;
-pub(crate) use single_flight_cache::SingleFlightCache;
+pub use single_flight_cache::SingleFlightCache;
 pub(crate) use speed_monitor::SpeedMonitor;
-pub(crate) use tls_algorithms::crypto_provider;
-pub(crate) use tls_config::{read_certificates, read_private_key};
+pub use tls_algorithms::crypto_provider;
+pub use tls_config::{read_certificates, read_private_key};
 pub(crate) use transport_error::TransportErrorKind;
-pub(crate) use trust_store::TrustStore;
+pub use trust_store::TrustStore;
 
 pub use reqwest::Method;

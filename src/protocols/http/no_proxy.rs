@@ -7,7 +7,7 @@ use url::{Host, Url};
 
 /// The value of `NO_PROXY`. Invalid entries are ignored.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub(crate) struct NoProxy(Vec<NoProxyEntry>);
+pub struct NoProxy(Vec<NoProxyEntry>);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct NoProxyEntry {
@@ -29,7 +29,7 @@ enum HostPattern {
 
 impl NoProxy {
     /// Parses a comma-separated list.
-    pub(crate) fn parse(text: &str) -> Self {
+    pub fn parse(text: &str) -> Self {
         let entries = text.split(',').map(str::trim);
         Self(entries.filter_map(parse_entry).collect())
     }

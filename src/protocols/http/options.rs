@@ -4,27 +4,28 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use provender_foundation::secret::Secret;
+
 use crate::http::access::AccessRules;
 use crate::http::proxy::Proxies;
 use crate::http::trust_store::TrustStore;
-use crate::secret::Secret;
 
 /// A client certificate and its private key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ClientIdentity {
     /// The PEM file with the certificate and any intermediate certificates.
-    pub(crate) certificate: PathBuf,
+    pub certificate: PathBuf,
     /// The PEM file with the unencrypted private key.
-    pub(crate) key: PathBuf,
+    pub key: PathBuf,
 }
 
 /// A login for basic authentication, from `.netrc`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BasicCredentials {
     /// `HOST` or `HOST:PORT` as in URLs; `None` for every host.
-    pub(crate) host: Option<String>,
-    pub(crate) username: String,
-    pub(crate) password: Secret,
+    pub host: Option<String>,
+    pub username: String,
+    pub password: Secret,
 }
 
 /// The TLS, proxy, timeout and access settings of a client.

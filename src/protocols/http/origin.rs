@@ -2,8 +2,9 @@
 
 use url::Url;
 
+use provender_foundation::secret::RedactedUrl;
+
 use crate::http::error::HttpError;
-use crate::secret::RedactedUrl;
 
 /// Whether both URLs have exactly the same scheme, host and port.
 pub(crate) fn is_same_origin(one: &Url, other: &Url) -> bool {
@@ -13,7 +14,7 @@ pub(crate) fn is_same_origin(one: &Url, other: &Url) -> bool {
 /// Whether the server at `from` may refer to `to`. From https, it may only lead to plain http on
 /// its own host, as servers behind a load balancer do; that logs a warning. Elsewhere, anyone on
 /// the network could replace a package or read a token (promises 3 to 5).
-pub(crate) fn is_safe_reference(from: &Url, to: &Url) -> bool {
+pub fn is_safe_reference(from: &Url, to: &Url) -> bool {
     if from.scheme() != "https" || to.scheme() == "https" {
         return true;
     }

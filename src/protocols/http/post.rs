@@ -5,6 +5,8 @@ use base64::engine::general_purpose::STANDARD;
 use reqwest::header::{ACCEPT, ACCEPT_ENCODING, CONTENT_TYPE};
 use url::{Url, form_urlencoded};
 
+use provender_foundation::secret::{RedactedUrl, Secret};
+
 use crate::http::attempt::{ResponseStream, receive_with_timeout};
 use crate::http::client::Client;
 use crate::http::error::HttpError;
@@ -12,22 +14,21 @@ use crate::http::get::{OverflowPolicy, read_response, with_timeout};
 use crate::http::origin;
 use crate::http::response::Response;
 use crate::http::transport_error::TransportErrorKind;
-use crate::secret::{RedactedUrl, Secret};
 
 /// A form for an OAuth token endpoint.
 ///
 /// The fields contain the authorization code and its verifier, so they are never logged or sent
 /// elsewhere. Redirects are returned as responses for the caller to interpret (facts/login 3).
 #[derive(Clone)]
-pub(crate) struct PostRequest<'a> {
+pub struct PostRequest<'a> {
     /// The URL, including its query.
-    pub(crate) url: Url,
+    pub url: Url,
     /// Names and values, in the order to send them.
-    pub(crate) fields: &'a [(&'a str, &'a str)],
+    pub fields: &'a [(&'a str, &'a str)],
     /// The id and secret of an OAuth client, for basic authentication (RFC 6749, 2.3.1).
-    pub(crate) client_login: Option<(&'a str, &'a Secret)>,
+    pub client_login: Option<(&'a str, &'a Secret)>,
     /// The maximum size of the response in bytes.
-    pub(crate) max_size: u64,
+    pub max_size: u64,
 }
 
 fn form_encode(text: &str) -> String {
@@ -36,7 +37,7 @@ fn form_encode(text: &str) -> String {
 
 impl Client {
     /// Sends a form and returns the response with any status. The client's login is masked in it.
-    pub(crate) async fn post_form(&self, request: &PostRequest<'_>) -> Result<Response, HttpError> {
+    pub async fn post_form(&self, request: &PostRequest<'_>) -> Result<Response, HttpError> {
         origin::check_scheme(&request.url)?;
 
         let form =

@@ -9,7 +9,7 @@ use tokio::net::lookup_host;
 use url::{Host, Url};
 
 /// The addresses of the host of `url`. Empty if it cannot be resolved.
-pub(crate) async fn resolve_host(url: &Url) -> Vec<IpAddr> {
+pub async fn resolve_host(url: &Url) -> Vec<IpAddr> {
     match url.host() {
         Some(Host::Ipv4(address)) => vec![address.into()],
         Some(Host::Ipv6(address)) => vec![address.into()],
@@ -68,7 +68,7 @@ const fn v6([first, second]: [u16; 2], prefix: u8) -> Ipv6Net {
     Ipv6Net::new_assert(Ipv6Addr::new(first, second, 0, 0, 0, 0, 0, 0), prefix)
 }
 
-pub(crate) fn is_private_ip(address: &IpAddr) -> bool {
+pub fn is_private_ip(address: &IpAddr) -> bool {
     let address = unwrap_embedded_ipv4(*address);
     let is_special = match address {
         IpAddr::V4(address) => PRIVATE_V4.iter().any(|network| network.contains(&address)),

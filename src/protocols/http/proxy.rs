@@ -2,17 +2,18 @@
 
 use url::Url;
 
-use crate::address::{escape_component, unescape};
+use provender_foundation::address::{escape_component, unescape};
+use provender_foundation::secret::Secret;
+
 use crate::http::loopback::is_loopback;
 use crate::http::no_proxy::NoProxy;
-use crate::secret::Secret;
 
 /// The proxies by the scheme of a request. The default is none.
 #[derive(Debug, Clone, Default)]
 pub struct Proxies {
-    pub(crate) https: Option<ProxyUrl>,
-    pub(crate) http: Option<ProxyUrl>,
-    pub(crate) no_proxy: NoProxy,
+    pub https: Option<ProxyUrl>,
+    pub http: Option<ProxyUrl>,
+    pub no_proxy: NoProxy,
 }
 
 impl Proxies {
@@ -27,12 +28,12 @@ impl Proxies {
 
 /// The URL of a proxy with its login, in the form that the HTTP library reads.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct ProxyUrl(Secret);
+pub struct ProxyUrl(Secret);
 
 impl ProxyUrl {
     /// Parses `[SCHEME://][USER[:PASSWORD]@]HOST[:PORT]`. The login ends at the last `@`, so its
     /// characters need no escapes.
-    pub(crate) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let text = text.trim();
         let split = text.split_once("://").filter(|(scheme, _)| !scheme.contains([':', '@']));
         let (scheme, rest) = split.unwrap_or(("http", text));

@@ -28,6 +28,8 @@ use tokio::task::JoinHandle;
 use tracing::Instrument;
 use url::Url;
 
+use provender_foundation::secret::{RedactedUrl, Secret};
+
 use crate::http::attempt::{
     AttemptError, OutgoingRequest, ResponseStream, send_following_redirects,
 };
@@ -36,7 +38,6 @@ use crate::http::rate_limiter::RateLimiter;
 use crate::http::resume::{ContentRange, Validator};
 use crate::http::speed_monitor::SpeedMonitor;
 use crate::http::transport_error::TransportError;
-use crate::secret::{RedactedUrl, Secret};
 
 /// Large enough that the time between two requests hardly counts.
 pub(crate) const RANGE_SIZE: u64 = 2 << 20;
@@ -79,12 +80,12 @@ impl RangeSource {
     }
 
     /// The size of the whole package.
-    pub(crate) fn total(&self) -> u64 {
+    pub fn total(&self) -> u64 {
         self.total
     }
 
     /// The last `count` bytes of the package; `None` if the server does not send them.
-    pub(crate) async fn fetch_tail(&self, count: u64) -> Option<Bytes> {
+    pub async fn fetch_tail(&self, count: u64) -> Option<Bytes> {
         if !self.rate_limiter().supports_ranges() {
             return None;
         }

@@ -42,7 +42,7 @@ pub enum RequestBody {
 
 impl RequestBody {
     /// In bytes.
-    pub(crate) fn size(&self) -> u64 {
+    pub fn size(&self) -> u64 {
         match self {
             Self::Empty => 0,
             Self::Bytes(bytes) => bytes.len() as u64,

@@ -3,19 +3,19 @@
 use reqwest::header::HeaderMap;
 use url::Url;
 
-use crate::secret::RedactedUrl;
+use provender_foundation::secret::RedactedUrl;
 
 /// A response with any status, after following redirects. The body is complete and within the size
 /// limit.
 #[derive(Debug, Clone)]
 pub struct Response {
-    pub(crate) status: u16,
+    pub status: u16,
     /// The URL that sent the response, after redirects. Relative URLs in the body start from it.
-    pub(crate) final_url: Url,
+    pub final_url: Url,
     /// Every requested URL, including redirects. The final URL is last.
     pub(crate) redirect_chain: Vec<RedactedUrl>,
     /// The `Content-Type`, as sent.
-    pub(crate) content_type: Option<String>,
+    pub content_type: Option<String>,
     /// The `Content-Length`, if sent for a body that is not compressed.
     pub(crate) content_length: Option<u64>,
     /// All headers with text values, in the order of the response, with lower-case names.

@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime};
 
 use url::Url;
 
-use crate::secret::RedactedUrl;
+use provender_foundation::secret::RedactedUrl;
 
 /// How often to retry after a transient failure, with exponential backoff.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -29,7 +29,7 @@ impl RetryPolicy {
     }
 
     /// Retries after 1 s, 2 s, 4 s and so on, up to 30 s.
-    pub(crate) const fn new(retries: u32) -> Self {
+    pub const fn new(retries: u32) -> Self {
         Self {
             retries,
             base_delay: Duration::from_secs(1),
@@ -40,7 +40,7 @@ impl RetryPolicy {
 
     /// Retries after 0.5 s, 1 s, 2 s and so on. The waits are shorter because the host name may be
     /// misspelled.
-    pub(crate) const fn for_discovery(retries: u32) -> Self {
+    pub const fn for_discovery(retries: u32) -> Self {
         Self { base_delay: Duration::from_millis(500), ..Self::new(retries) }
     }
 

@@ -24,7 +24,7 @@ pub struct SingleFlightCache<K, V> {
 
 impl<K, V> SingleFlightCache<K, V> {
     /// A cache that is cleared at `max_entries` keys.
-    pub(crate) fn with_max_entries(max_entries: usize) -> Self {
+    pub fn with_max_entries(max_entries: usize) -> Self {
         Self { cells: Mutex::default(), max_entries }
     }
 }
@@ -38,11 +38,7 @@ impl<K, V> Default for SingleFlightCache<K, V> {
 impl<K: Eq + Hash, V> SingleFlightCache<K, V> {
     /// The value for `key`. Calls `init` if there is none yet. If another task is computing it,
     /// waits for that task, and calls `init` if it failed. Errors are not cached.
-    pub(crate) async fn get_or_try_init<E, F>(
-        &self,
-        key: K,
-        init: impl FnOnce() -> F,
-    ) -> Result<Arc<V>, E>
+    pub async fn get_or_try_init<E, F>(&self, key: K, init: impl FnOnce() -> F) -> Result<Arc<V>, E>
     where
         F: Future<Output = Result<V, E>>,
     {
@@ -75,7 +71,7 @@ impl<K: Eq + Hash, V> SingleFlightCache<K, V> {
 
     /// Like [`Self::get_or_try_init`], but caches whatever `init` returns, even a `Result` with an
     /// error.
-    pub(crate) async fn get_or_init<F: Future<Output = V>>(
+    pub async fn get_or_init<F: Future<Output = V>>(
         &self,
         key: K,
         init: impl FnOnce() -> F,

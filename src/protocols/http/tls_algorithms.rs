@@ -25,7 +25,7 @@ const P521_LEN: usize = 66;
 /// The lengths in bits of the RSA keys that only Go accepts.
 const SHORT_RSA: std::ops::Range<usize> = 1024..2048;
 
-pub(crate) fn crypto_provider() -> CryptoProvider {
+pub fn crypto_provider() -> CryptoProvider {
     let mut provider = rustls::crypto::ring::default_provider();
     provider.signature_verification_algorithms = ALGORITHMS;
     provider.kx_groups.push(&P521Group);

@@ -10,7 +10,8 @@ use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use rustls_platform_verifier::Verifier as PlatformVerifier;
 
-use crate::fs::read_capped;
+use provender_foundation::fs::read_capped;
+
 use crate::http::error::HttpError;
 use crate::http::options::{ClientIdentity, ClientOptions};
 use crate::http::tls_algorithms::crypto_provider;
@@ -114,7 +115,7 @@ fn build_config(
 }
 
 /// All certificates of a PEM file. Fails if it has none.
-pub(crate) fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, HttpError> {
+pub fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, HttpError> {
     let bytes = read_capped(path, MAX_CA_FILE_SIZE)?;
     let certificates = CertificateDer::pem_slice_iter(&bytes).collect::<Result<Vec<_>, _>>();
     let certificates = certificates.map_err(|error| HttpError::BadCertificate {
@@ -129,7 +130,7 @@ pub(crate) fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'stati
 }
 
 /// The first private key of a PEM file. Errors leave out the details, which may be secret.
-pub(crate) fn read_private_key(path: &Path) -> Result<PrivateKeyDer<'static>, HttpError> {
+pub fn read_private_key(path: &Path) -> Result<PrivateKeyDer<'static>, HttpError> {
     let bytes = read_capped(path, MAX_CA_FILE_SIZE)?;
     PrivateKeyDer::from_pem_slice(&bytes)
         .map_err(|_| HttpError::NoPrivateKey { path: path.to_owned() })
@@ -147,8 +148,9 @@ fn add_ca_file(verifier: &mut CertificateVerifier, path: &Path) -> Result<(), Ht
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::diagnostic::{Classify, ExitCode};
+
     use super::*;
-    use crate::diagnostic::{Classify, ExitCode};
 
     fn empty_verifier() -> CertificateVerifier {
         CertificateVerifier::new(crypto_provider().signature_verification_algorithms)

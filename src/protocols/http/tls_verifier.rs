@@ -307,7 +307,7 @@ mod tests {
     /// Each file has a CA, named after its key and hash, and a certificate that it has issued.
     #[test]
     fn signatures_that_go_accepts_are_verified() {
-        let dir = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/vectors/certificates");
+        let dir = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/vectors/certificates");
         for file in std::fs::read_dir(dir).unwrap() {
             let path = file.unwrap().path();
             let mut chain = CertificateDer::pem_file_iter(&path).unwrap().map(Result::unwrap);

@@ -7,7 +7,9 @@ use reqwest::header::HeaderMap;
 use tokio::sync::OwnedSemaphorePermit;
 use url::Url;
 
-use crate::fs::TempFile;
+use provender_foundation::fs::TempFile;
+use provender_foundation::secret::RedactedUrl;
+
 use crate::http::attempt::{
     AttemptError, OutgoingRequest, ResponseStream, send_following_redirects,
 };
@@ -22,7 +24,6 @@ use crate::http::resume::{ContentRange, Validator, request_from_offset};
 use crate::http::retry_loop::Attempts;
 use crate::http::speed_monitor::SpeedMonitor;
 use crate::http::transport_error::TransportError;
-use crate::secret::RedactedUrl;
 
 /// An attempt that gets this many bytes further does not count as a retry. So a large package
 /// arrives even over a bad connection, but a server that sends one byte at a time cannot keep the

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use rustls_pki_types::CertificateDer;
 use rustls_pki_types::pem::PemObject;
 
-use crate::fs::read_capped;
+use provender_foundation::fs::read_capped;
 
 /// Whether the system verifies certificates, instead of keeping its authorities in files.
 pub(crate) const HAS_PLATFORM_VERIFIER: bool = cfg!(any(target_os = "macos", windows));
@@ -43,7 +43,7 @@ pub struct TrustStore {
 
 impl TrustStore {
     /// The store for these values of `SSL_CERT_FILE` and `SSL_CERT_DIR`.
-    pub(crate) fn new(file: Option<&str>, dirs: Option<&str>) -> Self {
+    pub fn new(file: Option<&str>, dirs: Option<&str>) -> Self {
         let bundles = match file {
             Some(file) => vec![file.into()],
             None if HAS_PLATFORM_VERIFIER => Vec::new(),
@@ -66,7 +66,7 @@ impl TrustStore {
 
         // Most entries of these directories are links to the same files.
         for file in &mut files {
-            *file = crate::fs::canonicalize(&file).unwrap_or_else(|_| file.clone());
+            *file = provender_foundation::fs::canonicalize(&file).unwrap_or_else(|_| file.clone());
         }
         files.sort();
         files.dedup();

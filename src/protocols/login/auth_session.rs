@@ -3,27 +3,28 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use crate::address::{Hostname, Tool};
+use provender_foundation::address::{Hostname, Tool};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::settings::{CliConfig, Environment, home_dir, user_data_dir};
+
 use crate::credentials::{Credentials, CredentialsHelper, CredentialsPaths, KeyringHosts};
-use crate::diagnostic::Diagnostic;
 use crate::http::Client;
 use crate::login::context::LoginContext;
 use crate::registry::DiscoveryClient;
-use crate::settings::{CliConfig, Environment, home_dir, user_data_dir};
 
 /// The user's credentials settings, and the clients that use them.
-pub(crate) struct AuthSession {
-    pub(crate) tool: Tool,
-    pub(crate) config: CliConfig,
-    pub(crate) paths: CredentialsPaths,
-    pub(crate) http: Client,
+pub struct AuthSession {
+    pub tool: Tool,
+    pub config: CliConfig,
+    pub paths: CredentialsPaths,
+    pub http: Client,
     /// Must have no credentials, since the host's old token may have expired.
-    pub(crate) discovery: DiscoveryClient,
-    pub(crate) environment: Environment,
+    pub discovery: DiscoveryClient,
+    pub environment: Environment,
     /// Base of the relative paths in the variables that name the CLI configuration.
-    pub(crate) working_dir: PathBuf,
+    pub working_dir: PathBuf,
     /// `false` under `--offline`.
-    pub(crate) is_online: bool,
+    pub is_online: bool,
 }
 
 impl AuthSession {

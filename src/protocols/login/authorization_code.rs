@@ -6,8 +6,11 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use url::Url;
 
-use crate::address::Hostname;
-use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt};
+use provender_foundation::secret::Secret;
+use provender_foundation::settings::Environment;
+
 use crate::http::{Client, host_and_port};
 use crate::login::callback::{CallbackListener, CallbackServer, PendingCallback};
 use crate::login::dialog::LoginDialog;
@@ -18,12 +21,10 @@ use crate::login::oauth::{
 };
 use crate::login::open_browser::Browser;
 use crate::registry::LoginService;
-use crate::secret::Secret;
-use crate::settings::Environment;
 
 /// Whether the login starts a browser.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum BrowserMode {
+pub enum BrowserMode {
     /// Starts one if there is one. The URL is shown in any case.
     Open,
     /// The user opens the URL, perhaps on another machine.

@@ -10,8 +10,9 @@ use std::sync::Arc;
 
 use url::{Position, Url};
 
-use crate::address::Hostname;
-use crate::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+
 use crate::login::confirmed_hosts::{ConfirmedHosts, LoginOrigins};
 use crate::login::dialog::{LoginDialog, input_error, spawn_prompt};
 use crate::login::method::{LoginMethod, manual_token_hint};
@@ -95,8 +96,9 @@ mod tests {
     use parking_lot::Mutex;
     use tokio::sync::mpsc;
 
+    use provender_foundation::secret::Secret;
+
     use super::*;
-    use crate::secret::Secret;
 
     /// A user who gives the same answer to every question.
     struct FakeUser {

@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use crate::address::Hostname;
-use crate::fs;
-use crate::fs::{DiskError, RootedPath};
+use provender_foundation::address::Hostname;
+use provender_foundation::fs;
+use provender_foundation::fs::{DiskError, RootedPath};
 
 /// Far larger than any real file.
 const MAX_FILE_SIZE: u64 = 1 << 20;

@@ -2,9 +2,10 @@
 
 use std::path::PathBuf;
 
+use provender_foundation::settings::{CliConfig, Environment};
+
 use crate::http::Client;
 use crate::registry::DiscoveryClient;
-use crate::settings::{CliConfig, Environment};
 
 /// The clients and settings that a login uses.
 pub(crate) struct LoginContext<'a> {

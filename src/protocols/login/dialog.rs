@@ -6,11 +6,11 @@ use std::sync::Arc;
 use tokio::sync::mpsc;
 use url::Url;
 
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::secret::Secret;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::secret::Secret;
 
 /// Prints messages and asks questions. Questions block, so each runs on its own thread.
-pub(crate) trait LoginDialog: Send + Sync {
+pub trait LoginDialog: Send + Sync {
     /// Prints a status message at the default verbosity.
     fn note(&self, text: &str);
     /// Prints a URL to open, alone on its line so that people and scripts can copy it. It is shown

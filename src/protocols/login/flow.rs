@@ -6,9 +6,14 @@ use std::time::Duration;
 
 use url::Url;
 
-use crate::address::Hostname;
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::secret::Secret;
+use provender_foundation::settings::{
+    CliConfig, Environment, environment, home_dir, tofu_xdg_config_dir,
+};
+
 use crate::credentials::{EditOutcome, TokenStorage, token_variable_name};
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use crate::login::auth_session::AuthSession;
 use crate::login::authorization_code::{
     BrowserLogin, BrowserMode, authorize, exchange_code, no_response_error,
@@ -21,19 +26,17 @@ use crate::login::dialog::LoginDialog;
 use crate::login::method::{LoginMethod, TFE_V2, discovery_error, select_login_method};
 use crate::login::oauth::TokenResponse;
 use crate::login::token::{password_grant, prompt_for_token, read_token, validate_token};
-use crate::secret::Secret;
-use crate::settings::{CliConfig, Environment, environment, home_dir, tofu_xdg_config_dir};
 
 /// The arguments of `provender login`.
 #[derive(Debug, Clone)]
-pub(crate) struct LoginRequest {
-    pub(crate) host: Hostname,
-    pub(crate) token_source: TokenSource,
+pub struct LoginRequest {
+    pub host: Hostname,
+    pub token_source: TokenSource,
 }
 
 /// Where a login gets its token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum TokenSource {
+pub enum TokenSource {
     /// From the login that the host supports.
     Host {
         browser: BrowserMode,
@@ -46,18 +49,18 @@ pub(crate) enum TokenSource {
 
 /// The result of a successful login, without the token.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct LoginOutcome {
-    pub(crate) host: Hostname,
+pub struct LoginOutcome {
+    pub host: Hostname,
     /// Where the token is stored.
-    pub(crate) storage: TokenStorage,
+    pub storage: TokenStorage,
     /// The user name, if the host returns it.
-    pub(crate) account: Option<String>,
+    pub account: Option<String>,
     /// The lifetime of the token in seconds, if the host returns it.
-    pub(crate) expires_in: Option<u64>,
+    pub expires_in: Option<u64>,
 }
 
 /// Logs in and stores the token. Checks first that the storage works, so that no token is lost.
-pub(crate) async fn log_in(
+pub async fn log_in(
     auth: &AuthSession,
     request: &LoginRequest,
     dialog: Arc<dyn LoginDialog>,

@@ -4,24 +4,25 @@ use std::path::PathBuf;
 
 use serde::Serialize;
 
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::process::current_program;
+use provender_foundation::settings::{helper_install_dir, home_dir};
+
 use crate::credentials::{HELPER_NAME, install_helper};
-use crate::diagnostic::Diagnostic;
 use crate::login::auth_session::AuthSession;
-use crate::process::current_program;
-use crate::settings::{helper_install_dir, home_dir};
 
 /// Where the helper is, and whether the tools use it.
 #[derive(Debug, Serialize)]
-pub(crate) struct InstalledHelper {
-    pub(crate) path: PathBuf,
+pub struct InstalledHelper {
+    pub path: PathBuf,
     /// File and line of the block that selects the helper. `None` if the user has to add it.
-    pub(crate) configured_in: Option<String>,
+    pub configured_in: Option<String>,
     /// The main CLI configuration file, if it exists.
-    pub(crate) config_file: Option<PathBuf>,
+    pub config_file: Option<PathBuf>,
 }
 
 /// Links this program where the tool looks for helpers. Fails without a home directory.
-pub(crate) fn install_as_helper(auth: &AuthSession) -> Result<InstalledHelper, Diagnostic> {
+pub fn install_as_helper(auth: &AuthSession) -> Result<InstalledHelper, Diagnostic> {
     let home = home_dir(&auth.environment);
     let dir = helper_install_dir(auth.tool, &auth.environment, home.as_deref());
     let path = install_helper(&current_program()?, dir)?;

@@ -1,27 +1,25 @@
 //! `logout`: deletes a host's token and reports what still provides one (facts/login 5). The token
 //! itself stays valid on the server, as with the tools.
 
-use crate::address::Hostname;
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::Diagnostic;
+
 use crate::credentials::{CredentialsSource, TokenStorage};
-use crate::diagnostic::Diagnostic;
 use crate::login::auth_session::AuthSession;
 use crate::login::status::host_status;
 
 /// Where a token was deleted, and whether the host still has another one.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct LogoutOutcome {
-    pub(crate) host: Hostname,
+pub struct LogoutOutcome {
+    pub host: Hostname,
     /// `None` if there was no token.
-    pub(crate) removed_from: Option<TokenStorage>,
+    pub removed_from: Option<TokenStorage>,
     /// Another source that still provides a token for the host.
-    pub(crate) remaining: Option<CredentialsSource>,
+    pub remaining: Option<CredentialsSource>,
 }
 
 /// Deletes the stored token of `host`. Fails if the user has configured it by hand.
-pub(crate) async fn log_out(
-    auth: &AuthSession,
-    host: &Hostname,
-) -> Result<LogoutOutcome, Diagnostic> {
+pub async fn log_out(auth: &AuthSession, host: &Hostname) -> Result<LogoutOutcome, Diagnostic> {
     let context = &auth.login_context();
     let storage = TokenStorage::for_host(
         host,

@@ -2,9 +2,10 @@
 
 use url::Url;
 
-use crate::address::Hostname;
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint};
+
 use crate::credentials::token_variable_name;
-use crate::diagnostic::{Diagnostic, ExitCode, Hint, hint};
 use crate::registry::{Grant, LoginService, LoginServiceError, ServiceId, Services};
 
 /// How the user gets a token from a host, with the endpoints for it.

@@ -27,14 +27,14 @@ mod open_browser;
 mod status;
 mod token;
 
-pub(crate) use auth_session::AuthSession;
-pub(crate) use authorization_code::BrowserMode;
-pub(crate) use dialog::LoginDialog;
-pub(crate) use flow::{LoginOutcome, LoginRequest, TokenSource, log_in};
-pub(crate) use helper::{InstalledHelper, install_as_helper};
-pub(crate) use logout::{LogoutOutcome, log_out};
+pub use auth_session::AuthSession;
+pub use authorization_code::BrowserMode;
+pub use dialog::LoginDialog;
+pub use flow::{LoginOutcome, LoginRequest, TokenSource, log_in};
+pub use helper::{InstalledHelper, install_as_helper};
+pub use logout::{LogoutOutcome, log_out};
 pub use oauth::{
     AuthorizationRequest, Callback, OAuthState, PkceVerifier, TokenResponse, TokenResponseError,
     authorization_code_form, encode_random_bytes, password_form, redirect_uri,
 };
-pub(crate) use status::{AuthStatus, HostStatus, auth_status, auth_token};
+pub use status::{AuthStatus, HostStatus, auth_status, auth_token};

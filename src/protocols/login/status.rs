@@ -4,37 +4,35 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use crate::address::Hostname;
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::secret::Secret;
+
 use crate::credentials::{Credentials, CredentialsSource};
-use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::login::auth_session::AuthSession;
 use crate::login::method::manual_token_hint;
-use crate::secret::Secret;
 
 /// Describes a host's credentials, but never contains the token.
 #[derive(Debug)]
-pub(crate) struct HostStatus {
-    pub(crate) host: Hostname,
+pub struct HostStatus {
+    pub host: Hostname,
     /// The source that takes precedence, if any has the host.
-    pub(crate) source: Option<CredentialsSource>,
+    pub source: Option<CredentialsSource>,
     /// Whether the source has a usable token.
-    pub(crate) has_token: bool,
+    pub has_token: bool,
     /// Why the credentials helper could not be asked.
-    pub(crate) failure: Option<Diagnostic>,
+    pub failure: Option<Diagnostic>,
 }
 
 /// The result of `auth status`.
 #[derive(Debug, Serialize)]
-pub(crate) struct AuthStatus {
+pub struct AuthStatus {
     /// Sorted by host.
-    pub(crate) credentials: Vec<HostStatus>,
+    pub credentials: Vec<HostStatus>,
 }
 
 /// The status of `hosts`. Without hosts, it covers all hosts in variables, files and the keyring.
-pub(crate) async fn auth_status(
-    auth: &AuthSession,
-    hosts: &[Hostname],
-) -> Result<AuthStatus, Diagnostic> {
+pub async fn auth_status(auth: &AuthSession, hosts: &[Hostname]) -> Result<AuthStatus, Diagnostic> {
     let credentials = auth.credentials();
 
     let selected: BTreeSet<Hostname> = if hosts.is_empty() {
@@ -75,7 +73,7 @@ pub(super) async fn host_status(host: Hostname, credentials: &Credentials) -> Ho
 }
 
 /// The token that requests to `host` would use. Fails if there is none, or if the helper fails.
-pub(crate) async fn auth_token(auth: &AuthSession, host: &Hostname) -> Result<Secret, Diagnostic> {
+pub async fn auth_token(auth: &AuthSession, host: &Hostname) -> Result<Secret, Diagnostic> {
     let credentials = auth.credentials();
 
     if let Some(credential) = credentials.configured_token(host) {

@@ -7,9 +7,11 @@ use std::sync::Arc;
 use serde_json::Value;
 use url::Url;
 
-use crate::address::Hostname;
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt};
+use provender_foundation::secret::{Secret, sanitize_server_text};
+
 use crate::credentials::usable_token;
-use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
 use crate::http::{Client, DocumentRequest};
 use crate::login::authorization_code::BrowserMode;
 use crate::login::context::LoginContext;
@@ -17,7 +19,6 @@ use crate::login::dialog::{LoginDialog, input_error, spawn_prompt};
 use crate::login::oauth::{TokenResponse, password_form, request_token};
 use crate::login::open_browser::Browser;
 use crate::registry::LoginService;
-use crate::secret::{Secret, sanitize_server_text};
 
 /// Far larger than any real account document.
 const MAX_ACCOUNT_BYTES: u64 = 1 << 20;

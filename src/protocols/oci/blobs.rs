@@ -6,16 +6,17 @@
 use bytes::Bytes;
 use url::Url;
 
-use crate::address::OciRepository;
-use crate::fs::TempFile;
-use crate::hash::Sha256Digest;
+use provender_foundation::address::OciRepository;
+use provender_foundation::fs::TempFile;
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::secret::RedactedUrl;
+
 use crate::http::{
     DownloadRequest, DownloadedFile, HttpError, Method, NoProgress, RequestBody, Response,
     RetryPolicy,
 };
 use crate::oci::client::{OciClient, OciRequest, apply_auth, repository_url};
 use crate::oci::error::OciError;
-use crate::secret::RedactedUrl;
 
 /// The size limit for a provider or module package.
 const MAX_BLOB_SIZE: u64 = 8 << 30;
@@ -27,7 +28,7 @@ const MAX_REDIRECTS: usize = 10;
 
 impl OciClient {
     /// Downloads a blob of at most `size` bytes into memory, and verifies its digest.
-    pub(crate) async fn pull_bytes(
+    pub async fn pull_bytes(
         &self,
         repository: &OciRepository,
         digest: Sha256Digest,
@@ -47,7 +48,7 @@ impl OciClient {
     }
 
     /// Downloads a blob to `target`, and verifies its size and digest.
-    pub(crate) async fn pull_file(
+    pub async fn pull_file(
         &self,
         repository: &OciRepository,
         (digest, size): (Sha256Digest, u64),
@@ -99,7 +100,7 @@ impl OciClient {
         Ok(self.http.download(&request, target, &NoProgress).await?)
     }
 
-    pub(crate) async fn has_blob(
+    pub async fn has_blob(
         &self,
         repository: &OciRepository,
         digest: Sha256Digest,
@@ -116,7 +117,7 @@ impl OciClient {
     }
 
     /// Uploads a blob from memory.
-    pub(crate) async fn push_bytes(
+    pub async fn push_bytes(
         &self,
         repository: &OciRepository,
         bytes: impl Into<Bytes>,
@@ -126,7 +127,7 @@ impl OciClient {
     }
 
     /// Uploads a file with this digest and size, unless the repository has it.
-    pub(crate) async fn push_file(
+    pub async fn push_file(
         &self,
         repository: &OciRepository,
         file: &TempFile,

@@ -9,19 +9,20 @@ use serde::Deserialize;
 use tokio::sync::Mutex;
 use url::Url;
 
-use crate::address::OciRepository;
-use crate::diagnostic::ExitCode;
-use crate::hash::Sha256Digest;
+use provender_foundation::address::OciRepository;
+use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::json;
+use provender_foundation::secret::{RedactedUrl, Secret};
+
 use crate::http::{
     Client, DocumentRequest, Method, PostRequest, RequestBody, Response, RetryPolicy, SpecifiedBy,
     allow_host_hint, is_same_origin, set_userinfo,
 };
-use crate::json;
 use crate::oci::challenge::Challenge;
 use crate::oci::credentials::{OciCredential, OciCredentialStore};
 use crate::oci::error::OciError;
 use crate::oci::manifest::{ArtifactType, MAX_MANIFEST_BYTES, OciManifest};
-use crate::secret::{RedactedUrl, Secret};
 
 /// The size limit for one page of tags or repositories.
 const MAX_PAGE_SIZE: u64 = 8 << 20;
@@ -55,11 +56,11 @@ pub(super) enum Authorization {
 
 /// A manifest as the registry sends it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct PulledManifest {
-    pub(crate) digest: Sha256Digest,
+pub struct PulledManifest {
+    pub digest: Sha256Digest,
     pub(crate) size: u64,
     /// `None` for images of other kinds.
-    pub(crate) manifest: Option<OciManifest>,
+    pub manifest: Option<OciManifest>,
     /// Whether parsing failed. Other programs may still accept the manifest.
     pub(crate) is_invalid: bool,
 }
@@ -77,18 +78,14 @@ pub(super) struct OciRequest<'a> {
 }
 
 impl OciClient {
-    pub(crate) fn new(
-        http: Client,
-        retry: RetryPolicy,
-        credentials: Arc<OciCredentialStore>,
-    ) -> Self {
+    pub fn new(http: Client, retry: RetryPolicy, credentials: Arc<OciCredentialStore>) -> Self {
         Self { http, retry, credentials, auth_cache: Arc::default() }
     }
 
     /// A client for repositories that `specified_by` chose. It shares cached authorizations only if
     /// `specified_by` is unchanged.
     #[must_use]
-    pub(crate) fn specified_by(&self, specified_by: SpecifiedBy) -> Self {
+    pub fn specified_by(&self, specified_by: SpecifiedBy) -> Self {
         let auth_cache = if specified_by == self.http.specified_by() {
             Arc::clone(&self.auth_cache)
         } else {
@@ -98,7 +95,7 @@ impl OciClient {
     }
 
     /// The tags of a repository; `None` if it does not exist.
-    pub(crate) async fn list_tags(
+    pub async fn list_tags(
         &self,
         repository: &OciRepository,
     ) -> Result<Option<Vec<String>>, OciError> {
@@ -128,7 +125,7 @@ impl OciClient {
 
     /// The manifest with this digest; `None` if it does not exist. Fails if the content has another
     /// digest.
-    pub(crate) async fn pull_manifest_by_digest(
+    pub async fn pull_manifest_by_digest(
         &self,
         repository: &OciRepository,
         digest: Sha256Digest,
@@ -146,7 +143,7 @@ impl OciClient {
 
     /// The manifest with this tag or digest; `None` if it does not exist. The digest is not
     /// verified.
-    pub(crate) async fn pull_manifest(
+    pub async fn pull_manifest(
         &self,
         repository: &OciRepository,
         reference: &str,
@@ -182,7 +179,7 @@ impl OciClient {
 
     /// Stores a manifest, under a tag if there is one. The blobs and manifests that it refers to
     /// must exist already.
-    pub(crate) async fn push_manifest(
+    pub async fn push_manifest(
         &self,
         repository: &OciRepository,
         tag: Option<&str>,
@@ -228,7 +225,7 @@ impl OciClient {
     }
 
     /// Deletes a manifest with all its tags. A missing manifest is not an error.
-    pub(crate) async fn delete_manifest(
+    pub async fn delete_manifest(
         &self,
         repository: &OciRepository,
         digest: Sha256Digest,

@@ -3,15 +3,16 @@
 use serde::Deserialize;
 use url::Url;
 
-use crate::address::{OciNameError, OciRepository};
-use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode, hint};
+use provender_foundation::address::{OciNameError, OciRepository};
+use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ExitCode, hint};
+use provender_foundation::json;
+use provender_foundation::secret::RedactedUrl;
+
 use crate::http::{HttpError, Response};
-use crate::json;
-use crate::secret::RedactedUrl;
 
 /// Why a request to an OCI registry failed.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum OciError {
+pub enum OciError {
     #[error(transparent)]
     Http(#[from] HttpError),
     /// The registry requires a login, or does not accept the one that was sent.
@@ -89,7 +90,7 @@ impl From<OciNameError> for OciError {
 }
 
 fn sanitize(text: &str) -> String {
-    crate::secret::excerpt(text, 200).replace(char::is_control, "")
+    provender_foundation::secret::excerpt(text, 200).replace(char::is_control, "")
 }
 
 impl Classify for OciError {

@@ -16,10 +16,10 @@ use base64::engine::general_purpose::STANDARD;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 
-use crate::address::Platform;
-use crate::hash::Sha256Digest;
-use crate::json;
-use crate::json::JsonError;
+use provender_foundation::address::Platform;
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::json;
+use provender_foundation::json::JsonError;
 
 /// The media type of packages.
 const ZIP_MEDIA_TYPE: &str = "archive/zip";
@@ -27,7 +27,7 @@ const ZIP_MEDIA_TYPE: &str = "archive/zip";
 const FILE_MEDIA_TYPE: &str = "application/vnd.provender.file";
 const EMPTY_MEDIA_TYPE: &str = "application/vnd.oci.empty.v1+json";
 /// The content of the configuration that each image manifest has to have.
-pub(crate) const EMPTY_CONFIG: &[u8] = b"{}";
+pub const EMPTY_CONFIG: &[u8] = b"{}";
 
 /// The file name of a layer, for programs that download it.
 const TITLE_ANNOTATION: &str = "org.opencontainers.image.title";
@@ -42,7 +42,7 @@ pub(crate) const MAX_MANIFEST_BYTES: u64 = 4 << 20;
 
 /// The `artifactType` of a manifest: one of OpenTofu's three, or that of a mirror's own files.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ArtifactType {
+pub enum ArtifactType {
     /// An index of a version's packages.
     Provider,
     /// The package for one platform.
@@ -82,49 +82,49 @@ impl ArtifactType {
 /// A reference from a manifest to a layer or to another manifest, by digest and size in bytes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "RawDescriptor", into = "RawDescriptor")]
-pub(crate) struct Descriptor {
+pub struct Descriptor {
     pub(crate) media_type: String,
-    pub(crate) digest: Sha256Digest,
-    pub(crate) size: u64,
+    pub digest: Sha256Digest,
+    pub size: u64,
     /// Kept as text, because other programs may add entries with types that we do not know.
     artifact_type: Option<String>,
-    pub(crate) platform: Option<Platform>,
+    pub platform: Option<Platform>,
     annotations: BTreeMap<String, String>,
     data: Option<Vec<u8>>,
 }
 
 /// An index or an image manifest.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct OciManifest {
-    pub(crate) artifact_type: ArtifactType,
+pub struct OciManifest {
+    pub artifact_type: ArtifactType,
     /// The `manifests` of an index, or the `layers` of an image manifest.
-    pub(crate) content: Vec<Descriptor>,
+    pub content: Vec<Descriptor>,
     /// The tag that this manifest was made for. Deleting a manifest deletes all its tags, so two
     /// tags with the same content need different manifests.
-    pub(crate) tag: Option<String>,
+    pub tag: Option<String>,
 }
 
 impl Descriptor {
     /// A package with this digest.
-    pub(crate) fn package(digest: Sha256Digest, size: u64) -> Self {
+    pub fn package(digest: Sha256Digest, size: u64) -> Self {
         Self::new(ZIP_MEDIA_TYPE, digest, size)
     }
 
     /// A file of a mirror.
-    pub(crate) fn file(name: &str, digest: Sha256Digest, size: u64) -> Self {
+    pub fn file(name: &str, digest: Sha256Digest, size: u64) -> Self {
         let annotations = [(TITLE_ANNOTATION.to_owned(), name.to_owned())].into();
         Self { annotations, ..Self::new(FILE_MEDIA_TYPE, digest, size) }
     }
 
     /// Embeds the content, if it is small, so that readers need no further request.
     #[must_use]
-    pub(crate) fn with_data(self, bytes: &[u8]) -> Self {
+    pub fn with_data(self, bytes: &[u8]) -> Self {
         let data = (bytes.len() <= MAX_EMBEDDED_BYTES).then(|| bytes.to_owned());
         Self { data, ..self }
     }
 
     /// A version's package for one platform, in an index.
-    pub(crate) fn target((digest, size): (Sha256Digest, u64), platform: Platform) -> Self {
+    pub fn target((digest, size): (Sha256Digest, u64), platform: Platform) -> Self {
         let kind = ArtifactType::Target;
         Self {
             artifact_type: Some(kind.name().to_owned()),
@@ -150,12 +150,12 @@ impl Descriptor {
     }
 
     /// Whether an entry of an index is a package that OpenTofu sees.
-    pub(crate) fn is_target(&self) -> bool {
+    pub fn is_target(&self) -> bool {
         self.artifact_type.as_deref() == Some(ArtifactType::Target.name())
     }
 
     /// The name of a mirror's file.
-    pub(crate) fn name(&self) -> Option<&str> {
+    pub fn name(&self) -> Option<&str> {
         if self.media_type != FILE_MEDIA_TYPE {
             return None;
         }
@@ -164,7 +164,7 @@ impl Descriptor {
     }
 
     /// The embedded content.
-    pub(crate) fn data(&self) -> Option<&[u8]> {
+    pub fn data(&self) -> Option<&[u8]> {
         self.data.as_deref()
     }
 }
@@ -290,7 +290,7 @@ impl OciManifest {
     }
 
     /// Compact JSON with sorted keys, so that equal manifests have equal digests.
-    pub(crate) fn render(&self) -> Vec<u8> {
+    pub fn render(&self) -> Vec<u8> {
         let mut raw = RawManifest {
             schema_version: 2,
             media_type: self.artifact_type.media_type().to_owned(),
@@ -313,7 +313,7 @@ impl OciManifest {
     }
 
     /// The only package; `None` if OpenTofu refuses the manifest.
-    pub(crate) fn package(&self) -> Option<&Descriptor> {
+    pub fn package(&self) -> Option<&Descriptor> {
         let mut packages = self.content.iter().filter(|layer| layer.is_package());
         let package = packages.next()?;
         packages.next().is_none().then_some(package)

@@ -3,8 +3,8 @@
 use std::fmt;
 use std::str::FromStr;
 
-use crate::address::{OciNameError, OciRepository, RepositoryTemplate};
-use crate::secret::redact_url;
+use provender_foundation::address::{OciNameError, OciRepository, RepositoryTemplate};
+use provender_foundation::secret::redact_url;
 
 const SCHEME: &str = "oci://";
 /// The last part of the name of the repository with all catalogs.
@@ -13,7 +13,7 @@ const CATALOGS: &str = "provender";
 /// The repositories of a mirror. Providers are in `PREFIX/HOSTNAME/NAMESPACE/TYPE`, unless the URL
 /// is a template such as `oci://registry.example/corp/${namespace}/${type}/${hostname}`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct OciMirrorLocation {
+pub struct OciMirrorLocation {
     /// As the user wrote it.
     text: String,
     catalogs: OciRepository,
@@ -22,16 +22,16 @@ pub(crate) struct OciMirrorLocation {
 
 impl OciMirrorLocation {
     /// The template for `oci_mirror` blocks.
-    pub(crate) fn template(&self) -> &RepositoryTemplate {
+    pub fn template(&self) -> &RepositoryTemplate {
         &self.template
     }
 
-    pub(crate) fn catalogs(&self) -> &OciRepository {
+    pub fn catalogs(&self) -> &OciRepository {
         &self.catalogs
     }
 
     /// The repository `PREFIX/NAME`. Fails if registries do not allow that name.
-    pub(crate) fn repository(&self, name: &str) -> Result<OciRepository, OciNameError> {
+    pub fn repository(&self, name: &str) -> Result<OciRepository, OciNameError> {
         let prefix = self.catalogs.name().strip_suffix(CATALOGS).unwrap_or_default();
         self.catalogs.with_name(&format!("{prefix}{name}"))
     }

@@ -20,8 +20,8 @@ mod error;
 mod manifest;
 mod mirror_location;
 
-pub(crate) use client::{OciClient, PulledManifest};
-pub(crate) use credentials::OciCredentialStore;
-pub(crate) use error::OciError;
-pub(crate) use manifest::{ArtifactType, Descriptor, EMPTY_CONFIG, OciManifest};
-pub(crate) use mirror_location::OciMirrorLocation;
+pub use client::{OciClient, PulledManifest};
+pub use credentials::OciCredentialStore;
+pub use error::OciError;
+pub use manifest::{ArtifactType, Descriptor, EMPTY_CONFIG, OciManifest};
+pub use mirror_location::OciMirrorLocation;

@@ -7,17 +7,18 @@ use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use url::Url;
 
-use crate::address::Hostname;
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt, Scope, hint};
+use provender_foundation::json::JsonError;
+use provender_foundation::secret::{RedactedUrl, sanitize_server_text};
+
 use crate::credentials::Credentials;
-use crate::diagnostic::{Diagnostic, ExitCode, ResultExt, Scope, hint};
 use crate::http::{
     Client, DocumentRequest, Response, RetryPolicy, SpecifiedBy, allow_host_hint, host_and_port,
     is_same_origin,
 };
-use crate::json::JsonError;
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
 use crate::registry::providers::{protocol_violation, token_hint};
-use crate::secret::{RedactedUrl, sanitize_server_text};
 
 /// Calls registries of one kind.
 #[derive(Debug)]

@@ -16,19 +16,20 @@ mod providers;
 mod published_at;
 mod specified_module;
 
-pub(crate) use discovery::Grant;
 pub use discovery::{
-    DiscoveryClient, LoginService, LoginServiceError, ServiceId, ServiceUrlError, Services,
+    DiscoveryClient, Grant, LoginService, LoginServiceError, ServiceId, ServiceUrlError, Services,
 };
-pub use modules::{AvailableModuleVersions, ModuleDownloadResponse, ModuleRegistryClient};
-pub(crate) use modules::{DirectArchive, ModuleLocation};
-pub use network_mirror::{ArchiveEntry, MirrorIndex, NetworkMirrorClient, VersionDocument};
-pub(crate) use network_mirror::{mirror_host, require_mirror_success};
-pub(crate) use providers::{
-    AvailableVersion, GpgPublicKey, ListedPlatform, ListedVersion, RegistryPackageMeta,
-    ReportedPackage, SigningKeys, VersionsResponse, is_supported_protocol,
+pub use modules::{
+    AvailableModuleVersions, DirectArchive, ModuleDownloadResponse, ModuleLocation,
+    ModuleRegistryClient,
+};
+pub use network_mirror::{
+    ArchiveEntry, MirrorIndex, NetworkMirrorClient, VersionDocument, mirror_host,
+    require_mirror_success,
 };
 pub use providers::{
-    AvailableVersions, PackageResponse, ProviderRegistryClient, ProviderRegistryError,
+    AvailableVersion, AvailableVersions, GpgPublicKey, ListedPlatform, ListedVersion,
+    PackageResponse, ProviderRegistryClient, ProviderRegistryError, RegistryPackageMeta,
+    ReportedPackage, SigningKeys, VersionsResponse, is_supported_protocol,
 };
-pub(crate) use specified_module::SpecifiedModule;
+pub use specified_module::SpecifiedModule;

@@ -5,9 +5,10 @@
 use jiff::Timestamp;
 use serde::Deserialize;
 
-use crate::address::{Hostname, Tool};
-use crate::diagnostic::Diagnostic;
-use crate::json;
+use provender_foundation::address::{Hostname, Tool};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::json;
+
 use crate::registry::api_client::{ApiClient, ApiRequest};
 
 /// The response contains texts from the documentation of the release.

@@ -4,21 +4,22 @@
 //! is the lowest layer that returns one; `git`, `module` and `mirror` use it for all remote
 //! sources.
 
-use crate::address::RemoteModule;
+use provender_foundation::address::RemoteModule;
+
 use crate::http::SpecifiedBy;
 
 /// A module source and who chose it: the user or a third party. That decides which credentials and
 /// networks a download may use (promise 6).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SpecifiedModule {
-    pub(crate) module: RemoteModule,
-    pub(crate) specified_by: SpecifiedBy,
+    pub module: RemoteModule,
+    pub specified_by: SpecifiedBy,
 }
 
 impl SpecifiedModule {
     /// The source of the whole package, without the subdirectory.
     #[must_use]
-    pub(crate) fn without_subdir(&self) -> Self {
+    pub fn without_subdir(&self) -> Self {
         Self { module: self.module.with_subdir(""), specified_by: self.specified_by }
     }
 }

@@ -30,7 +30,6 @@ use crate::signature::work_limit::WorkLimit;
 
 /// Why a listed key cannot have made a signature although its id matches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum InvalidKeyReason {
     /// Has no user id (version 4) or direct signature (version 6) made by the key itself.
     #[error("has no valid self-signature")]

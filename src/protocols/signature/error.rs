@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::time::SystemTime;
 
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use provender_foundation::diagnostic::{Classification, Classify, ExitCode};
+
 use crate::signature::certificate::InvalidKeyReason;
 use crate::signature::parse_keys::KeyParseError;
 
 /// Why the signature of a SHA256SUMS document is refused. Key ids have 16 upper-case hex digits.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum SignatureError {
     #[error("the signature is empty")]
     Empty,

@@ -1,6 +1,6 @@
 //! How signatures made by expired keys are treated.
 
-use crate::address::Tool;
+use provender_foundation::address::Tool;
 
 /// How to treat packages signed by a key that has expired.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -17,7 +17,7 @@ pub enum ExpiredKeyPolicy {
 impl ExpiredKeyPolicy {
     /// The policy of `tool` (facts/providers 3.8). `is_enforced` is the value of
     /// `OPENTOFU_ENFORCE_GPG_EXPIRATION`.
-    pub(crate) fn for_tool(tool: Tool, is_enforced: bool) -> Self {
+    pub fn for_tool(tool: Tool, is_enforced: bool) -> Self {
         match tool {
             Tool::Terraform => Self::Accept,
             Tool::Tofu if is_enforced => Self::Reject,

@@ -15,8 +15,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use crate::address::ProviderAddr;
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use provender_foundation::address::ProviderAddr;
+use provender_foundation::diagnostic::{Classification, Classify, ExitCode};
 
 const HEADER: &str =
     "# Signing keys of providers: address, fingerprints, date when they were first seen.\n";
@@ -29,7 +29,7 @@ type FirstSeenByFingerprint = BTreeMap<String, String>;
 
 /// The keys that have signed packages of each provider, and the revoked keys.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct KnownSigners {
+pub struct KnownSigners {
     providers: BTreeMap<ProviderAddr, FirstSeenByFingerprint>,
     revoked: FirstSeenByFingerprint,
 }
@@ -86,19 +86,19 @@ impl KnownSigners {
     }
 
     /// The upper-case fingerprints of the keys that have signed a provider, even if revoked since.
-    pub(crate) fn fingerprints(&self, addr: &ProviderAddr) -> BTreeSet<String> {
+    pub fn fingerprints(&self, addr: &ProviderAddr) -> BTreeSet<String> {
         let keys = self.providers.get(addr);
         keys.into_iter().flat_map(FirstSeenByFingerprint::keys).cloned().collect()
     }
 
     /// The fingerprints of the revoked keys.
-    pub(crate) fn revoked(&self) -> impl Iterator<Item = &String> {
+    pub fn revoked(&self) -> impl Iterator<Item = &String> {
         self.revoked.keys()
     }
 
     /// The entries for one provider, and all revoked keys.
     #[must_use]
-    pub(crate) fn for_provider(&self, addr: &ProviderAddr) -> Self {
+    pub fn for_provider(&self, addr: &ProviderAddr) -> Self {
         let keys = self.providers.get(addr).cloned();
         let providers = keys.into_iter().map(|keys| (addr.clone(), keys)).collect();
         Self { providers, revoked: self.revoked.clone() }
@@ -106,7 +106,7 @@ impl KnownSigners {
 
     /// Adds keys that have signed packages of a provider. Keys without a full fingerprint are
     /// skipped.
-    pub(crate) fn add(
+    pub fn add(
         &mut self,
         addr: &ProviderAddr,
         keys: impl IntoIterator<Item = String>,
@@ -118,18 +118,18 @@ impl KnownSigners {
         }
     }
 
-    pub(crate) fn remove(&mut self, addr: &ProviderAddr) {
+    pub fn remove(&mut self, addr: &ProviderAddr) {
         self.providers.remove(addr);
     }
 
     /// Removes the providers that are also in another list.
-    pub(crate) fn remove_providers_in(&mut self, other: &Self) {
+    pub fn remove_providers_in(&mut self, other: &Self) {
         self.providers.retain(|addr, _| !other.providers.contains_key(addr));
     }
 
     /// Marks fingerprints as revoked on the day `since`. A key that is already revoked keeps its
     /// day.
-    pub(crate) fn revoke(&mut self, keys: impl IntoIterator<Item = String>, since: &str) {
+    pub fn revoke(&mut self, keys: impl IntoIterator<Item = String>, since: &str) {
         for key in keys {
             self.revoked.entry(key).or_insert_with(|| since.to_owned());
         }

@@ -2,9 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use crate::fs;
-use crate::fs::{FileLock, RootedPath};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::fs;
+use provender_foundation::fs::{FileLock, RootedPath};
+
 use crate::signature::known_signers::KnownSigners;
 
 /// A line has about 100 bytes.
@@ -15,16 +16,16 @@ const LOCK_FILE_NAME: &str = "signing-keys.lock";
 
 /// The files that list the signers of providers.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct SignerFiles {
+pub struct SignerFiles {
     /// This machine's list.
-    pub(crate) remembered: Option<KnownSignersFile>,
+    pub remembered: Option<KnownSignersFile>,
     /// The user's list (`--keys`).
-    pub(crate) named: Option<KnownSignersFile>,
+    pub named: Option<KnownSignersFile>,
 }
 
 impl SignerFiles {
     /// The remembered and the named signers. Fails if a file cannot be read.
-    pub(crate) fn read(&self) -> Result<(KnownSigners, KnownSigners), Diagnostic> {
+    pub fn read(&self) -> Result<(KnownSigners, KnownSigners), Diagnostic> {
         let read = |file: &Option<KnownSignersFile>| match file {
             Some(file) => file.read(),
             None => Ok(KnownSigners::default()),
@@ -36,27 +37,27 @@ impl SignerFiles {
 
 /// The path of a list of known signing keys. The file need not exist.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct KnownSignersFile {
+pub struct KnownSignersFile {
     path: PathBuf,
 }
 
 impl KnownSignersFile {
     /// A file specified by the user.
-    pub(crate) fn new(path: impl Into<PathBuf>) -> Self {
+    pub fn new(path: impl Into<PathBuf>) -> Self {
         Self { path: path.into() }
     }
 
     /// The list of this machine, in the program's data directory.
-    pub(crate) fn in_dir(dir: &Path) -> Self {
+    pub fn in_dir(dir: &Path) -> Self {
         Self::new(dir.join("signing-keys.txt"))
     }
 
-    pub(crate) fn path(&self) -> &Path {
+    pub fn path(&self) -> &Path {
         &self.path
     }
 
     /// Reads the list, which must exist. Blocks.
-    pub(crate) fn read_existing(&self) -> Result<KnownSigners, Diagnostic> {
+    pub fn read_existing(&self) -> Result<KnownSigners, Diagnostic> {
         let bytes = fs::read_capped(&self.path, MAX_FILE_BYTES)?;
         let known = KnownSigners::parse(&String::from_utf8_lossy(&bytes));
         known.map_err(|error| {
@@ -72,7 +73,7 @@ impl KnownSignersFile {
     /// Reads the list; empty if the file does not exist. Blocks.
     ///
     /// An unreadable file is an error, since otherwise any key would be trusted.
-    pub(crate) fn read(&self) -> Result<KnownSigners, Diagnostic> {
+    pub fn read(&self) -> Result<KnownSigners, Diagnostic> {
         if !self.path.exists() {
             return Ok(KnownSigners::default());
         }
@@ -80,7 +81,7 @@ impl KnownSignersFile {
     }
 
     /// Adds missing keys to the list; `None` if another process holds the lock. Blocks.
-    pub(crate) fn try_add(&self, new: &KnownSigners) -> Result<Option<()>, Diagnostic> {
+    pub fn try_add(&self, new: &KnownSigners) -> Result<Option<()>, Diagnostic> {
         let path = RootedPath::from_file(&self.path);
         let dir = path.unchecked().parent().filter(|dir| !dir.as_os_str().is_empty());
         if let Some(dir) = dir.filter(|dir| dir.is_dir()) {
@@ -116,8 +117,9 @@ impl KnownSignersFile {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::address::ProviderAddr;
+
     use super::*;
-    use crate::address::ProviderAddr;
 
     #[test]
     fn keys_of_several_runs_are_merged() {

@@ -50,13 +50,13 @@ pub struct Signer {
     pub key_id: String,
     /// The fingerprint of the primary key in upper-case hex digits. Records identify keys by it,
     /// since ids can be forged.
-    pub(crate) fingerprint: String,
+    pub fingerprint: String,
     /// Set if the key is outside its validity period, which is accepted and reported.
     pub expired: Option<KeyExpiry>,
     /// When the document was signed, according to the signature. The signer can write any date.
-    pub(crate) signed_at: SystemTime,
+    pub signed_at: SystemTime,
     /// When the key expires, if ever. Used later to check a cached verification.
-    pub(crate) expires_at: Option<SystemTime>,
+    pub expires_at: Option<SystemTime>,
 }
 
 /// How a signing key is outside its validity period.
@@ -117,7 +117,7 @@ pub fn verify_detached(
 }
 
 /// The fingerprints of the revoked primary keys among `keys`, in upper-case hex digits.
-pub(crate) fn revoked_keys(keys: &[SigningKey]) -> BTreeSet<String> {
+pub fn revoked_keys(keys: &[SigningKey]) -> BTreeSet<String> {
     let now = SystemTime::now();
     readable_certificates(keys)
         .filter(|(certificate, work_limit)| certificate.is_revoked(now, work_limit))

@@ -59,7 +59,6 @@ const PARSED_TAGS: [Tag; 7] = [
 
 /// Why a listed key cannot be read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum KeyParseError {
     #[error("it has no armored block")]
     NoArmor,

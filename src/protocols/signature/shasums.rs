@@ -17,9 +17,9 @@
 use std::collections::BTreeMap;
 use std::str;
 
-use crate::address::PackageId;
-use crate::diagnostic::{Classification, Classify, ExitCode};
-use crate::hash::{PackageHash, Sha256Digest};
+use provender_foundation::address::PackageId;
+use provender_foundation::diagnostic::{Classification, Classify, ExitCode};
+use provender_foundation::hash::{PackageHash, Sha256Digest};
 
 const MAX_LINE_LEN: usize = 64 * 1024;
 
@@ -82,7 +82,7 @@ impl FilenamePolicy {
 impl Shasums {
     /// The maximum size of a document or its signature in bytes. A version has at most a few dozen
     /// packages, and a line takes about 130 bytes.
-    pub(crate) const MAX_BYTES: u64 = 256 << 10;
+    pub const MAX_BYTES: u64 = 256 << 10;
 
     /// Reads a document. This never fails: an invalid line is only reported when it is needed.
     ///
@@ -125,7 +125,7 @@ impl Shasums {
 
     /// The digest of the package that its source calls `filename`. Fails if `policy` refuses the
     /// name, or if the document has no valid digest for it.
-    pub(crate) fn digest_for(
+    pub fn digest_for(
         &self,
         id: &PackageId,
         filename: &str,
@@ -137,7 +137,7 @@ impl Shasums {
 
     /// The digest of the file with the canonical name, or else of the first whose name matches the
     /// package.
-    pub(crate) fn find_package_digest(&self, id: &PackageId) -> Option<Sha256Digest> {
+    pub fn find_package_digest(&self, id: &PackageId) -> Option<Sha256Digest> {
         let is_match =
             |name: &[u8]| str::from_utf8(name).is_ok_and(|name| id.matches_filename(name));
         let lines = self.files.iter().filter(|(name, _)| is_match(name)).map(|(_, line)| line);
@@ -163,7 +163,7 @@ impl Shasums {
     }
 
     /// The digests of all files by name, as returned by [`Self::file_digest`].
-    pub(crate) fn digests(&self) -> BTreeMap<&[u8], Sha256Digest> {
+    pub fn digests(&self) -> BTreeMap<&[u8], Sha256Digest> {
         let files = self.files.iter();
         files.filter_map(|(name, line)| Some((&**name, *line.digest.as_ref().ok()?))).collect()
     }
@@ -254,7 +254,10 @@ mod tests {
     #[test]
     fn old_release_does_not_pass_as_a_new_version() {
         let package = |version: &str| PackageId {
-            addr: crate::address::ProviderAddr::parse_canonical("example.com/acme/net").unwrap(),
+            addr: provender_foundation::address::ProviderAddr::parse_canonical(
+                "example.com/acme/net",
+            )
+            .unwrap(),
             version: version.parse().unwrap(),
             platform: "linux_amd64".parse().unwrap(),
         };

@@ -6,7 +6,8 @@ use std::time::SystemTime;
 
 use parking_lot::{Mutex, MutexGuard};
 
-use crate::address::{Hostname, Tool};
+use provender_foundation::address::{Hostname, Tool};
+
 use crate::signature::error::SignatureError;
 use crate::signature::openpgp::{Signer, verify_detached};
 use crate::signature::verdict::{SigningKey, Verdict};
@@ -33,7 +34,7 @@ pub enum GpgEnforcement {
 impl GpgEnforcement {
     /// Whether this setting changes anything for providers of this host. Others need a signature
     /// anyway.
-    pub(crate) fn applies_to(self, host: &Hostname) -> bool {
+    pub fn applies_to(self, host: &Hostname) -> bool {
         self == Self::Strict && host.for_comparison() == Tool::Tofu.default_host()
     }
 }
@@ -41,7 +42,7 @@ impl GpgEnforcement {
 impl SigningPolicy {
     /// The policy of a tool for a provider's host. OpenTofu makes an exception for its own registry
     /// (facts/providers 3.9).
-    pub(crate) fn for_host(tool: Tool, host: &Hostname, enforcement: GpgEnforcement) -> Self {
+    pub fn for_host(tool: Tool, host: &Hostname, enforcement: GpgEnforcement) -> Self {
         match (tool, enforcement) {
             (Tool::Tofu, GpgEnforcement::Lenient)
                 if host.for_comparison() == Tool::Tofu.default_host() =>
@@ -61,19 +62,16 @@ impl SigningPolicy {
 pub struct RevokedKeys(Arc<Mutex<BTreeSet<String>>>);
 
 impl RevokedKeys {
-    pub(crate) fn extend(&self, fingerprints: impl IntoIterator<Item = String>) {
+    pub fn extend(&self, fingerprints: impl IntoIterator<Item = String>) {
         self.lock().extend(fingerprints);
     }
 
-    pub(crate) fn fingerprints(&self) -> BTreeSet<String> {
+    pub fn fingerprints(&self) -> BTreeSet<String> {
         self.lock().clone()
     }
 
     /// Refuses a document signed by a revoked key.
-    pub(crate) fn check(
-        &self,
-        checksums: VerifiedChecksums,
-    ) -> Result<VerifiedChecksums, SignatureError> {
+    pub fn check(&self, checksums: VerifiedChecksums) -> Result<VerifiedChecksums, SignatureError> {
         match checksums.signer() {
             Some(signer) if self.lock().contains(&signer.fingerprint) => {
                 Err(SignatureError::Revoked { key_id: signer.key_id.clone() })
@@ -120,17 +118,17 @@ impl VerifiedChecksums {
     }
 
     /// The document as received.
-    pub(crate) fn document(&self) -> &[u8] {
+    pub fn document(&self) -> &[u8] {
         &self.document
     }
 
     /// The signer; `None` if the registry lists no keys and the policy allows that.
-    pub(crate) fn signer(&self) -> Option<&Signer> {
+    pub fn signer(&self) -> Option<&Signer> {
         self.signer.as_ref()
     }
 
     /// The verdict for a package that this document lists.
-    pub(crate) fn verdict(&self) -> Verdict {
+    pub fn verdict(&self) -> Verdict {
         match &self.signer {
             Some(signer) => {
                 Verdict::Signed { key_id: signer.key_id.clone(), expired: signer.expired.is_some() }

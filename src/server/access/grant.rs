@@ -1,6 +1,6 @@
 //! The namespaces to which tokens may publish (promise 9).
 
-use crate::server::access::{Access, Token};
+use crate::access::{Access, Token};
 
 /// Parses what follows a token on its line: nothing, or `publish=NAMESPACE,…`.
 pub(super) fn parse_grant(text: &str) -> Option<Vec<String>> {
@@ -18,18 +18,18 @@ fn parse_namespace(name: &str) -> Option<String> {
 }
 
 impl Token {
-    pub(in crate::server) fn may_publish(&self, namespace: &str) -> bool {
+    pub(crate) fn may_publish(&self, namespace: &str) -> bool {
         self.namespaces.contains(&namespace.to_lowercase())
     }
 }
 
 impl Access {
-    pub(in crate::server) fn accepts_uploads(&self) -> bool {
+    pub(crate) fn accepts_uploads(&self) -> bool {
         self.tokens.iter().any(|token| !token.namespaces.is_empty())
     }
 
     /// Whether any token may publish to `namespace`.
-    pub(in crate::server) fn grants(&self, namespace: &str) -> bool {
+    pub(crate) fn grants(&self, namespace: &str) -> bool {
         self.tokens.iter().any(|token| token.may_publish(namespace))
     }
 }

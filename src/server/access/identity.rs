@@ -1,12 +1,13 @@
 //! [`Identity`]: who has sent a request.
 
-use crate::address::Hostname;
-use crate::secret::Secret;
-use crate::server::access::Token;
-use crate::server::sign_in::{Purpose, User};
+use provender_foundation::address::Hostname;
+use provender_foundation::secret::Secret;
+
+use crate::access::Token;
+use crate::sign_in::{Purpose, User};
 
 /// A client that has sent a valid token, or a token derived from a valid one.
-pub(in crate::server) enum Identity<'a> {
+pub(crate) enum Identity<'a> {
     /// A line of the token file.
     Token(&'a Token),
     User(User<'a>),
@@ -14,7 +15,7 @@ pub(in crate::server) enum Identity<'a> {
 
 impl Identity<'_> {
     /// Only a line of the token file can grant more than reading (promise 9).
-    pub(in crate::server) fn file_token(&self) -> Option<&Token> {
+    pub(crate) fn file_token(&self) -> Option<&Token> {
         match self {
             Self::Token(token) => Some(token),
             Self::User(_) => None,
@@ -22,7 +23,7 @@ impl Identity<'_> {
     }
 
     /// The token to send to the server itself.
-    pub(in crate::server) fn secret(&self) -> Secret {
+    pub(crate) fn secret(&self) -> Secret {
         match self {
             Self::Token(token) => token.secret().clone(),
             Self::User(user) => user.token(Purpose::Read),
@@ -31,7 +32,7 @@ impl Identity<'_> {
 
     /// The token that a client stores for the registry `host`. It grants access only to the
     /// packages of that registry.
-    pub(in crate::server) fn for_host(&self, host: &Hostname) -> Secret {
+    pub(crate) fn for_host(&self, host: &Hostname) -> Secret {
         match self {
             Self::Token(token) => token.for_host(host),
             Self::User(user) => user.token(Purpose::Registry(host)),

@@ -19,13 +19,14 @@ pub(super) use identity::Identity;
 pub(super) use signed_url::Signer;
 pub(crate) use token::{Token, parse_token_file};
 
-use crate::address::Hostname;
-use crate::server::access::signed_url::Signature;
-use crate::server::access_log::{record_token, record_user};
-use crate::server::error::RequestError;
-use crate::server::routes::Route;
-use crate::server::settings::is_public_registry;
-use crate::server::sign_in::{JwtError, Purpose, SignIn, User};
+use provender_foundation::address::Hostname;
+
+use crate::access::signed_url::Signature;
+use crate::access_log::{record_token, record_user};
+use crate::error::RequestError;
+use crate::routes::Route;
+use crate::settings::is_public_registry;
+use crate::sign_in::{JwtError, Purpose, SignIn, User};
 
 const EXPIRED_LOGIN: &str =
     "your login has expired; log in again, and download your settings again if they have tokens";

@@ -8,14 +8,15 @@ use ring::hmac;
 use sha2::{Digest as _, Sha256};
 use subtle::ConstantTimeEq as _;
 
-use crate::address::Hostname;
-use crate::secret::Secret;
-use crate::server::access::{Access, Token};
+use provender_foundation::address::Hostname;
+use provender_foundation::secret::Secret;
+
+use crate::access::{Access, Token};
 
 impl Token {
     /// Derives the token that a client stores for the registry `host`. The result does not reveal
     /// this token.
-    pub(in crate::server) fn for_host(&self, host: &Hostname) -> Secret {
+    pub(crate) fn for_host(&self, host: &Hostname) -> Secret {
         let key = hmac::Key::new(hmac::HMAC_SHA256, self.secret().expose().as_bytes());
         let tag = hmac::sign(&key, format!("packages of {}", host.for_comparison()).as_bytes());
 

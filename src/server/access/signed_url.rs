@@ -8,9 +8,10 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::hmac;
 
-use crate::mirror::MirrorPath;
-use crate::server::access::Identity;
-use crate::server::request::{decode_path, form_field};
+use provender_mirror::MirrorPath;
+
+use crate::access::Identity;
+use crate::request::{decode_path, form_field};
 
 /// The tools ask for a URL right before they download it.
 const LIFETIME_SECS: i64 = 15 * 60;
@@ -52,19 +53,19 @@ impl Signature {
 }
 
 /// Signs the URLs in the response to one request.
-pub(in crate::server) struct Signer<'a> {
+pub(crate) struct Signer<'a> {
     identity: &'a Identity<'a>,
     expires: i64,
 }
 
 impl<'a> Signer<'a> {
     /// `now` is in seconds since 1970.
-    pub(in crate::server) fn new(identity: &'a Identity<'a>, now: i64) -> Self {
+    pub(crate) fn new(identity: &'a Identity<'a>, now: i64) -> Self {
         Self { identity, expires: now + LIFETIME_SECS }
     }
 
     /// The query parameters that allow the download of `path`.
-    pub(in crate::server) fn query(&self, path: &MirrorPath) -> String {
+    pub(crate) fn query(&self, path: &MirrorPath) -> String {
         let sign = |key: &hmac::Key| {
             let tag = hmac::sign(key, message(path, self.expires).as_bytes());
             format!("expires={}&signature={}", self.expires, URL_SAFE_NO_PAD.encode(tag))
@@ -82,7 +83,7 @@ impl<'a> Signer<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::server::access::parse_token_file;
+    use crate::access::parse_token_file;
 
     #[test]
     fn signature_is_for_one_file_one_token_and_a_limited_time() {

@@ -7,9 +7,10 @@ use ring::hmac;
 use sha2::{Digest as _, Sha256};
 use subtle::ConstantTimeEq as _;
 
-use crate::secret::Secret;
-use crate::server::access::grant::parse_grant;
-use crate::server::request::header_text;
+use provender_foundation::secret::Secret;
+
+use crate::access::grant::parse_grant;
+use crate::request::header_text;
 
 /// Tokens must be long, because a signed URL lets an attacker guess its token offline.
 const MIN_TOKEN_LEN: usize = 16;
@@ -55,11 +56,11 @@ impl Token {
     }
 
     /// The name of the token in the access log.
-    pub(in crate::server) fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         &self.name
     }
 
-    pub(in crate::server) fn secret(&self) -> &Secret {
+    pub(crate) fn secret(&self) -> &Secret {
         &self.secret
     }
 

@@ -5,8 +5,8 @@ use std::fmt;
 
 use jiff::Timestamp;
 
-use crate::mirror::{Entry, Status};
-use crate::report::format_bytes;
+use provender_mirror::{Entry, Status};
+use provender_packages::report::format_bytes;
 
 /// Why an entry must stay.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -34,7 +34,7 @@ pub(super) struct Candidate {
 
 /// Why a package does not fit. Sizes are in bytes. Names no package, so any client may see it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(in crate::server) struct Shortage {
+pub(crate) struct Shortage {
     limit: u64,
     pub(super) needed: u64,
     protected: BTreeMap<Protection, u64>,
@@ -103,7 +103,7 @@ impl Protection {
 }
 
 impl Shortage {
-    pub(in crate::server) const REMEDY: &'static str =
+    pub(crate) const REMEDY: &'static str =
         "raise `--max-size`, or remove packages with `provender mirror prune`";
 }
 
@@ -130,10 +130,11 @@ impl fmt::Display for Shortage {
 
 #[cfg(test)]
 mod tests {
+    use provender_mirror::Contents;
+    use provender_mirror::catalog::Repository;
+
     use super::Protection::{Added, ChangedUpstream, Denied, InUse, UpstreamDown};
     use super::*;
-    use crate::mirror::Contents;
-    use crate::mirror::catalog::Repository;
 
     fn pulled(size: u64, second: i64) -> Candidate {
         Candidate { size, used: Some(Timestamp::from_second(second).unwrap()), protection: None }

@@ -7,13 +7,14 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use crate::diagnostic::Diagnostic;
-use crate::mirror::{Catalog, CatalogId, Entry, EntryId, PackageFile};
-use crate::report::format_bytes;
-use crate::server::capacity::decision::{Candidate, Protection, Shortage, select_evictions};
-use crate::server::capacity::{entry_size, read_catalogs};
-use crate::server::pull_through::confirm_offered;
-use crate::server::state::ServerState;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_mirror::{Catalog, CatalogId, Entry, EntryId, PackageFile};
+use provender_packages::report::format_bytes;
+
+use crate::capacity::decision::{Candidate, Protection, Shortage, select_evictions};
+use crate::capacity::{entry_size, read_catalogs};
+use crate::pull_through::confirm_offered;
+use crate::state::ServerState;
 
 /// All pulls wait while an upstream is asked about an entry.
 const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(30);

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use futures_util::{Stream, StreamExt as _};
 use parking_lot::Mutex;
 
-use crate::mirror::{CatalogId, EntryId};
+use provender_mirror::{CatalogId, EntryId};
 
 pub(super) type EntryKey = (CatalogId, EntryId);
 
@@ -16,7 +16,7 @@ pub(super) struct InUse(Arc<Mutex<HashMap<EntryKey, usize>>>);
 
 /// Marks an entry as in use until it is dropped. The default marks nothing.
 #[derive(Debug, Default)]
-pub(in crate::server) struct UseGuard(Option<(InUse, EntryKey)>);
+pub(crate) struct UseGuard(Option<(InUse, EntryKey)>);
 
 impl InUse {
     pub(super) fn insert(&self, key: EntryKey) -> UseGuard {
@@ -31,7 +31,7 @@ impl InUse {
 
 impl UseGuard {
     /// Keeps the guard for as long as the body of a response exists.
-    pub(in crate::server) fn attach<S: Stream>(self, body: S) -> impl Stream<Item = S::Item> {
+    pub(crate) fn attach<S: Stream>(self, body: S) -> impl Stream<Item = S::Item> {
         body.map(move |chunk| {
             let _held_until_the_end = &self;
             chunk

@@ -7,10 +7,11 @@ use std::time::{Duration, Instant};
 
 use tokio::sync::watch;
 
-use crate::diagnostic::{Diagnostic, ExitCode, with_causes};
-use crate::mirror::CatalogId;
-use crate::server::capacity::eviction::{Demand, make_room, review};
-use crate::server::state::ServerState;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_mirror::CatalogId;
+
+use crate::capacity::eviction::{Demand, make_room, review};
+use crate::state::ServerState;
 
 const MIN_PAUSE: Duration = Duration::from_secs(1);
 const MAX_PAUSE: Duration = Duration::from_secs(300);
@@ -18,7 +19,7 @@ const MAX_PAUSE: Duration = Duration::from_secs(300);
 const FULL_CHECK_INTERVAL: Duration = Duration::from_secs(24 * 3600);
 
 /// Runs until `stop` becomes true, and then leaves no eviction half done.
-pub(in crate::server) async fn maintain(state: Arc<ServerState>, mut stop: watch::Receiver<bool>) {
+pub(crate) async fn maintain(state: Arc<ServerState>, mut stop: watch::Receiver<bool>) {
     if state.pull_through.is_none() && !state.access.current().accepts_uploads() {
         return;
     }

@@ -26,10 +26,11 @@ pub(super) use decision::Shortage;
 pub(super) use maintenance::maintain;
 pub(super) use pull::Pull;
 
-use crate::diagnostic::{Diagnostic, with_causes};
-use crate::mirror::{Catalog, CatalogId, Entry, EntryId, MirrorPath};
-use crate::server::capacity::in_use::{EntryKey, InUse, UseGuard};
-use crate::server::state::ServerState;
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_mirror::{Catalog, CatalogId, Entry, EntryId, MirrorPath};
+
+use crate::capacity::in_use::{EntryKey, InUse, UseGuard};
+use crate::state::ServerState;
 
 /// How long a measured size is shown, unless this server changes the mirror.
 const REUSE_PERIOD: Duration = Duration::from_secs(10);

@@ -8,19 +8,20 @@ use axum::http::StatusCode;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::mirror::{CatalogId, EntryId, Mirror, MirrorPath, PackageFile, Quota};
-use crate::server::capacity::Shortage;
-use crate::server::capacity::eviction::{Demand, make_room};
-use crate::server::capacity::in_use::{EntryKey, UseGuard};
-use crate::server::error::RequestError;
-use crate::server::state::ServerState;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_mirror::{CatalogId, EntryId, Mirror, MirrorPath, PackageFile, Quota};
+
+use crate::capacity::Shortage;
+use crate::capacity::eviction::{Demand, make_room};
+use crate::capacity::in_use::{EntryKey, UseGuard};
+use crate::error::RequestError;
+use crate::state::ServerState;
 
 /// Clients choose what is pulled, so the number of remembered sizes needs a limit.
 const MAX_REFUSED: usize = 1000;
 
 /// A running pull of one entry. Its space stays reserved until it is dropped.
-pub(in crate::server) struct Pull {
+pub(crate) struct Pull {
     state: Arc<ServerState>,
     key: EntryKey,
     reserved: Mutex<Vec<MirrorPath>>,
@@ -30,7 +31,7 @@ pub(in crate::server) struct Pull {
 
 impl Pull {
     /// Starts a pull. Fails with 507 if the entry did not fit earlier, and still does not.
-    pub(in crate::server) async fn begin(
+    pub(crate) async fn begin(
         state: &Arc<ServerState>,
         catalog: CatalogId,
         entry: EntryId,
@@ -60,15 +61,12 @@ impl Pull {
     }
 
     /// The mirror to write to. It obeys the size limit, and marks new entries as pulled.
-    pub(in crate::server) fn mirror(self: &Arc<Self>) -> Mirror {
+    pub(crate) fn mirror(self: &Arc<Self>) -> Mirror {
         self.state.mirror.for_pull(Arc::<Self>::clone(self))
     }
 
     /// Ends the pull, whose error is `failure`. Fails with 507 if its package did not fit.
-    pub(in crate::server) async fn finish(
-        &self,
-        failure: Option<&Diagnostic>,
-    ) -> Result<(), RequestError> {
+    pub(crate) async fn finish(&self, failure: Option<&Diagnostic>) -> Result<(), RequestError> {
         let ServerState { capacity, mirror, .. } = &*self.state;
         let (catalog, entry) = &self.key;
         capacity.has_changed.store(true, Ordering::Relaxed);

@@ -6,9 +6,10 @@ use std::collections::HashMap;
 use futures_util::{StreamExt as _, stream};
 use parking_lot::Mutex;
 
-use crate::mirror::CatalogId;
-use crate::server::error::RequestError;
-use crate::server::state::ServerState;
+use provender_mirror::CatalogId;
+
+use crate::error::RequestError;
+use crate::state::ServerState;
 
 /// How many catalogs a page reads at once.
 pub(super) const MAX_CONCURRENT_READS: usize = 16;
@@ -16,7 +17,7 @@ pub(super) const MAX_CONCURRENT_READS: usize = 16;
 /// Caches the sources of repositories and archives. A catalog id is the digest of its source, so
 /// cached values never become stale.
 #[derive(Debug, Default)]
-pub(in crate::server) struct Directory {
+pub(crate) struct Directory {
     sources: Mutex<HashMap<CatalogId, String>>,
 }
 

@@ -7,15 +7,16 @@ use axum::response::Response;
 use futures_util::{StreamExt as _, stream};
 use maud::{Markup, html};
 
-use crate::mirror::{Catalog, Status};
-use crate::report::pluralize;
-use crate::server::error::RequestError;
-use crate::server::page::directory::{Kind, MAX_CONCURRENT_READS, Named};
-use crate::server::page::query::{parameter, query_link};
-use crate::server::page::widgets::{self, Pagination, Title};
-use crate::server::page::{layout, setup, status};
-use crate::server::settings::{BaseUrl, ClientSetup};
-use crate::server::state::ServerState;
+use provender_mirror::{Catalog, Status};
+use provender_packages::report::pluralize;
+
+use crate::error::RequestError;
+use crate::page::directory::{Kind, MAX_CONCURRENT_READS, Named};
+use crate::page::query::{parameter, query_link};
+use crate::page::widgets::{self, Pagination, Title};
+use crate::page::{layout, setup, status};
+use crate::settings::{BaseUrl, ClientSetup};
+use crate::state::ServerState;
 
 /// Renders the home page for the query parameters `q`, `kind` and `page`.
 pub(super) async fn render(

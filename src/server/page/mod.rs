@@ -32,11 +32,11 @@ pub(super) use directory::Directory;
 pub(super) use module::DocumentationCache;
 pub(super) use signed_out::signed_out;
 
-use crate::server::error::RequestError;
-use crate::server::request::{accepts_html, base_url};
-use crate::server::routes::PageRoute;
-use crate::server::settings::ClientSetup;
-use crate::server::state::ServerState;
+use crate::error::RequestError;
+use crate::request::{accepts_html, base_url};
+use crate::routes::PageRoute;
+use crate::settings::ClientSetup;
+use crate::state::ServerState;
 
 pub(super) async fn get(
     state: &Arc<ServerState>,

@@ -8,18 +8,19 @@ use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 
-use crate::address::Platform;
-use crate::mirror::catalog::{Archive, ModuleRelease, ProviderRelease};
-use crate::mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
-use crate::report::format_bytes;
-use crate::server::error::RequestError;
-use crate::server::page::directory::Kind;
-use crate::server::page::query::{parameter, query_link};
-use crate::server::page::widgets::{self, Pagination, Title};
-use crate::server::page::{layout, module, status, usage};
-use crate::server::policy::LivePolicy;
-use crate::server::state::ServerState;
-use crate::settings::{Rule, RuleAction, format_utc_minute};
+use provender_foundation::address::Platform;
+use provender_foundation::settings::{Rule, RuleAction, format_utc_minute};
+use provender_mirror::catalog::{Archive, ModuleRelease, ProviderRelease};
+use provender_mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
+use provender_packages::report::format_bytes;
+
+use crate::error::RequestError;
+use crate::page::directory::Kind;
+use crate::page::query::{parameter, query_link};
+use crate::page::widgets::{self, Pagination, Title};
+use crate::page::{layout, module, status, usage};
+use crate::policy::LivePolicy;
+use crate::state::ServerState;
 
 /// A catalog, and the entry that the request selects.
 struct PackagePage<'a> {

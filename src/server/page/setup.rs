@@ -6,13 +6,13 @@ use axum::http::request::Parts;
 use axum::response::Response;
 use maud::{Markup, html};
 
-use crate::server::error::RequestError;
-use crate::server::page::layout;
-use crate::server::page::query::parameter;
-use crate::server::page::widgets::{code_block, prose};
-use crate::server::request::base_url;
-use crate::server::settings::{CLI_CONFIG_PATH, ClientSettings, ClientSetup, SetupStep};
-use crate::server::state::ServerState;
+use crate::error::RequestError;
+use crate::page::layout;
+use crate::page::query::parameter;
+use crate::page::widgets::{code_block, prose};
+use crate::request::base_url;
+use crate::settings::{CLI_CONFIG_PATH, ClientSettings, ClientSetup, SetupStep};
+use crate::state::ServerState;
 
 /// Renders the setup page. It shows no token, although the downloaded files contain the client's.
 /// Rendering the files reads all catalogs, so they appear only with `show=files`.

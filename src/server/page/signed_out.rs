@@ -5,11 +5,11 @@ use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 use maud::html;
 
-use crate::server::page::layout;
-use crate::server::page::widgets::prose;
+use crate::page::layout;
+use crate::page::widgets::prose;
 
 /// Renders the page. `reason` is in lower case without a final period, and `link` starts a new login.
-pub(in crate::server) fn signed_out(
+pub(crate) fn signed_out(
     request: &Parts,
     status: StatusCode,
     reason: &str,

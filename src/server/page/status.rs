@@ -6,17 +6,18 @@ use std::sync::Arc;
 
 use maud::{Markup, html};
 
-use crate::address::Hostname;
-use crate::mirror::Catalog;
-use crate::report::format_bytes;
-use crate::server::attention::Notice;
-use crate::server::capacity::{Shortage, Usage};
-use crate::server::page::directory::Named;
-use crate::server::page::widgets::prose;
-use crate::server::pull_through::UpstreamState;
-use crate::server::reload::Reloadable;
-use crate::server::state::ServerState;
-use crate::settings::format_utc_minute;
+use provender_foundation::address::Hostname;
+use provender_foundation::settings::format_utc_minute;
+use provender_mirror::Catalog;
+use provender_packages::report::format_bytes;
+
+use crate::attention::Notice;
+use crate::capacity::{Shortage, Usage};
+use crate::page::directory::Named;
+use crate::page::widgets::prose;
+use crate::pull_through::UpstreamState;
+use crate::reload::Reloadable;
+use crate::state::ServerState;
 
 /// How many problems show before the rest is collapsed.
 const MAX_OPEN_PROBLEMS: usize = 3;

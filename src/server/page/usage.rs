@@ -1,9 +1,9 @@
 //! The HCL snippet that users copy into their configuration to use a package.
 
-use crate::address::escape_component;
-use crate::mirror::catalog::{KEPT_TAG_PREFIX, Repository};
-use crate::mirror::{Catalog, CatalogId, Contents, Entry};
-use crate::version::ModuleVersion;
+use provender_foundation::address::escape_component;
+use provender_foundation::version::ModuleVersion;
+use provender_mirror::catalog::{KEPT_TAG_PREFIX, Repository};
+use provender_mirror::{Catalog, CatalogId, Contents, Entry};
 
 /// HCL for `entry`. `tag` selects a tag of a repository.
 pub(super) fn block(catalog: &Catalog, entry: &Entry, tag: Option<&str>) -> String {

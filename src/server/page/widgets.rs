@@ -3,12 +3,13 @@
 use jiff::Timestamp;
 use maud::{Markup, html};
 
-use crate::mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
-use crate::report::{format_bytes, pluralize};
-use crate::server::page::directory::Kind;
-use crate::server::page::query::query_link;
-use crate::settings::format_utc_minute;
-use crate::signature::Verdict;
+use provender_foundation::settings::format_utc_minute;
+use provender_mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
+use provender_packages::report::{format_bytes, pluralize};
+use provender_protocols::signature::Verdict;
+
+use crate::page::directory::Kind;
+use crate::page::query::query_link;
 
 /// How many rows of a long list a page has.
 const PAGE_LEN: usize = 50;

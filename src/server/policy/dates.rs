@@ -11,11 +11,12 @@ use futures_util::{StreamExt as _, stream};
 use jiff::Timestamp;
 use tokio::time::{Instant, timeout_at};
 
-use crate::diagnostic::{Diagnostic, with_causes};
-use crate::mirror::policy::age_limit;
-use crate::mirror::{Catalog, CatalogId, EntryId, Status};
-use crate::server::error::RequestError;
-use crate::server::policy::LivePolicy;
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_mirror::policy::age_limit;
+use provender_mirror::{Catalog, CatalogId, EntryId, Status};
+
+use crate::error::RequestError;
+use crate::policy::LivePolicy;
 
 /// How many dates are cached. They take about 20 MiB.
 const MAX_DATES: usize = 50_000;
@@ -36,7 +37,7 @@ struct Series {
 impl LivePolicy {
     /// Requests the dates that decide which of the upstream `versions` are held back. Dates that
     /// are still unknown at `deadline` are left for the next call.
-    pub(in crate::server) async fn fetch_release_dates<F>(
+    pub(crate) async fn fetch_release_dates<F>(
         &self,
         catalog: &Catalog,
         versions: impl IntoIterator<Item = EntryId>,
@@ -58,13 +59,13 @@ impl LivePolicy {
     }
 
     /// The upstream versions of a catalog whose dates were requested.
-    pub(in crate::server) fn dated_versions(&self, catalog: &CatalogId) -> Vec<EntryId> {
+    pub(crate) fn dated_versions(&self, catalog: &CatalogId) -> Vec<EntryId> {
         let dates = self.0.dates.read();
         dates.keys().filter(|(id, _)| id == catalog).map(|(_, version)| version.clone()).collect()
     }
 
     /// Decides whether a version may be pulled. Fails if that depends on `date`, and `date` fails.
-    pub(in crate::server) async fn check_upstream(
+    pub(crate) async fn check_upstream(
         &self,
         catalog: &Catalog,
         id: &EntryId,

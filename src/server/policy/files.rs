@@ -3,11 +3,12 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::diagnostic::Diagnostic;
-use crate::mirror::trust::TrustPolicy;
-use crate::server::policy::rules::Rules;
-use crate::settings::{LoadedProjectFile, ProjectSettings};
-use crate::signature::{KnownSignersFile, SignerFiles};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::settings::{LoadedProjectFile, ProjectSettings};
+use provender_mirror::trust::TrustPolicy;
+use provender_protocols::signature::{KnownSignersFile, SignerFiles};
+
+use crate::policy::rules::Rules;
 
 /// Where the rules come from.
 #[derive(Debug)]

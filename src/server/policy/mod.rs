@@ -21,10 +21,11 @@ use tokio::task::JoinSet;
 pub(crate) use files::PolicyFiles;
 pub(super) use rules::Rules;
 
-use crate::diagnostic::Diagnostic;
-use crate::mirror::{Catalog, CatalogId, Entry, EntryId, Status};
-use crate::server::policy::rules::provider_release;
-use crate::server::reload::Reloadable;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Status};
+
+use crate::policy::rules::provider_release;
+use crate::reload::Reloadable;
 
 /// The current rules of a server. Clones share them.
 #[derive(Debug, Clone)]

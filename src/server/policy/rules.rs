@@ -2,17 +2,17 @@
 
 use jiff::Timestamp;
 
-use crate::mirror::catalog::ProviderRelease;
-use crate::mirror::policy::{age_limit, find_rule, is_old_enough};
-use crate::mirror::trust::TrustPolicy;
-use crate::mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
-use crate::settings::{ReleaseRules, RuleAction};
+use provender_foundation::settings::{ReleaseRules, RuleAction};
+use provender_mirror::catalog::ProviderRelease;
+use provender_mirror::policy::{age_limit, find_rule, is_old_enough};
+use provender_mirror::trust::TrustPolicy;
+use provender_mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
 
 /// A snapshot of the project file's rules and of the key lists.
 #[derive(Debug)]
-pub(in crate::server) struct Rules {
-    pub(in crate::server) releases: ReleaseRules,
-    pub(in crate::server) trust: TrustPolicy,
+pub(crate) struct Rules {
+    pub(crate) releases: ReleaseRules,
+    pub(crate) trust: TrustPolicy,
 }
 
 impl Rules {
@@ -78,8 +78,9 @@ pub(super) fn provider_release(entry: &Entry) -> Option<&ProviderRelease> {
 mod tests {
     use serde_json::{from_value, json};
 
+    use provender_foundation::settings::ProjectFile;
+
     use super::*;
-    use crate::settings::ProjectFile;
 
     const ADDR: &str = "example.test/acme/app/any";
 

@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 
-use crate::server::error::RequestError;
-use crate::server::pull_through::tasks::{SharedTasks, Wait};
+use crate::error::RequestError;
+use crate::pull_through::tasks::{SharedTasks, Wait};
 
 const MAX_ENTRIES: usize = 1000;
 const MAX_REQUESTS: usize = 64;

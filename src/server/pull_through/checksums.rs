@@ -6,20 +6,21 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::address::PackageId;
-use crate::hash::Sha256Digest;
-use crate::mirror::Catalog;
-use crate::mirror::catalog::Checksums;
-use crate::mirror::providers::find_package;
-use crate::registry::PackageResponse;
-use crate::server::error::RequestError;
-use crate::server::providers::package_response;
-use crate::server::pull_through::cache::ResponseCache;
-use crate::server::urls::Urls;
+use provender_foundation::address::PackageId;
+use provender_foundation::hash::Sha256Digest;
+use provender_mirror::Catalog;
+use provender_mirror::catalog::Checksums;
+use provender_mirror::providers::find_package;
+use provender_protocols::registry::PackageResponse;
+
+use crate::error::RequestError;
+use crate::providers::package_response;
+use crate::pull_through::cache::ResponseCache;
+use crate::urls::Urls;
 
 /// The checksums that recent responses have named.
 #[derive(Debug)]
-pub(in crate::server) struct IssuedChecksums(ResponseCache<(PackageId, Sha256Digest), Checksums>);
+pub(crate) struct IssuedChecksums(ResponseCache<(PackageId, Sha256Digest), Checksums>);
 
 impl IssuedChecksums {
     pub(super) fn new() -> Self {
@@ -28,7 +29,7 @@ impl IssuedChecksums {
     }
 
     /// Builds the registry response for a package, and caches the checksums that its URLs refer to.
-    pub(in crate::server) fn issue(
+    pub(crate) fn issue(
         &self,
         catalog: &Catalog,
         id: &PackageId,

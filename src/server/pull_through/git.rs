@@ -6,22 +6,23 @@ use std::time::Duration;
 
 use tokio::sync::watch;
 
-use crate::address::{Hostname, encode_pairs};
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::git::{GitSource, Refs, TAG_PREFIX};
-use crate::hash::CommitId;
-use crate::http::SpecifiedBy;
-use crate::mirror::catalog::{KEPT_TAG_PREFIX, Repository};
-use crate::mirror::git::{refresh_repository, stored_repository};
-use crate::mirror::{Catalog, CatalogId, EntryId, Status};
-use crate::server::capacity::Pull;
-use crate::server::error::RequestError;
-use crate::server::git::parse_repository;
-use crate::server::pull_through::health::RequestKind;
-use crate::server::pull_through::monitor::Monitor;
-use crate::server::pull_through::tasks::{SharedTasks, Wait, wait_for};
-use crate::server::pull_through::{PullThrough, upstream_error, upstream_timeout};
-use crate::server::state::ServerState;
+use provender_foundation::address::{Hostname, encode_pairs};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::hash::CommitId;
+use provender_mirror::catalog::{KEPT_TAG_PREFIX, Repository};
+use provender_mirror::git::{refresh_repository, stored_repository};
+use provender_mirror::{Catalog, CatalogId, EntryId, Status};
+use provender_protocols::git::{GitSource, Refs, TAG_PREFIX};
+use provender_protocols::http::SpecifiedBy;
+
+use crate::capacity::Pull;
+use crate::error::RequestError;
+use crate::git::parse_repository;
+use crate::pull_through::health::RequestKind;
+use crate::pull_through::monitor::Monitor;
+use crate::pull_through::tasks::{SharedTasks, Wait, wait_for};
+use crate::pull_through::{PullThrough, upstream_error, upstream_timeout};
+use crate::state::ServerState;
 
 const MAX_FETCHES: usize = 8;
 /// A request for refs that hangs must end, or the origin's return would go unnoticed.
@@ -50,7 +51,7 @@ impl GitUpstream {
 
 /// Prepares the mirror for a request of git for the repository `HOST/PATH`. Only the first request
 /// of a fetch has no `body`. Returns whether it was a miss.
-pub(in crate::server) async fn prepare(
+pub(crate) async fn prepare(
     state: &Arc<ServerState>,
     address: &str,
     body: Option<&[u8]>,

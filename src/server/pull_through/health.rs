@@ -9,12 +9,12 @@ use std::time::{Duration, Instant};
 use jiff::Timestamp;
 use parking_lot::Mutex;
 
-use crate::address::Hostname;
-use crate::mirror::{Catalog, CatalogId};
+use provender_foundation::address::Hostname;
+use provender_mirror::{Catalog, CatalogId};
 
 /// The result of the last request to an upstream.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::server) enum UpstreamState {
+pub(crate) enum UpstreamState {
     /// No request was sent yet.
     Unknown,
     Up,
@@ -42,7 +42,7 @@ pub(super) enum HostFailure {
 }
 
 #[derive(Debug, Default)]
-pub(in crate::server) struct Health {
+pub(crate) struct Health {
     /// The current outage of each upstream, or `None` if it is up. Only allowed hosts are recorded.
     hosts: Mutex<BTreeMap<Hostname, Option<Outage>>>,
     /// When each kind of request last failed. Only stored packages are recorded.
@@ -68,7 +68,7 @@ impl RequestKind {
 }
 
 impl Health {
-    pub(in crate::server) fn state(&self, host: &Hostname) -> UpstreamState {
+    pub(crate) fn state(&self, host: &Hostname) -> UpstreamState {
         match self.hosts.lock().get(host) {
             None => UpstreamState::Unknown,
             Some(None) => UpstreamState::Up,
@@ -76,7 +76,7 @@ impl Health {
         }
     }
 
-    pub(in crate::server) fn is_down(&self, host: &Hostname) -> bool {
+    pub(crate) fn is_down(&self, host: &Hostname) -> bool {
         matches!(self.state(host), UpstreamState::Down { .. })
     }
 
@@ -150,9 +150,10 @@ impl Health {
 
 #[cfg(test)]
 mod tests {
+    use provender_mirror::catalog::ProviderRelease;
+    use provender_mirror::{Contents, Entry};
+
     use super::*;
-    use crate::mirror::catalog::ProviderRelease;
-    use crate::mirror::{Contents, Entry};
 
     /// Only names that start with `stored` have an entry.
     fn catalog(name: &str) -> Catalog {

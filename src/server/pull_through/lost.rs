@@ -2,16 +2,17 @@
 
 use std::sync::Arc;
 
-use crate::mirror::{CatalogId, EntryId, PackageFile};
-use crate::server::error::RequestError;
-use crate::server::pull_through::modules::UpstreamModule;
-use crate::server::pull_through::providers::Provider;
-use crate::server::pull_through::{git, packages};
-use crate::server::state::ServerState;
+use provender_mirror::{CatalogId, EntryId, PackageFile};
+
+use crate::error::RequestError;
+use crate::pull_through::modules::UpstreamModule;
+use crate::pull_through::providers::Provider;
+use crate::pull_through::{git, packages};
+use crate::state::ServerState;
 
 /// Pulls a missing package, which has to match its catalog. Does nothing unless its host is an
 /// upstream (promise 9). A repository gets a new bundle, which may have another name.
-pub(in crate::server) async fn pull_again(
+pub(crate) async fn pull_again(
     state: &Arc<ServerState>,
     file: &PackageFile,
 ) -> Result<(), RequestError> {

@@ -40,17 +40,18 @@ pub(crate) use origins::{OriginFactory, Origins};
 pub(super) use tasks::SharedTasks;
 pub(crate) use upstreams::Upstreams;
 
-use crate::address::{ModuleAddr, Tool};
-use crate::diagnostic::{Diagnostic, ExitCode, with_causes};
-use crate::mirror::{Catalog, CatalogId};
-use crate::module::ModuleResolver;
-use crate::server::error::RequestError;
-use crate::server::metrics::Metrics;
-use crate::server::pull_through::checksums::IssuedChecksums;
-use crate::server::pull_through::git::GitUpstream;
-use crate::server::pull_through::health::{Health, RequestKind};
-use crate::server::pull_through::modules::ModuleUpstream;
-use crate::server::pull_through::providers::ProviderUpstream;
+use provender_foundation::address::{ModuleAddr, Tool};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_mirror::{Catalog, CatalogId};
+use provender_packages::module::ModuleResolver;
+
+use crate::error::RequestError;
+use crate::metrics::Metrics;
+use crate::pull_through::checksums::IssuedChecksums;
+use crate::pull_through::git::GitUpstream;
+use crate::pull_through::health::{Health, RequestKind};
+use crate::pull_through::modules::ModuleUpstream;
+use crate::pull_through::providers::ProviderUpstream;
 
 /// The settings of pull-through.
 #[derive(Debug)]

@@ -14,26 +14,27 @@ use futures_util::FutureExt as _;
 use jiff::Timestamp;
 use tokio::time::Instant;
 
-use crate::address::ModuleAddr;
-use crate::diagnostic::Diagnostic;
-use crate::mirror::layout::module_archive;
-use crate::mirror::modules::{mirror_release, release_subdir, stored_package};
-use crate::mirror::{Catalog, CatalogId, EntryId, Status};
-use crate::module::{ModuleFetchError, ModuleResolver};
-use crate::server::capacity::Pull;
-use crate::server::error::RequestError;
-use crate::server::metrics::mark_miss;
-use crate::server::modules::{module_versions, send_version, stored_versions};
-use crate::server::pull_through::cache::ResponseCache;
-use crate::server::pull_through::monitor::Monitor;
-use crate::server::pull_through::tasks::SharedTasks;
-use crate::server::pull_through::version_lists::{OUTAGE_WARNING, VersionLists};
-use crate::server::pull_through::{PullThrough, packages};
-use crate::server::reply::Reply;
-use crate::server::routes::ModuleRoute;
-use crate::server::state::ServerState;
-use crate::server::urls::Urls;
-use crate::version::ModuleVersion;
+use provender_foundation::address::ModuleAddr;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::version::ModuleVersion;
+use provender_mirror::layout::module_archive;
+use provender_mirror::modules::{mirror_release, release_subdir, stored_package};
+use provender_mirror::{Catalog, CatalogId, EntryId, Status};
+use provender_packages::module::{ModuleFetchError, ModuleResolver};
+
+use crate::capacity::Pull;
+use crate::error::RequestError;
+use crate::metrics::mark_miss;
+use crate::modules::{module_versions, send_version, stored_versions};
+use crate::pull_through::cache::ResponseCache;
+use crate::pull_through::monitor::Monitor;
+use crate::pull_through::tasks::SharedTasks;
+use crate::pull_through::version_lists::{OUTAGE_WARNING, VersionLists};
+use crate::pull_through::{PullThrough, packages};
+use crate::reply::Reply;
+use crate::routes::ModuleRoute;
+use crate::state::ServerState;
+use crate::urls::Urls;
 
 const MAX_DOWNLOADS: usize = 8;
 /// How long a list may take, with the dates of its versions.
@@ -77,7 +78,7 @@ pub(super) async fn pull(
 }
 
 /// A module whose registry is an upstream.
-pub(in crate::server) struct UpstreamModule<'m> {
+pub(crate) struct UpstreamModule<'m> {
     state: &'m Arc<ServerState>,
     upstream: &'m PullThrough,
     addr: &'m ModuleAddr,
@@ -86,7 +87,7 @@ pub(in crate::server) struct UpstreamModule<'m> {
 
 impl<'m> UpstreamModule<'m> {
     /// Returns `None` unless the module's host is an allowed upstream (promise 9).
-    pub(in crate::server) async fn new(
+    pub(crate) async fn new(
         state: &'m Arc<ServerState>,
         addr: &'m ModuleAddr,
         catalog: &Arc<Catalog>,
@@ -108,7 +109,7 @@ impl<'m> UpstreamModule<'m> {
     }
 
     /// Whether the mirror can respond to `route` without the upstream.
-    pub(in crate::server) fn is_stored(&self, route: &ModuleRoute) -> bool {
+    pub(crate) fn is_stored(&self, route: &ModuleRoute) -> bool {
         match route {
             ModuleRoute::Versions => false,
             ModuleRoute::Location(version) | ModuleRoute::Package(version) => {
@@ -125,7 +126,7 @@ impl<'m> UpstreamModule<'m> {
     }
 
     /// Responds with the help of the upstream.
-    pub(in crate::server) async fn get(
+    pub(crate) async fn get(
         &self,
         route: &ModuleRoute,
         urls: &Urls<'_>,

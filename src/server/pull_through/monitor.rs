@@ -6,17 +6,18 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use crate::address::Hostname;
-use crate::diagnostic::{Diagnostic, ExitCode, with_causes};
-use crate::mirror::catalog::UpstreamChanges;
-use crate::mirror::{Catalog, CatalogId, EntryId};
-use crate::server::attention::{Notice, replace_remedy, subject};
-use crate::server::error::RequestError;
-use crate::server::pull_through::health::{Health, HostFailure, RequestKind};
-use crate::server::pull_through::modules::UpstreamModule;
-use crate::server::pull_through::providers::Provider;
-use crate::server::pull_through::{PullThrough, git, upstream_error};
-use crate::server::state::ServerState;
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_mirror::catalog::UpstreamChanges;
+use provender_mirror::{Catalog, CatalogId, EntryId};
+
+use crate::attention::{Notice, replace_remedy, subject};
+use crate::error::RequestError;
+use crate::pull_through::health::{Health, HostFailure, RequestKind};
+use crate::pull_through::modules::UpstreamModule;
+use crate::pull_through::providers::Provider;
+use crate::pull_through::{PullThrough, git, upstream_error};
+use crate::state::ServerState;
 
 /// A request counts as failed after this time, until it succeeds. Clients wait a little longer.
 const SLOW_RESPONSE: Duration = Duration::from_secs(6);
@@ -199,7 +200,7 @@ impl Monitor {
 }
 
 /// Whether the upstream responds, and is not known to have changed or withdrawn `entry`.
-pub(in crate::server) async fn confirm_offered(
+pub(crate) async fn confirm_offered(
     state: &Arc<ServerState>,
     catalog: &Catalog,
     entry: &EntryId,

@@ -4,12 +4,14 @@
 use std::fmt;
 use std::sync::Arc;
 
-use crate::address::Tool;
-use crate::http::{Client, RetryPolicy};
-use crate::module::ModuleResolver;
-use crate::provider::{PackageSizes, PackageSource, ProviderFetcher, SeenSigners, SignaturePolicy};
-use crate::report::Reporter;
-use crate::signature::{ExpiredKeyPolicy, GpgEnforcement};
+use provender_foundation::address::Tool;
+use provender_packages::module::ModuleResolver;
+use provender_packages::provider::{
+    PackageSizes, PackageSource, ProviderFetcher, SeenSigners, SignaturePolicy,
+};
+use provender_packages::report::Reporter;
+use provender_protocols::http::{Client, RetryPolicy};
+use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
 
 /// Clients for origins. They apply no release rules, and use a login only on a host that
 /// `--allow-host` names (promise 6).

@@ -19,21 +19,22 @@ use futures_util::stream;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
-use crate::address::PackageId;
-use crate::diagnostic::Diagnostic;
-use crate::fs::run_blocking;
-use crate::http::MAX_BUFFERED_BYTES;
-use crate::mirror::EntryId;
-use crate::mirror::layout::provider_archive;
-use crate::mirror::providers::{ProviderMirror, ProviderOptions, find_package};
-use crate::report::{PackageOutcome, Reporter, Stage};
-use crate::server::capacity::Pull;
-use crate::server::error::RequestError;
-use crate::server::files::send_listed;
-use crate::server::metrics::mark_miss;
-use crate::server::pull_through::providers::Provider;
-use crate::server::pull_through::tasks::wait_for;
-use crate::server::state::ServerState;
+use provender_foundation::address::PackageId;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::run_blocking;
+use provender_mirror::EntryId;
+use provender_mirror::layout::provider_archive;
+use provender_mirror::providers::{ProviderMirror, ProviderOptions, find_package};
+use provender_packages::report::{PackageOutcome, Reporter, Stage};
+use provender_protocols::http::MAX_BUFFERED_BYTES;
+
+use crate::capacity::Pull;
+use crate::error::RequestError;
+use crate::files::send_listed;
+use crate::metrics::mark_miss;
+use crate::pull_through::providers::Provider;
+use crate::pull_through::tasks::wait_for;
+use crate::state::ServerState;
 
 /// How much of the end is held back until the package is verified. A zip file is unreadable without it.
 const HELD_BACK_BYTES: u64 = 64 << 10;

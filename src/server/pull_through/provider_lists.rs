@@ -8,18 +8,19 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use crate::address::ProviderAddr;
-use crate::diagnostic::Diagnostic;
-use crate::mirror::catalog::ProviderRelease;
-use crate::mirror::{Catalog, Contents, Entry, EntryId, Status, index};
-use crate::registry::{
+use provender_foundation::address::ProviderAddr;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_mirror::catalog::ProviderRelease;
+use provender_mirror::{Catalog, Contents, Entry, EntryId, Status, index};
+use provender_protocols::registry::{
     AvailableVersion, AvailableVersions, ListedVersion, MirrorIndex, VersionsResponse,
 };
-use crate::server::error::RequestError;
-use crate::server::policy::Rules;
-use crate::server::pull_through::providers::Provider;
-use crate::server::pull_through::version_lists::{OUTAGE_WARNING, has_packages};
-use crate::server::routes::ProviderList;
+
+use crate::error::RequestError;
+use crate::policy::Rules;
+use crate::pull_through::providers::Provider;
+use crate::pull_through::version_lists::{OUTAGE_WARNING, has_packages};
+use crate::routes::ProviderList;
 
 /// How long a request may take until it has the dates for the minimum age.
 const DATES_TIMEOUT: Duration = Duration::from_secs(7);

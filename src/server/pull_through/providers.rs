@@ -8,32 +8,35 @@ use axum::http::{Method, StatusCode};
 use futures_util::FutureExt as _;
 use jiff::Timestamp;
 
-use crate::address::{PackageId, Platform, ProviderAddr, Tool};
-use crate::diagnostic::{Classify as _, Diagnostic};
-use crate::hash::PackageHash;
-use crate::mirror::index::FileUrls as _;
-use crate::mirror::layout::provider_archive;
-use crate::mirror::providers::{find_package, preview_package};
-use crate::mirror::trust::TrustError;
-use crate::mirror::{Catalog, CatalogId, Contents, EntryId, index};
-use crate::provider::{ExpectedChecksums, PackageMeta};
-use crate::registry::{ArchiveEntry, AvailableVersions, PackageResponse, VersionDocument};
-use crate::server::error::RequestError;
-use crate::server::providers::checksums;
-use crate::server::pull_through::cache::ResponseCache;
-use crate::server::pull_through::checksums::{find_checksums, has_digest};
-use crate::server::pull_through::health::RequestKind;
-use crate::server::pull_through::monitor::Monitor;
-use crate::server::pull_through::packages::{self, Progress};
-use crate::server::pull_through::provider_lists::RecentLists;
-use crate::server::pull_through::tasks::SharedTasks;
-use crate::server::pull_through::version_lists::VersionLists;
-use crate::server::pull_through::{PullThrough, upstream_error, upstream_timeout};
-use crate::server::reply::{Reply, to_json};
-use crate::server::routes::{ChecksumsRoute, ProviderRoute};
-use crate::server::state::ServerState;
-use crate::server::urls::Urls;
-use crate::version::Version;
+use provender_foundation::address::{PackageId, Platform, ProviderAddr, Tool};
+use provender_foundation::diagnostic::{Classify as _, Diagnostic};
+use provender_foundation::hash::PackageHash;
+use provender_foundation::version::Version;
+use provender_mirror::index::FileUrls as _;
+use provender_mirror::layout::provider_archive;
+use provender_mirror::providers::{find_package, preview_package};
+use provender_mirror::trust::TrustError;
+use provender_mirror::{Catalog, CatalogId, Contents, EntryId, index};
+use provender_packages::provider::{ExpectedChecksums, PackageMeta};
+use provender_protocols::registry::{
+    ArchiveEntry, AvailableVersions, PackageResponse, VersionDocument,
+};
+
+use crate::error::RequestError;
+use crate::providers::checksums;
+use crate::pull_through::cache::ResponseCache;
+use crate::pull_through::checksums::{find_checksums, has_digest};
+use crate::pull_through::health::RequestKind;
+use crate::pull_through::monitor::Monitor;
+use crate::pull_through::packages::{self, Progress};
+use crate::pull_through::provider_lists::RecentLists;
+use crate::pull_through::tasks::SharedTasks;
+use crate::pull_through::version_lists::VersionLists;
+use crate::pull_through::{PullThrough, upstream_error, upstream_timeout};
+use crate::reply::{Reply, to_json};
+use crate::routes::{ChecksumsRoute, ProviderRoute};
+use crate::state::ServerState;
+use crate::urls::Urls;
 
 /// How many downloads run at once. Further downloads wait.
 const MAX_DOWNLOADS: usize = 16;
@@ -56,7 +59,7 @@ pub(super) struct ProviderUpstream {
 }
 
 /// A provider whose registry is an upstream.
-pub(in crate::server) struct Provider<'a> {
+pub(crate) struct Provider<'a> {
     pub(super) state: &'a Arc<ServerState>,
     pub(super) pull: &'a PullThrough,
     pub(super) addr: &'a ProviderAddr,
@@ -86,7 +89,7 @@ impl ProviderUpstream {
 
 impl<'a> Provider<'a> {
     /// `None` unless the server pulls from the provider's host (promise 9).
-    pub(in crate::server) async fn new(
+    pub(crate) async fn new(
         state: &'a Arc<ServerState>,
         addr: &'a ProviderAddr,
         catalog: &Arc<Catalog>,
@@ -108,7 +111,7 @@ impl<'a> Provider<'a> {
     }
 
     /// Whether the upstream may have more for `route` than the mirror.
-    pub(in crate::server) fn is_needed(&self, route: &ProviderRoute) -> bool {
+    pub(crate) fn is_needed(&self, route: &ProviderRoute) -> bool {
         match route {
             ProviderRoute::List(_) | ProviderRoute::Archives(_) => true,
             // The catalog lacks the hashes of other platforms, which `tofu` locks (facts/providers 3.11).
@@ -118,7 +121,7 @@ impl<'a> Provider<'a> {
     }
 
     /// Whether the mirror can respond without its upstream.
-    pub(in crate::server) fn is_stored(&self, route: &ProviderRoute) -> bool {
+    pub(crate) fn is_stored(&self, route: &ProviderRoute) -> bool {
         match route {
             ProviderRoute::List(_) => !self.catalog.is_empty(),
             ProviderRoute::Archives(version) => self.is_listed(version),
@@ -147,7 +150,7 @@ impl<'a> Provider<'a> {
     }
 
     /// Responds with the help of the upstream.
-    pub(in crate::server) async fn get(
+    pub(crate) async fn get(
         &self,
         route: &ProviderRoute,
         urls: &Urls<'_>,

@@ -6,17 +6,18 @@ use std::time::Duration;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 
-use crate::mirror::backend::PullTarget;
-use crate::server::error::RequestError;
-use crate::server::metrics::mark_miss;
-use crate::server::pull_through::{git, modules, providers};
-use crate::server::state::ServerState;
+use provender_mirror::backend::PullTarget;
+
+use crate::error::RequestError;
+use crate::metrics::mark_miss;
+use crate::pull_through::{git, modules, providers};
+use crate::state::ServerState;
 
 /// Less than the ten seconds that a client waits for a response.
 const MAX_WAIT: Duration = Duration::from_secs(6);
 
 /// Responds with 204 when the mirror is up to date, and with 202 if the client has to ask again.
-pub(in crate::server) async fn get(
+pub(crate) async fn get(
     state: &Arc<ServerState>,
     target: PullTarget,
 ) -> Result<Response, RequestError> {

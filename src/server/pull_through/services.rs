@@ -3,10 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::address::Hostname;
-use crate::diagnostic::with_causes;
-use crate::registry::Services;
-use crate::server::pull_through::PullThrough;
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::with_causes;
+use provender_protocols::registry::Services;
+
+use crate::pull_through::PullThrough;
 
 /// The tools use the same timeout for service discovery.
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -15,7 +16,7 @@ const OUTAGE_TIMEOUT: Duration = Duration::from_secs(1);
 
 impl PullThrough {
     /// `None` if the upstream `host` is down, or its response is invalid.
-    pub(in crate::server) async fn services(&self, host: &Hostname) -> Option<Arc<Services>> {
+    pub(crate) async fn services(&self, host: &Hostname) -> Option<Arc<Services>> {
         let timeout = if self.health.is_down(host) { OUTAGE_TIMEOUT } else { TIMEOUT };
 
         let registry = self.origins().modules.registry?;

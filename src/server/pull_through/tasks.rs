@@ -9,8 +9,8 @@ use axum::http::StatusCode;
 use parking_lot::Mutex;
 use tokio::sync::{Semaphore, watch};
 
-use crate::server::error::RequestError;
-use crate::server::pull_through::upstream_timeout;
+use crate::error::RequestError;
+use crate::pull_through::upstream_timeout;
 
 /// The most tasks that run or wait. Clients choose the keys, so their number needs a limit.
 const MAX_TASKS: usize = 1024;
@@ -32,7 +32,7 @@ type Tasks<K, V> = Arc<Mutex<HashMap<K, watch::Receiver<Option<V>>>>>;
 
 /// At most one task for each key.
 #[derive(Debug)]
-pub(in crate::server) struct SharedTasks<K, V> {
+pub(crate) struct SharedTasks<K, V> {
     tasks: Tasks<K, V>,
     permits: Arc<Semaphore>,
 }
@@ -49,12 +49,12 @@ where
     V: Clone + Send + Sync + 'static,
 {
     /// Runs `limit` tasks at once; the others wait.
-    pub(in crate::server) fn new(limit: usize) -> Self {
+    pub(crate) fn new(limit: usize) -> Self {
         Self { tasks: Arc::default(), permits: Arc::new(Semaphore::new(limit)) }
     }
 
     /// Waits for the result of the task for `key`. Starts `work` if no such task is running.
-    pub(in crate::server) async fn run(
+    pub(crate) async fn run(
         &self,
         key: K,
         work: impl Future<Output = V> + Send + 'static,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::address::{Hostname, Tool};
+use provender_foundation::address::{Hostname, Tool};
 
 const DEFAULT_GIT_HOST: &str = "github.com";
 

@@ -10,19 +10,20 @@ use std::time::Duration;
 use axum::http::StatusCode;
 use futures_util::future::BoxFuture;
 
-use crate::address::PackageId;
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::mirror::catalog::ModuleRelease;
-use crate::mirror::modules::release_identity;
-use crate::mirror::{Catalog, CatalogId, Contents, Entry, EntryId};
-use crate::registry::AvailableVersions;
-use crate::server::error::RequestError;
-use crate::server::pull_through::cache::ResponseCache;
-use crate::server::pull_through::health::RequestKind;
-use crate::server::pull_through::monitor::Monitor;
-use crate::server::pull_through::tasks::Wait;
-use crate::server::pull_through::upstream_error;
-use crate::version::ModuleVersion;
+use provender_foundation::address::PackageId;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::version::ModuleVersion;
+use provender_mirror::catalog::ModuleRelease;
+use provender_mirror::modules::release_identity;
+use provender_mirror::{Catalog, CatalogId, Contents, Entry, EntryId};
+use provender_protocols::registry::AvailableVersions;
+
+use crate::error::RequestError;
+use crate::pull_through::cache::ResponseCache;
+use crate::pull_through::health::RequestKind;
+use crate::pull_through::monitor::Monitor;
+use crate::pull_through::tasks::Wait;
+use crate::pull_through::upstream_error;
 
 /// The warning in a list that lacks the versions of the upstream.
 pub(super) const OUTAGE_WARNING: &str =

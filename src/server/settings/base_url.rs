@@ -9,18 +9,18 @@ use url::Url;
 /// An `http` or `https` URL that ends with `/`. It needs no escaping in a shell, or in the quoted
 /// strings of HCL, git and nginx.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub(crate) struct BaseUrl(Url);
+pub struct BaseUrl(Url);
 
 /// A text that is not a [`BaseUrl`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "expected a URL such as `https://mirror.example.com/`, without login or special characters"
 )]
-pub(crate) struct BaseUrlError;
+pub struct BaseUrlError;
 
 impl BaseUrl {
     /// The URL of a listening socket, for clients on the same machine.
-    pub(in crate::server) fn from_socket(socket: SocketAddr, has_tls: bool) -> Self {
+    pub(crate) fn from_socket(socket: SocketAddr, has_tls: bool) -> Self {
         let scheme = if has_tls { "https" } else { "http" };
         let host = match socket {
             _ if socket.ip().is_unspecified() => "localhost".to_owned(),
@@ -31,11 +31,11 @@ impl BaseUrl {
         format!("{scheme}://{host}:{}", socket.port()).parse().expect("a socket makes a URL")
     }
 
-    pub(crate) fn as_url(&self) -> &Url {
+    pub fn as_url(&self) -> &Url {
         &self.0
     }
 
-    pub(in crate::server) fn is_https(&self) -> bool {
+    pub(crate) fn is_https(&self) -> bool {
         self.0.scheme() == "https"
     }
 }

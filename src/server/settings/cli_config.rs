@@ -1,9 +1,10 @@
 //! The CLI configuration for clients.
 
-use crate::address::Hostname;
-use crate::server::routes::Service;
-use crate::server::settings::{BaseUrl, ClientSettings, HostKind};
-use crate::settings::CliConfig;
+use provender_foundation::address::Hostname;
+use provender_foundation::settings::CliConfig;
+
+use crate::routes::Service;
+use crate::settings::{BaseUrl, ClientSettings, HostKind};
 
 impl ClientSettings {
     /// A file for `~/.terraform.d`. With `host` blocks the tools verify signatures, and `providers

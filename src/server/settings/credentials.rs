@@ -3,11 +3,12 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
-use crate::address::Hostname;
-use crate::registry::mirror_host;
-use crate::secret::Secret;
-use crate::server::access::{Access, Identity};
-use crate::server::settings::{BaseUrl, ClientSettings, HostKind};
+use provender_foundation::address::Hostname;
+use provender_foundation::secret::Secret;
+use provender_protocols::registry::mirror_host;
+
+use crate::access::{Access, Identity};
+use crate::settings::{BaseUrl, ClientSettings, HostKind};
 
 const HEADER: &str = "\n# Your token for the mirror. Keep this file private.\n";
 

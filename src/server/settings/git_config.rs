@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::mirror::catalog::Repository;
-use crate::mirror::git::url_prefix;
-use crate::server::settings::BaseUrl;
+use provender_mirror::catalog::Repository;
+use provender_mirror::git::url_prefix;
+
+use crate::settings::BaseUrl;
 
 /// Which URLs git fetches from the mirror.
 #[derive(Debug, Default)]

@@ -1,8 +1,9 @@
 //! The commands that set up a client of `provender serve`.
 
-use crate::server::access::Access;
-use crate::server::settings::{BaseUrl, CLI_CONFIG_PATH, GIT_CONFIG_PATH};
-use crate::settings::CliConfig;
+use provender_foundation::settings::CliConfig;
+
+use crate::access::Access;
+use crate::settings::{BaseUrl, CLI_CONFIG_PATH, GIT_CONFIG_PATH};
 
 const GIT_CONFIG_FILE: &str = "~/.terraform.d/provender.gitconfig";
 
@@ -22,25 +23,25 @@ pub(crate) struct ClientSetup<'u> {
 
 /// Shell commands, and the sentence that introduces them, without its colon.
 #[derive(Debug)]
-pub(in crate::server) struct SetupStep {
-    pub(in crate::server) title: &'static str,
-    pub(in crate::server) commands: String,
+pub(crate) struct SetupStep {
+    pub(crate) title: &'static str,
+    pub(crate) commands: String,
 }
 
 impl<'u> ClientSetup<'u> {
-    pub(in crate::server) fn new(url: &'u BaseUrl, access: &Access) -> Self {
+    pub(crate) fn new(url: &'u BaseUrl, access: &Access) -> Self {
         Self { url, requires_token: access.requires_token(), has_sign_in: access.sign_in.is_some() }
     }
 
     /// `None` if the server has no sign-in.
-    pub(in crate::server) fn login_step(&self) -> Option<SetupStep> {
+    pub(crate) fn login_step(&self) -> Option<SetupStep> {
         self.has_sign_in.then(|| SetupStep {
             title: "Sign in with `terraform`, `tofu` or `provender`",
             commands: format!("terraform login {}", self.url.as_url().authority()),
         })
     }
 
-    pub(in crate::server) fn tools_step(&self) -> SetupStep {
+    pub(crate) fn tools_step(&self) -> SetupStep {
         let file = format!("~/.terraform.d/{}", CliConfig::SERVER_SETTINGS_NAME);
         let download = self.download(CLI_CONFIG_PATH, &file);
 
@@ -69,7 +70,7 @@ impl<'u> ClientSetup<'u> {
     }
 
     /// The settings never apply to a user's checkout, which needs its origin and the user's login.
-    pub(in crate::server) fn git_step(&self) -> SetupStep {
+    pub(crate) fn git_step(&self) -> SetupStep {
         let mut commands = vec![self.download(GIT_CONFIG_PATH, GIT_CONFIG_FILE)];
         commands.extend(DOWNLOAD_DIRS.map(|dir| {
             format!("git config --global --add 'includeIf.gitdir:{dir}.path' {GIT_CONFIG_FILE}")
@@ -81,7 +82,7 @@ impl<'u> ClientSetup<'u> {
         }
     }
 
-    pub(in crate::server) fn provender_step(&self) -> SetupStep {
+    pub(crate) fn provender_step(&self) -> SetupStep {
         let title = if self.has_sign_in {
             "`provender` needs only the login"
         } else if self.requires_token {

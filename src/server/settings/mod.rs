@@ -19,16 +19,17 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::TryStreamExt as _;
 
-pub(crate) use base_url::BaseUrl;
+pub use base_url::BaseUrl;
 pub(crate) use instructions::ClientSetup;
 pub(super) use instructions::SetupStep;
-pub(crate) use web_server::{SettingsKind, SettingsReport, SettingsRequest, mirror_settings};
+pub use web_server::{SettingsKind, SettingsReport, SettingsRequest, mirror_settings};
 
-use crate::address::{Hostname, ProviderAddr, Tool};
-use crate::diagnostic::Diagnostic;
-use crate::mirror::catalog::{ModuleRelease, ProviderRelease};
-use crate::mirror::{Catalog, CatalogId, Contents, Mirror, MirrorPath, index};
-use crate::server::settings::git_config::GitRules;
+use provender_foundation::address::{Hostname, ProviderAddr, Tool};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_mirror::catalog::{ModuleRelease, ProviderRelease};
+use provender_mirror::{Catalog, CatalogId, Contents, Mirror, MirrorPath, index};
+
+use crate::settings::git_config::GitRules;
 
 /// The URL path of [`ClientSettings::cli_config`].
 pub(super) const CLI_CONFIG_PATH: &str = "settings/provender.tfrc";

@@ -2,8 +2,9 @@
 
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 
-use crate::mirror::layout::{CATALOGS_DIR, MODULE_ARCHIVE, UNLISTED_DIR};
-use crate::server::settings::{BaseUrl, ClientSettings};
+use provender_mirror::layout::{CATALOGS_DIR, MODULE_ARCHIVE, UNLISTED_DIR};
+
+use crate::settings::{BaseUrl, ClientSettings};
 
 /// The characters that are special inside a quoted nginx string.
 const SPECIAL: &AsciiSet = &CONTROLS.add(b'"').add(b'\\').add(b'$');

@@ -7,17 +7,18 @@ use axum::response::{IntoResponse, Response};
 use futures_util::future::join_all;
 use url::form_urlencoded;
 
-use crate::address::Hostname;
-use crate::diagnostic::with_causes;
-use crate::registry::{ServiceId, Services, mirror_host};
-use crate::server::access::Identity;
-use crate::server::error::RequestError;
-use crate::server::routes::parse_host;
-use crate::server::settings::{BaseUrl, ClientSettings, HostKind, is_public_registry};
-use crate::server::state::ServerState;
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::with_causes;
+use provender_protocols::registry::{ServiceId, Services, mirror_host};
+
+use crate::access::Identity;
+use crate::error::RequestError;
+use crate::routes::parse_host;
+use crate::settings::{BaseUrl, ClientSettings, HostKind, is_public_registry};
+use crate::state::ServerState;
 
 /// Serves the CLI configuration. The query parameter `include=HOST` may be repeated.
-pub(in crate::server) async fn cli_config(
+pub(crate) async fn cli_config(
     state: &ServerState,
     url: &BaseUrl,
     identity: Option<&Identity<'_>>,
@@ -40,7 +41,7 @@ pub(in crate::server) async fn cli_config(
 }
 
 /// Serves the git configuration. The query parameter `exclude=HOST[/OWNER]` may be repeated.
-pub(in crate::server) async fn git_config(
+pub(crate) async fn git_config(
     state: &ServerState,
     url: &BaseUrl,
     identity: Option<&Identity<'_>>,
@@ -71,7 +72,7 @@ fn private_file(text: String) -> Response {
 
 impl ClientSettings {
     /// Reads all catalogs, and adds the upstreams, of which the mirror may have nothing yet.
-    pub(in crate::server) async fn for_server(
+    pub(crate) async fn for_server(
         state: &ServerState,
         url: &BaseUrl,
     ) -> Result<Self, RequestError> {
@@ -103,7 +104,7 @@ impl ClientSettings {
 
     /// Runs service discovery on the private upstreams. An upstream that is down keeps the kind that
     /// its catalogs record.
-    pub(in crate::server) async fn discover_upstreams(&mut self, state: &ServerState) {
+    pub(crate) async fn discover_upstreams(&mut self, state: &ServerState) {
         let Some(pull) = &state.pull_through else { return };
 
         let mut hosts: Vec<&Hostname> = pull.upstreams.registries().iter().collect();

@@ -4,29 +4,30 @@ use std::path::Path;
 
 use serde::Serialize;
 
-use crate::address::Hostname;
-use crate::context::MirrorAccess;
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::mirror::{MirrorContext, existing_mirror};
-use crate::server::settings::{BaseUrl, ClientSettings};
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_mirror::{MirrorContext, existing_mirror};
+use provender_packages::context::MirrorAccess;
+
+use crate::settings::{BaseUrl, ClientSettings};
 
 /// Stands for the directory in the nginx configuration of a mirror that is not on this machine.
 const EXAMPLE_ROOT: &str = "/srv/mirror";
 
 #[derive(Debug)]
-pub(crate) struct SettingsRequest<'a> {
+pub struct SettingsRequest<'a> {
     /// `None` for the configured mirror.
-    pub(crate) mirror: Option<&'a str>,
+    pub mirror: Option<&'a str>,
     /// Where the web server has the mirror's files.
-    pub(crate) url: &'a BaseUrl,
+    pub url: &'a BaseUrl,
     /// The registries to redirect although that hides their other services.
-    pub(crate) include: &'a [Hostname],
-    pub(crate) kind: SettingsKind,
+    pub include: &'a [Hostname],
+    pub kind: SettingsKind,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum SettingsKind {
+pub enum SettingsKind {
     /// The CLI configuration of clients.
     CliConfig,
     /// A `server` block for nginx.
@@ -34,16 +35,16 @@ pub(crate) enum SettingsKind {
 }
 
 #[derive(Debug, Serialize)]
-pub(crate) struct SettingsReport {
+pub struct SettingsReport {
     pub(crate) kind: SettingsKind,
     /// The text of the file.
-    pub(crate) content: String,
+    pub content: String,
     /// Whether the mirror has git repositories, which a web server cannot serve to git.
-    pub(crate) has_repositories: bool,
+    pub has_repositories: bool,
 }
 
 /// Reads the catalogs of a mirror. Fails if an included host is not one of its registries.
-pub(crate) async fn mirror_settings(
+pub async fn mirror_settings(
     context: &MirrorContext<'_>,
     request: &SettingsRequest<'_>,
 ) -> Result<SettingsReport, Diagnostic> {

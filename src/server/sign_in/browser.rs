@@ -9,16 +9,17 @@ use axum::http::request::Parts;
 use axum::response::{AppendHeaders, IntoResponse, Redirect, Response};
 use url::{Url, form_urlencoded};
 
-use crate::diagnostic::Diagnostic;
-use crate::login::PkceVerifier;
-use crate::login::oauth::random_bytes;
-use crate::server::error::RequestError;
-use crate::server::page;
-use crate::server::request::{accepts_html, base_url, header_text, query_parameter};
-use crate::server::routes::{Route, SignInRoute};
-use crate::server::settings::BaseUrl;
-use crate::server::sign_in::issuer::Grant;
-use crate::server::sign_in::{
+use provender_foundation::diagnostic::Diagnostic;
+use provender_protocols::login::PkceVerifier;
+use provender_protocols::login::oauth::random_bytes;
+
+use crate::error::RequestError;
+use crate::page;
+use crate::request::{accepts_html, base_url, header_text, query_parameter};
+use crate::routes::{Route, SignInRoute};
+use crate::settings::BaseUrl;
+use crate::sign_in::issuer::Grant;
+use crate::sign_in::{
     LOGIN_TIMEOUT, LoginClient, PendingLogin, Purpose, SignIn, SignInError, User,
 };
 
@@ -28,7 +29,7 @@ const MAX_PAGE_URL_LEN: usize = 800;
 
 impl SignIn {
     /// The user of the request's session cookie, if a cookie grants access to `route`.
-    pub(in crate::server) fn session(&self, route: &Route, request: &Parts) -> Option<User<'_>> {
+    pub(crate) fn session(&self, route: &Route, request: &Parts) -> Option<User<'_>> {
         if !route.is_for_browsers() {
             return None;
         }
@@ -39,10 +40,7 @@ impl SignIn {
 }
 
 /// Sends a browser that has no session to the login. `None` for other clients.
-pub(in crate::server) fn ask_to_sign_in(
-    route: Option<&Route>,
-    request: &Parts,
-) -> Option<Response> {
+pub(crate) fn ask_to_sign_in(route: Option<&Route>, request: &Parts) -> Option<Response> {
     let has_token = request.headers.contains_key(AUTHORIZATION);
     if !route?.is_for_browsers() || !accepts_html(request) || has_token {
         return None;

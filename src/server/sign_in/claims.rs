@@ -5,14 +5,14 @@ use std::str::FromStr;
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::secret::sanitize_server_text;
+use provender_foundation::secret::sanitize_server_text;
 
 /// How far the issuer's clock may be behind ours.
 const CLOCK_SKEW_SECS: u64 = 60;
 
 /// A value of `--oidc-claim`: `NAME=VALUE`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct RequiredClaim {
+pub struct RequiredClaim {
     pub(super) name: String,
     value: String,
 }

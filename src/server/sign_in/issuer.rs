@@ -7,21 +7,24 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
 use url::Url;
 
-use crate::diagnostic::{Diagnostic, ExitCode, ResultExt as _, with_causes};
-use crate::http::{Client, DocumentRequest, PostRequest, Response, is_https_or_loopback};
-use crate::login::PkceVerifier;
-use crate::login::oauth::OAuthErrorResponse;
-use crate::secret::{RedactedUrl, Secret, sanitize_server_text};
-use crate::server::settings::BaseUrl;
-use crate::server::sign_in::claims::{Account, Claims};
-use crate::server::sign_in::{SignInError, SignInOptions};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt as _, with_causes};
+use provender_foundation::secret::{RedactedUrl, Secret, sanitize_server_text};
+use provender_protocols::http::{
+    Client, DocumentRequest, PostRequest, Response, is_https_or_loopback,
+};
+use provender_protocols::login::PkceVerifier;
+use provender_protocols::login::oauth::OAuthErrorResponse;
+
+use crate::settings::BaseUrl;
+use crate::sign_in::claims::{Account, Claims};
+use crate::sign_in::{SignInError, SignInOptions};
 
 const MAX_RESPONSE_SIZE: u64 = 1 << 20;
 /// The scopes with the user's name.
 const NAME_SCOPES: [&str; 2] = ["email", "profile"];
 
 #[derive(Debug)]
-pub(in crate::server) struct Issuer {
+pub(crate) struct Issuer {
     pub(super) options: SignInOptions,
     http: Client,
     metadata: OnceLock<Metadata>,
@@ -60,12 +63,12 @@ pub(super) struct Grant<'a> {
 }
 
 impl Issuer {
-    pub(in crate::server) fn new(options: SignInOptions, http: Client) -> Self {
+    pub(crate) fn new(options: SignInOptions, http: Client) -> Self {
         Self { options, http, metadata: OnceLock::new() }
     }
 
     /// Warns if the issuer is unusable. The tokens of earlier logins still work then.
-    pub(in crate::server) async fn check(&self) {
+    pub(crate) async fn check(&self) {
         if let Err(error) = self.metadata().await {
             let cause = with_causes(&error);
             tracing::warn!("nobody can sign in until `--oidc-issuer` works: {cause}");

@@ -29,38 +29,39 @@ use axum::http::request::Parts;
 use axum::response::{IntoResponse, Redirect, Response};
 use serde::{Deserialize, Serialize};
 
-pub(crate) use claims::RequiredClaim;
+pub use claims::RequiredClaim;
 pub(super) use issuer::Issuer;
 pub(super) use jwt::{JwtError, Keys, Purpose};
 pub(super) use tool::login_service;
 pub(super) use user::User;
 
-use crate::diagnostic::{Diagnostic, with_causes};
-use crate::login::oauth::OAuthErrorResponse;
-use crate::secret::Secret;
-use crate::server::access_log::record_user;
-use crate::server::error::RequestError;
-use crate::server::page;
-use crate::server::request::{base_url, query_parameter};
-use crate::server::routes::SignInRoute;
-use crate::server::settings::BaseUrl;
-use crate::server::sign_in::issuer::Grant;
-use crate::server::state::ServerState;
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::secret::Secret;
+use provender_protocols::login::oauth::OAuthErrorResponse;
+
+use crate::access_log::record_user;
+use crate::error::RequestError;
+use crate::page;
+use crate::request::{base_url, query_parameter};
+use crate::routes::SignInRoute;
+use crate::settings::BaseUrl;
+use crate::sign_in::issuer::Grant;
+use crate::state::ServerState;
 
 /// How long a user may take on the issuer's pages.
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 
 /// The options for sign-in, without the secrets.
 #[derive(Debug, Clone)]
-pub(crate) struct SignInOptions {
-    pub(crate) issuer: BaseUrl,
-    pub(crate) client_id: String,
+pub struct SignInOptions {
+    pub issuer: BaseUrl,
+    pub client_id: String,
     /// The claims that a user must have. Never empty, since many issuers sign in anybody.
-    pub(crate) claims: Vec<RequiredClaim>,
+    pub claims: Vec<RequiredClaim>,
     /// The OAuth scopes to request; empty for the default.
-    pub(crate) scopes: Vec<String>,
+    pub scopes: Vec<String>,
     /// How long a login lasts.
-    pub(crate) ttl: Duration,
+    pub ttl: Duration,
 }
 
 /// The issuer, and the secrets as they were last read.

@@ -10,15 +10,16 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use url::{Url, form_urlencoded};
 
-use crate::login::{PkceVerifier, redirect_uri};
-use crate::server::error::RequestError;
-use crate::server::reply::{Reply, to_json};
-use crate::server::request::{form_field, query_parameter};
-use crate::server::routes::SignInRoute;
-use crate::server::settings::BaseUrl;
-use crate::server::sign_in::issuer::Grant;
-use crate::server::sign_in::jwt::{Purpose, expiry};
-use crate::server::sign_in::{LoginClient, PendingLogin, SignIn, SignInError, User};
+use provender_protocols::login::{PkceVerifier, redirect_uri};
+
+use crate::error::RequestError;
+use crate::reply::{Reply, to_json};
+use crate::request::{form_field, query_parameter};
+use crate::routes::SignInRoute;
+use crate::settings::BaseUrl;
+use crate::sign_in::issuer::Grant;
+use crate::sign_in::jwt::{Purpose, expiry};
+use crate::sign_in::{LoginClient, PendingLogin, SignIn, SignInError, User};
 
 /// The maximum that RFC 6749, 4.1.2 recommends.
 const CODE_LIFETIME: Duration = Duration::from_secs(10 * 60);
@@ -46,7 +47,7 @@ struct Code {
 }
 
 /// The value of `login.v1` in the discovery document (facts/login 1).
-pub(in crate::server) fn login_service(base: &BaseUrl) -> Value {
+pub(crate) fn login_service(base: &BaseUrl) -> Value {
     json!({
         "client": "terraform-cli",
         "grant_types": ["authz_code"],

@@ -5,11 +5,12 @@ use std::time::Duration;
 use ring::hmac;
 use serde::{Deserialize, Serialize};
 
-use crate::secret::Secret;
-use crate::server::sign_in::jwt::{JwtError, Keys, Purpose, expiry};
+use provender_foundation::secret::Secret;
+
+use crate::sign_in::jwt::{JwtError, Keys, Purpose, expiry};
 
 /// A signed-in user, who may read but not publish.
-pub(in crate::server) struct User<'a> {
+pub(crate) struct User<'a> {
     subject: Subject,
     /// The end of the login, in seconds since 1970.
     expires: u64,
@@ -26,7 +27,7 @@ impl<'a> User<'a> {
         Self { subject: Subject { sub: name }, expires: expiry(lifetime), keys }
     }
 
-    pub(in crate::server) fn from_token(
+    pub(crate) fn from_token(
         keys: &'a Keys,
         purpose: Purpose<'_>,
         token: &str,
@@ -36,16 +37,16 @@ impl<'a> User<'a> {
     }
 
     /// The name of the user in the logs.
-    pub(in crate::server) fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         &self.subject.sub
     }
 
     /// Issues a token that expires with the login, so that deriving tokens never extends a login.
-    pub(in crate::server) fn token(&self, purpose: Purpose<'_>) -> Secret {
+    pub(crate) fn token(&self, purpose: Purpose<'_>) -> Secret {
         self.keys.sign(purpose, self.expires, &self.subject)
     }
 
-    pub(in crate::server) fn url_key(&self) -> hmac::Key {
+    pub(crate) fn url_key(&self) -> hmac::Key {
         self.keys.url_key(self.name())
     }
 }

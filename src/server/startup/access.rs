@@ -3,17 +3,18 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::context::RunContext;
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
-use crate::fs::read_capped;
-use crate::http::is_https_or_loopback;
-use crate::secret::Secret;
-use crate::server::access::{Access, Token, parse_token_file};
-use crate::server::reload::Reloadable;
-use crate::server::sign_in::{Issuer, Keys, SignIn, SignInOptions};
-use crate::settings::environment::{
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
+use provender_foundation::fs::read_capped;
+use provender_foundation::secret::Secret;
+use provender_foundation::settings::environment::{
     PROVENDER_SERVE_OIDC_CLIENT_SECRET, PROVENDER_SERVE_SIGNING_SECRET,
 };
+use provender_packages::context::RunContext;
+use provender_protocols::http::is_https_or_loopback;
+
+use crate::access::{Access, Token, parse_token_file};
+use crate::reload::Reloadable;
+use crate::sign_in::{Issuer, Keys, SignIn, SignInOptions};
 
 const MAX_FILE_LEN: u64 = 1 << 20;
 /// Every visitor gets a signed `state`, and could guess a short secret offline (RFC 7518, 3.2).
@@ -21,12 +22,12 @@ const MIN_SIGNING_SECRET_LEN: usize = 32;
 
 /// The options that decide who may use a server. Paths are absolute.
 #[derive(Clone)]
-pub(crate) struct AccessRequest {
-    pub(crate) token_file: Option<PathBuf>,
-    pub(crate) signing_secret_file: Option<PathBuf>,
-    pub(crate) client_secret_file: Option<PathBuf>,
-    pub(crate) sign_in: Option<SignInOptions>,
-    pub(crate) opens_public_packages: bool,
+pub struct AccessRequest {
+    pub token_file: Option<PathBuf>,
+    pub signing_secret_file: Option<PathBuf>,
+    pub client_secret_file: Option<PathBuf>,
+    pub sign_in: Option<SignInOptions>,
+    pub opens_public_packages: bool,
 }
 
 impl AccessRequest {

@@ -2,12 +2,13 @@
 //!
 //! The results are warnings, since the server can still serve its stored packages.
 
-use crate::context::RunContext;
-use crate::diagnostic::with_causes;
-use crate::git::GitClient;
-use crate::mirror::{CatalogId, Mirror};
-use crate::server::startup::request::PullThroughRequest;
-use crate::settings::Environment;
+use provender_foundation::diagnostic::with_causes;
+use provender_foundation::settings::Environment;
+use provender_mirror::{CatalogId, Mirror};
+use provender_packages::context::RunContext;
+use provender_protocols::git::GitClient;
+
+use crate::startup::request::PullThroughRequest;
 
 /// Warns about the options that a server without pull-through ignores.
 pub(super) fn warn_about_unused_options(context: &RunContext<'_>, pull: &PullThroughRequest) {

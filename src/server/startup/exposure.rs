@@ -2,13 +2,14 @@
 
 use url::Url;
 
-use crate::context::RunContext;
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::http::{is_https_or_loopback, is_loopback, is_private_ip, resolve_host};
-use crate::server::host_check::HostCheck;
-use crate::server::pull_through::Upstreams;
-use crate::server::settings::BaseUrl;
-use crate::server::startup::request::ServeRequest;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_packages::context::RunContext;
+use provender_protocols::http::{is_https_or_loopback, is_loopback, is_private_ip, resolve_host};
+
+use crate::host_check::HostCheck;
+use crate::pull_through::Upstreams;
+use crate::settings::BaseUrl;
+use crate::startup::request::ServeRequest;
 
 /// Fails if the server is unsafe to start (promises 5 and 6). Otherwise returns the host names
 /// under which it may respond.

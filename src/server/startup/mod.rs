@@ -9,34 +9,35 @@ mod request;
 
 use std::path::{Path, PathBuf};
 
-pub(crate) use access::AccessRequest;
-pub(crate) use request::{PullThroughRequest, ServeRequest};
+pub use access::AccessRequest;
+pub use request::{PullThroughRequest, ServeRequest};
 
-use crate::diagnostic::Diagnostic;
-use crate::mirror::MirrorContext;
-use crate::server::listener::Server;
-use crate::server::settings::{BaseUrl, ClientSetup};
-use crate::server::startup::checks::{check_pulling, check_serving};
-use crate::server::startup::options::resolve_options;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_mirror::MirrorContext;
+
+use crate::listener::Server;
+use crate::settings::{BaseUrl, ClientSetup};
+use crate::startup::checks::{check_pulling, check_serving};
+use crate::startup::options::resolve_options;
 
 /// Describes a server that has begun to accept connections.
-pub(crate) struct ServerStart {
+pub struct ServerStart {
     /// The location of the mirror.
-    pub(crate) mirror: String,
+    pub mirror: String,
     /// Where a client on this machine reaches the server.
-    pub(crate) url: BaseUrl,
+    pub url: BaseUrl,
     /// The hosts that it pulls from; empty without pull-through.
-    pub(crate) upstreams: Vec<String>,
-    pub(crate) project_file: Option<PathBuf>,
+    pub upstreams: Vec<String>,
+    pub project_file: Option<PathBuf>,
     /// The steps that set up a client, as plain text.
-    pub(crate) instructions: String,
+    pub instructions: String,
 }
 
 /// Serves until `stop` resolves, then waits for the running requests.
 ///
 /// Fails before calling `on_start` if the mirror, a file or the address cannot be used, or if the
 /// server would expose tokens or private packages.
-pub(crate) async fn serve(
+pub async fn serve(
     context: &MirrorContext<'_>,
     request: ServeRequest,
     stop: impl Future<Output = ()>,

@@ -3,24 +3,25 @@
 use std::path::Path;
 use std::time::Duration;
 
-use crate::context::{MirrorAccess, RunContext};
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::git::GitClient;
-use crate::mirror::trust::TrustPolicy;
-use crate::mirror::{Mirror, MirrorContext, MirrorLocation, existing_mirror, open_mirror};
-use crate::server::activity::{Activity, ActivityMode};
-use crate::server::options::ServerOptions;
-use crate::server::origin_factory::origin_factory;
-use crate::server::policy::{LivePolicy, PolicyFiles};
-use crate::server::pull_through::{PullThroughOptions, Upstreams};
-use crate::server::startup::access::load_access;
-use crate::server::startup::checks::warn_about_unused_options;
-use crate::server::startup::exposure::check_exposure;
-use crate::server::startup::request::{PullThroughRequest, ServeRequest};
-use crate::server::tls::TlsFiles;
-use crate::server::upload::PublishingOptions;
-use crate::settings::{PROJECT_FILE_NAME, home_dir, user_data_dir};
-use crate::signature::SignerFiles;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::settings::{PROJECT_FILE_NAME, home_dir, user_data_dir};
+use provender_mirror::trust::TrustPolicy;
+use provender_mirror::{Mirror, MirrorContext, existing_mirror, open_mirror};
+use provender_packages::context::{MirrorAccess, MirrorLocation, RunContext};
+use provender_protocols::git::GitClient;
+use provender_protocols::signature::SignerFiles;
+
+use crate::activity::{Activity, ActivityMode};
+use crate::options::ServerOptions;
+use crate::origin_factory::origin_factory;
+use crate::policy::{LivePolicy, PolicyFiles};
+use crate::pull_through::{PullThroughOptions, Upstreams};
+use crate::startup::access::load_access;
+use crate::startup::checks::warn_about_unused_options;
+use crate::startup::exposure::check_exposure;
+use crate::startup::request::{PullThroughRequest, ServeRequest};
+use crate::tls::TlsFiles;
+use crate::upload::PublishingOptions;
 
 const DEFAULT_LIST_TTL: Duration = Duration::from_secs(5 * 60);
 

@@ -4,40 +4,41 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::address::Hostname;
-use crate::server::access_log::LogFormat;
-use crate::server::settings::BaseUrl;
-use crate::server::startup::access::AccessRequest;
-use crate::server::tls::TlsFiles;
+use provender_foundation::address::Hostname;
+
+use crate::access_log::LogFormat;
+use crate::settings::BaseUrl;
+use crate::startup::access::AccessRequest;
+use crate::tls::TlsFiles;
 
 /// The arguments of `serve`.
-pub(crate) struct ServeRequest {
+pub struct ServeRequest {
     /// The location as the user wrote it. Without one, the settings decide.
-    pub(crate) mirror: Option<String>,
-    pub(crate) listen: SocketAddr,
-    pub(crate) tls: Option<TlsFiles>,
+    pub mirror: Option<String>,
+    pub listen: SocketAddr,
+    pub tls: Option<TlsFiles>,
     /// Where clients reach the proxy in front of the server.
-    pub(crate) public_url: Option<BaseUrl>,
-    pub(crate) access: AccessRequest,
-    pub(crate) access_log: Option<LogFormat>,
+    pub public_url: Option<BaseUrl>,
+    pub access: AccessRequest,
+    pub access_log: Option<LogFormat>,
     /// The file with the signing keys of providers, relative to `--chdir`.
-    pub(crate) keys: Option<PathBuf>,
+    pub keys: Option<PathBuf>,
     /// In bytes.
-    pub(crate) max_upload_size: u64,
-    pub(crate) has_public_fallback: bool,
-    pub(crate) pull: PullThroughRequest,
+    pub max_upload_size: u64,
+    pub has_public_fallback: bool,
+    pub pull: PullThroughRequest,
 }
 
 /// The options for pull-through.
-pub(crate) struct PullThroughRequest {
+pub struct PullThroughRequest {
     /// Whether `--pull-through` is given.
-    pub(crate) is_explicit: bool,
+    pub is_explicit: bool,
     /// The hosts besides the default ones.
-    pub(crate) upstreams: Vec<Hostname>,
-    pub(crate) has_default_upstreams: bool,
-    pub(crate) list_ttl: Option<Duration>,
+    pub upstreams: Vec<Hostname>,
+    pub has_default_upstreams: bool,
+    pub list_ttl: Option<Duration>,
     /// In bytes.
-    pub(crate) max_size: Option<u64>,
+    pub max_size: Option<u64>,
 }
 
 impl PullThroughRequest {

@@ -13,19 +13,20 @@ use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use futures_util::FutureExt as _;
 
-use crate::address::Hostname;
-use crate::diagnostic::{Diagnostic, ExitCode, with_causes};
-use crate::http::is_loopback;
-use crate::mirror::Catalog;
-use crate::mirror::publish::wire::{UploadError, UploadLimits, UploadResult};
-use crate::mirror::publish::{CheckedRelease, PublishAction, ReleaseId, StoreError};
-use crate::server::access::Token;
-use crate::server::discovery::is_publishing;
-use crate::server::error::RequestError;
-use crate::server::reply::{Reply, to_json};
-use crate::server::routes::parse_host;
-use crate::server::state::ServerState;
-use crate::server::upload::receive::receive;
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_mirror::Catalog;
+use provender_mirror::publish::wire::{UploadError, UploadLimits, UploadResult};
+use provender_mirror::publish::{CheckedRelease, PublishAction, ReleaseId, StoreError};
+use provender_protocols::http::is_loopback;
+
+use crate::access::Token;
+use crate::discovery::is_publishing;
+use crate::error::RequestError;
+use crate::reply::{Reply, to_json};
+use crate::routes::parse_host;
+use crate::state::ServerState;
+use crate::upload::receive::receive;
 
 /// The settings for own releases.
 #[derive(Debug)]

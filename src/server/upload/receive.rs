@@ -6,12 +6,13 @@ use bytes::Bytes;
 use futures_util::StreamExt as _;
 use tokio::io::{AsyncWriteExt as _, BufWriter};
 
-use crate::fs::{DiskError, RootedPath, TempDir, run_blocking};
-use crate::mirror::publish::wire::UploadHeader;
-use crate::mirror::publish::{Release, ReleaseId};
-use crate::report::format_bytes;
-use crate::server::error::RequestError;
-use crate::server::upload::{PublishingOptions, cannot_store};
+use provender_foundation::fs::{DiskError, RootedPath, TempDir, run_blocking};
+use provender_mirror::publish::wire::UploadHeader;
+use provender_mirror::publish::{Release, ReleaseId};
+use provender_packages::report::format_bytes;
+
+use crate::error::RequestError;
+use crate::upload::{PublishingOptions, cannot_store};
 
 /// Enough for SHA256SUMS, its signature and a key of the largest size.
 const MAX_HEADER_LEN: usize = 1 << 20;

@@ -19,7 +19,7 @@ fn write_program(fixture: &Fixture, path: &str, script: &str) {
 
 /// Has `acme/net` 1.0.0 and 2.0.0 for this platform, and a `terraform` that prints its arguments.
 fn fixture() -> Fixture {
-    let platform = provender::address::Platform::current().to_string();
+    let platform = provender_foundation::address::Platform::current().to_string();
     let net = ProviderSpec::new("acme/net").platforms([platform.as_str()]);
     let fixture = Fixture::with_providers([net.version("1.0.0").version("2.0.0")]);
     write_program(&fixture, "bin/terraform", PRINT_ARGS);

@@ -1,6 +1,6 @@
 //! A mirror with an issuer, and the steps of a login as a tool or a browser takes them.
 
-use provender::login::PkceVerifier;
+use provender_protocols::login::PkceVerifier;
 use serde_json::Value;
 use url::{Position, Url};
 

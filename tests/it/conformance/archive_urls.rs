@@ -6,10 +6,10 @@
 use std::io::Write as _;
 use std::sync::Arc;
 
-use provender::address::Tool;
-use provender::http::{Client, ClientOptions};
-use provender::module::{ModuleResolver, ModuleVersionCache};
-use provender::report::Action;
+use provender_foundation::address::Tool;
+use provender_packages::module::{ModuleResolver, ModuleVersionCache};
+use provender_packages::report::Action;
+use provender_protocols::http::{Client, ClientOptions};
 use serde_json::Value;
 
 use super::module_registries::{getter, install};

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use provender::address::{Hostname, ProviderPattern, Tool};
-use provender::credentials::Credentials;
-use provender::settings::{
+use provender_foundation::address::{Hostname, ProviderPattern, Tool};
+use provender_foundation::settings::{
     CliConfig, CliConfigProblem, CliConfigWarning, Environment, InstallationMethod,
     InstallationMethodKind, InstallationProblem, ProviderInstallation, ServiceValue,
 };
+use provender_protocols::credentials::Credentials;
 use serde_json::{Value, json};
 
 use super::support::{Report, cases, check_eq, document, text};
@@ -220,7 +220,7 @@ fn expected_hosts(parsed: &Value) -> Services {
 }
 
 fn format_credentials(config: &CliConfig) -> BTreeMap<String, Option<String>> {
-    let token = |token: &provender::secret::Secret| token.expose().to_owned();
+    let token = |token: &provender_foundation::secret::Secret| token.expose().to_owned();
     let credentials = config.credentials.iter();
     credentials.map(|(host, entry)| (host.to_string(), entry.token.as_ref().map(token))).collect()
 }

@@ -5,14 +5,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use provender::address::Tool;
-use provender::configuration::{
+use provender_configuration::{
     CallSource, ModuleCallErrorKind, ModuleWalk, RootModule, STATE_FILE, ScanError, ToolChoice,
     read_state_providers,
 };
-use provender::fs::ReadRoot;
-use provender::settings::Environment;
-use provender::version::VersionConstraints;
+use provender_foundation::address::Tool;
+use provender_foundation::fs::ReadRoot;
+use provender_foundation::settings::Environment;
+use provender_foundation::version::VersionConstraints;
 use serde_json::Value;
 
 use super::support::{Report, cases, check_eq, text};

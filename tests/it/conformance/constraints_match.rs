@@ -1,6 +1,6 @@
 //! `constraints-match.json`: which versions a constraint allows, and which one is selected.
 
-use provender::version::{Prereleases, Version, VersionConstraints};
+use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use serde_json::Value;
 
 use super::support::{Report, cases, check_eq, text, texts};

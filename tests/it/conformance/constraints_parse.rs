@@ -1,6 +1,6 @@
 //! `constraints-parse.json`: the constraint language, its terms and their canonical text.
 
-use provender::version::{Constraint, ConstraintOp, VersionConstraints};
+use provender_foundation::version::{Constraint, ConstraintOp, VersionConstraints};
 use serde_json::{Value, json};
 
 use super::support::{Report, cases, check_eq, flag, text};

@@ -1,7 +1,7 @@
 //! `credentials-file.json`, operations: the exact bytes that terraform writes.
 
-use provender::credentials::{CredentialsFile, CredentialsFileError};
-use provender::secret::Secret;
+use provender_foundation::secret::Secret;
+use provender_protocols::credentials::{CredentialsFile, CredentialsFileError};
 use serde_json::Value;
 
 use super::support::{Report, check_eq, document, text};

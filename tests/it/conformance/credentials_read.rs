@@ -3,11 +3,11 @@
 use std::fs;
 use std::path::Path;
 
-use provender::address::{Hostname, Tool};
-use provender::credentials::{Credentials, CredentialsHelper};
-use provender::settings::{
+use provender_foundation::address::{Hostname, Tool};
+use provender_foundation::settings::{
     CliConfig, CliConfigProblem, Environment, credentials_file, helper_dirs,
 };
+use provender_protocols::credentials::{Credentials, CredentialsHelper};
 use serde_json::Value;
 use tempfile::TempDir;
 

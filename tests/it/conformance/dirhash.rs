@@ -3,9 +3,9 @@
 use std::fs;
 use std::path::Path;
 
-use provender::archive::{ArchiveError, hash_directory, hash_zip, inspect, unpack};
-use provender::fs::RootedPath;
-use provender::hash::{HashScheme, PackageHash, Sha256Digest};
+use provender_foundation::archive::{ArchiveError, hash_directory, hash_zip, inspect, unpack};
+use provender_foundation::fs::RootedPath;
+use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 

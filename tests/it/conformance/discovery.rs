@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use provender::diagnostic::Diagnostic;
-use provender::registry::{ServiceId, Services};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_protocols::registry::{ServiceId, Services};
 use serde_json::Value;
 
 use super::registry_client::{Clients, block_on, hostname};

@@ -1,6 +1,6 @@
 //! `hostname.json`: the display form and the comparison form of hostnames.
 
-use provender::address::Hostname;
+use provender_foundation::address::Hostname;
 use serde_json::Value;
 
 use super::support::{Report, cases, check_eq, flag, text};

@@ -5,21 +5,19 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use provender::address::{ProviderAddr, Tool};
-use provender::configuration::{RootModule, ToolChoice};
-use provender::diagnostic::Diagnostic;
-use provender::http::{Client, ClientOptions, RetryPolicy};
-use provender::lockfile::Locks;
-use provender::module::ModuleResolver;
-use provender::project::{
-    DependencyScope, InstallRequest, RootContext, UnusedLocks, install_roots,
-};
-use provender::provider::{
+use provender_configuration::lockfile::Locks;
+use provender_configuration::{RootModule, ToolChoice};
+use provender_foundation::address::{ProviderAddr, Tool};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::settings::Environment;
+use provender_packages::module::ModuleResolver;
+use provender_packages::provider::{
     LockMode, PackageSizes, PackageSource, ProviderFetcher, SeenSigners, SignaturePolicy,
 };
-use provender::report::{SilentReporter, Summary};
-use provender::settings::Environment;
-use provender::signature::{ExpiredKeyPolicy, GpgEnforcement};
+use provender_packages::report::{SilentReporter, Summary};
+use provender_project::{DependencyScope, InstallRequest, RootContext, UnusedLocks, install_roots};
+use provender_protocols::http::{Client, ClientOptions, RetryPolicy};
+use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
 
 use super::registry_client::block_on;
 use super::support::check_eq;
@@ -131,7 +129,7 @@ pub(super) async fn install_root(
         dev_overrides: &overridden,
         plugin_cache,
         platforms: [platform.parse().expect("a platform")].into(),
-        source_id: provender::project::SourceId::default(),
+        source_id: provender_project::SourceId::default(),
         http: fetcher.http,
         expired_keys: fetcher.expired_keys,
     };
@@ -141,7 +139,7 @@ pub(super) async fn install_root(
         platform: platform.parse().expect("a platform"),
         lock_mode: LockMode::Keep,
         unused_locks: UnusedLocks::Remove,
-        link_mode: provender::cache::LinkMode::Auto,
+        link_mode: provender_packages::cache::LinkMode::Auto,
         jobs: 1,
         scope,
         temp_dir: std::env::temp_dir(),

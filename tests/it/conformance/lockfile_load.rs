@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use provender::address::{ProviderAddr, Tool};
-use provender::hcl::HclFileError;
-use provender::lockfile::{Locks, ProviderLock};
+use provender_configuration::lockfile::{Locks, ProviderLock};
+use provender_foundation::address::{ProviderAddr, Tool};
+use provender_foundation::hcl::HclFileError;
 use serde_json::{Value, json};
 
 use super::support::{Report, cases, check_eq, flag, text, texts};

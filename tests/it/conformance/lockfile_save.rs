@@ -1,7 +1,7 @@
 //! `lockfile-save.json`: locks to the exact text that the tools write.
 
-use provender::address::Tool;
-use provender::lockfile::{Locks, ProviderLock};
+use provender_configuration::lockfile::{Locks, ProviderLock};
+use provender_foundation::address::Tool;
 use serde_json::Value;
 
 use super::support::{Report, cases, check_eq, text, texts};

@@ -1,6 +1,6 @@
 //! `login-discovery.json`, documents: finding `login.v1` in a whole discovery document.
 
-use provender::registry::LoginService;
+use provender_protocols::registry::LoginService;
 use serde_json::Value;
 
 use super::registry_client::{Clients, block_on, hostname};

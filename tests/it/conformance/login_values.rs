@@ -1,6 +1,6 @@
 //! `login-discovery.json`, values: parsing `login.v1`, and choosing the grant type.
 
-use provender::registry::{LoginService, LoginServiceError, ServiceUrlError};
+use provender_protocols::registry::{LoginService, LoginServiceError, ServiceUrlError};
 use serde_json::{Value, json};
 use url::Url;
 

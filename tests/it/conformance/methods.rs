@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use provender::provider::{
+use provender_packages::provider::{
     AcceptedLayouts, ChainedSource, FilesystemMirrorSource, SourceChain, SourceFilter, SourceTrust,
 };
 use serde_json::Value;

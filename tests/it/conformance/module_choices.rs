@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use provender::address::Tool;
-use provender::configuration::{ModuleWalk, RootModule, ToolChoice};
-use provender::settings::Environment;
+use provender_configuration::{ModuleWalk, RootModule, ToolChoice};
+use provender_foundation::address::Tool;
+use provender_foundation::settings::Environment;
 use serde_json::Value;
 
 use super::support::{Report, cases, check_eq, document, text};

@@ -6,20 +6,20 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use provender::address::Tool;
-use provender::archive::ModuleLimits;
-use provender::configuration::{RootModule, ToolChoice};
-use provender::git::GitClient;
-use provender::http::{Client, ClientOptions, RetryPolicy};
-use provender::module::{ModuleFetcher, ModuleResolver, ModuleVersionCache};
-use provender::project::DependencyScope;
-use provender::provider::{
+use provender_configuration::{RootModule, ToolChoice};
+use provender_foundation::address::Tool;
+use provender_foundation::archive::ModuleLimits;
+use provender_foundation::settings::Environment;
+use provender_packages::module::{ModuleFetcher, ModuleResolver, ModuleVersionCache};
+use provender_packages::provider::{
     OfflineSource, PackageSizes, ProviderFetcher, SeenSigners, SignaturePolicy,
 };
-use provender::registry::{DiscoveryClient, ModuleRegistryClient};
-use provender::report::{Action, SilentReporter, Summary};
-use provender::settings::Environment;
-use provender::signature::{ExpiredKeyPolicy, GpgEnforcement};
+use provender_packages::report::{Action, SilentReporter, Summary};
+use provender_project::DependencyScope;
+use provender_protocols::git::GitClient;
+use provender_protocols::http::{Client, ClientOptions, RetryPolicy};
+use provender_protocols::registry::{DiscoveryClient, ModuleRegistryClient};
+use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
 use serde_json::Value;
 
 use super::installation::install_root;
@@ -176,8 +176,8 @@ fn client(server: &TestServer) -> Client {
 }
 
 fn resolver(http: &Client, environment: &Environment, tool: Tool) -> ModuleResolver {
-    use provender::credentials::Credentials;
-    use provender::settings::CliConfig;
+    use provender_foundation::settings::CliConfig;
+    use provender_protocols::credentials::Credentials;
 
     let config = CliConfig::load(tool, environment, None, Path::new("/"));
     let credentials = Arc::new(Credentials::new(environment, &config));
@@ -303,11 +303,15 @@ fn compare(got: &ExchangeResult, expected: &Value, with_requests: bool) -> Resul
         }
     } else {
         check_eq(&module.action, &Action::Failed)?;
-        let code = module.error.as_ref().map(provender::diagnostic::Diagnostic::exit_code);
+        let code =
+            module.error.as_ref().map(provender_foundation::diagnostic::Diagnostic::exit_code);
         let is_missing = expected["error"].as_str().is_some_and(|kind| NOT_FOUND.contains(&kind));
         if expected["error"] != "subdir_missing" {
-            check_eq(&(code == Some(provender::diagnostic::ExitCode::NotFound)), &is_missing)
-                .map_err(|mismatch| format!("{mismatch}: {:?}", module.error))?;
+            check_eq(
+                &(code == Some(provender_foundation::diagnostic::ExitCode::NotFound)),
+                &is_missing,
+            )
+            .map_err(|mismatch| format!("{mismatch}: {:?}", module.error))?;
         }
     }
 

@@ -3,7 +3,7 @@
 //! In some cases, OpenTofu asks Bitbucket for the type of a repository while parsing. We assume git,
 //! and so get the same result as Terraform.
 
-use provender::address::{ModuleSource, ModuleSourceError, Tool};
+use provender_foundation::address::{ModuleSource, ModuleSourceError, Tool};
 use serde_json::Value;
 
 use super::support::{Report, cases, check_eq, text};

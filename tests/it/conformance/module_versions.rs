@@ -1,8 +1,8 @@
 //! `module-registry.json`, the cases of version selection. The cases of whole exchanges with a registry are run by
 //! `module_registries`.
 
-use provender::address::Tool;
-use provender::version::{
+use provender_foundation::address::Tool;
+use provender_foundation::version::{
     ModuleConstraints, ModuleVersion, PrereleaseSyntax, Version, VersionConstraints,
 };
 use serde_json::Value;

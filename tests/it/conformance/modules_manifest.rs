@@ -5,10 +5,10 @@
 
 use std::path::Path;
 
-use provender::address::Tool;
-use provender::configuration::{ModuleInputs, ModuleWalk, RootModule, ToolChoice, UnresolvedCall};
-use provender::module::{ModuleRecord, ModulesManifest, ModulesManifestError};
-use provender::settings::Environment;
+use provender_configuration::{ModuleInputs, ModuleWalk, RootModule, ToolChoice, UnresolvedCall};
+use provender_foundation::address::Tool;
+use provender_foundation::settings::Environment;
+use provender_packages::module::{ModuleRecord, ModulesManifest, ModulesManifestError};
 use serde_json::Value;
 
 use super::support::{Report, cases, check_eq, flag, text, texts};

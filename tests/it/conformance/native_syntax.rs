@@ -1,6 +1,6 @@
 //! `native-syntax.json`: where lines may end inside of expressions.
 
-use provender::hcl::{SyntaxError, parse_expression, scan};
+use provender_foundation::hcl::{SyntaxError, parse_expression, scan};
 
 use super::support::{Report, cases, check_eq, document, text, texts};
 

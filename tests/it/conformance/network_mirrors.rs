@@ -4,18 +4,18 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use provender::address::{PackageId, ProviderAddr, Tool};
-use provender::credentials::Credentials;
-use provender::provider::{HashTrust, NetworkMirrorSource, PackageSource, SourceError};
-use provender::registry::NetworkMirrorClient;
-use provender::settings::{CliConfig, Environment};
+use provender_foundation::address::{PackageId, ProviderAddr, Tool};
+use provender_foundation::settings::{CliConfig, Environment};
+use provender_packages::provider::{HashTrust, NetworkMirrorSource, PackageSource, SourceError};
+use provender_protocols::credentials::Credentials;
+use provender_protocols::registry::NetworkMirrorClient;
 use serde_json::{Value, json};
 
 use super::installation::{InstallSpec, client, fast_retry, install};
 use super::registry_client::block_on;
 use super::support::{Report, cases, check_eq, flag, text, texts};
 use crate::support::{Reply, TestServer, vectors};
-use provender::signature::Verdict;
+use provender_protocols::signature::Verdict;
 
 const INDEX: &str = "/registry.terraform.io/acme/demo/index.json";
 const VERSION: &str = "/registry.terraform.io/acme/demo/1.0.0.json";

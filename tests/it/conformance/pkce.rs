@@ -1,6 +1,6 @@
 //! `pkce.json`: verifiers, challenges, login requests and token responses.
 
-use provender::login::{
+use provender_protocols::login::{
     AuthorizationRequest, PkceVerifier, TokenResponse, TokenResponseError, authorization_code_form,
     encode_random_bytes, password_form, redirect_uri,
 };

@@ -1,6 +1,6 @@
 //! `provider-address.json`: provider source addresses with the defaults of each tool.
 
-use provender::address::{ProviderAddr, ProviderAddrError, ProviderSource, Tool};
+use provender_foundation::address::{ProviderAddr, ProviderAddrError, ProviderSource, Tool};
 use serde_json::Value;
 
 use super::support::{Report, cases, check_eq, flag, text};

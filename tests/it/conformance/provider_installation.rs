@@ -3,9 +3,9 @@
 
 use std::path::Path;
 
-use provender::address::{ProviderAddr, ProviderPattern, Tool};
-use provender::diagnostic::Position;
-use provender::settings::{
+use provender_foundation::address::{ProviderAddr, ProviderPattern, Tool};
+use provender_foundation::diagnostic::Position;
+use provender_foundation::settings::{
     CliConfig, CliConfigProblem, Environment, InstallationMethod, InstallationMethodKind,
     InstallationProblem, SettingLocation,
 };

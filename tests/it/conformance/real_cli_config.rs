@@ -4,9 +4,9 @@
 
 use std::path::{Path, PathBuf};
 
-use provender::address::Tool;
-use provender::hcl::v1;
-use provender::settings::{CliConfig, Environment, environment};
+use provender_foundation::address::Tool;
+use provender_foundation::hcl::v1;
+use provender_foundation::settings::{CliConfig, Environment, environment};
 
 use crate::support::vectors::data_dir;
 

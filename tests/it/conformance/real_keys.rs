@@ -7,7 +7,9 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
-use provender::signature::{InvalidKeyReason, SignatureError, Signer, SigningKey, verify_detached};
+use provender_protocols::signature::{
+    InvalidKeyReason, SignatureError, Signer, SigningKey, verify_detached,
+};
 use serde_json::Value;
 
 use crate::support::vectors::data_dir;

@@ -4,8 +4,8 @@
 
 use std::path::{Path, PathBuf};
 
-use provender::address::Tool;
-use provender::lockfile::{Locks, parse_header_tool};
+use provender_configuration::lockfile::{Locks, parse_header_tool};
+use provender_foundation::address::Tool;
 
 use super::support::{Report, check_eq};
 use crate::support::vectors::data_dir;

@@ -5,8 +5,10 @@
 
 use std::path::{Path, PathBuf};
 
-use provender::registry::{AvailableVersions, MirrorIndex, PackageResponse, VersionDocument};
-use provender::signature::Shasums;
+use provender_protocols::registry::{
+    AvailableVersions, MirrorIndex, PackageResponse, VersionDocument,
+};
+use provender_protocols::signature::Shasums;
 
 use super::support::Report;
 use crate::support::vectors::data_dir;

@@ -8,18 +8,18 @@
 use std::fs;
 use std::path::Path;
 
-use provender::address::Tool;
-use provender::configuration::{RootModule, ToolChoice};
-use provender::diagnostic::{Diagnostic, ExitCode};
-use provender::lockfile::Locks;
-use provender::module::ModuleResolver;
-use provender::project::DependencyScope;
-use provender::provider::{
+use provender_configuration::lockfile::Locks;
+use provender_configuration::{RootModule, ToolChoice};
+use provender_foundation::address::Tool;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::settings::Environment;
+use provender_packages::module::ModuleResolver;
+use provender_packages::provider::{
     OriginPolicy, OriginSource, PackageSizes, ProviderFetcher, SeenSigners, SignaturePolicy,
 };
-use provender::report::{SilentReporter, Summary};
-use provender::settings::Environment;
-use provender::signature::{
+use provender_packages::report::{SilentReporter, Summary};
+use provender_project::DependencyScope;
+use provender_protocols::signature::{
     ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, RevokedKeys, Verdict,
 };
 use serde_json::Value;

@@ -4,11 +4,11 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use provender::address::{Hostname, ProviderAddr, Tool};
-use provender::credentials::Credentials;
-use provender::http::{Client, ClientOptions, RetryPolicy};
-use provender::registry::{DiscoveryClient, ProviderRegistryClient};
-use provender::settings::{CliConfig, Environment};
+use provender_foundation::address::{Hostname, ProviderAddr, Tool};
+use provender_foundation::settings::{CliConfig, Environment};
+use provender_protocols::credentials::Credentials;
+use provender_protocols::http::{Client, ClientOptions, RetryPolicy};
+use provender_protocols::registry::{DiscoveryClient, ProviderRegistryClient};
 use serde_json::Value;
 use tokio::runtime::Runtime;
 

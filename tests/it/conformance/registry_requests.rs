@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 
-use provender::address::PackageId;
-use provender::diagnostic::{Classify, with_causes};
-use provender::registry::ProviderRegistryError;
-use provender::settings::Environment;
+use provender_foundation::address::PackageId;
+use provender_foundation::diagnostic::{Classify, with_causes};
+use provender_foundation::settings::Environment;
+use provender_protocols::registry::ProviderRegistryError;
 use serde_json::{Value, json};
 
 use super::registry_client::{Clients, block_on, hostname, provider};

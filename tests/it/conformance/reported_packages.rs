@@ -4,13 +4,13 @@
 use std::path::PathBuf;
 use std::time::SystemTime;
 
-use provender::address::{PackageId, ProviderAddr};
-use provender::hash::{PackageHash, Sha256Digest};
-use provender::package::{
+use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::hash::{PackageHash, Sha256Digest};
+use provender_packages::package::{
     AuthenticationError, FetchedPackage, PackageExpectation, RegistryExpectation, ReportedEntry,
     authenticate,
 };
-use provender::signature::{SigningPolicy, VerifiedChecksums};
+use provender_protocols::signature::{SigningPolicy, VerifiedChecksums};
 use serde_json::Value;
 
 use super::support::{Report, cases, check_eq, flag, text, texts};

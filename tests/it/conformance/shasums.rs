@@ -4,8 +4,8 @@
 
 use std::collections::BTreeSet;
 
-use provender::hash::{PackageHash, Sha256Digest};
-use provender::signature::Shasums;
+use provender_foundation::hash::{PackageHash, Sha256Digest};
+use provender_protocols::signature::Shasums;
 use serde_json::Value;
 
 use super::support::{Report, cases, check_eq, text, texts};

@@ -7,7 +7,7 @@
 
 use std::time::{Duration, SystemTime};
 
-use provender::signature::{
+use provender_protocols::signature::{
     KeyExpiry, KeyParseError, SignatureError, Signer, SigningKey, verify_detached,
 };
 use serde_json::Value;

@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use provender::version::Version;
+use provender_foundation::version::Version;
 use serde_json::Value;
 
 use super::support::{Report, cases, check_eq, flag, text};

@@ -11,7 +11,7 @@ use std::sync::LazyLock;
 
 use clap::error::ErrorKind;
 use clap::{Command, FromArgMatches as _};
-use provender::cli::{Cli, command_with_help, translate_args};
+use provender_cli::{Cli, command_with_help, translate_args};
 use regex::Regex;
 use walkdir::WalkDir;
 

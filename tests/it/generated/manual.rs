@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use provender::cli::{Section, sections};
-use provender::diagnostic::ExitCode;
+use provender_cli::{Section, sections};
+use provender_foundation::diagnostic::ExitCode;
 
 fn section(title: &str) -> Section {
     sections(None).into_iter().find(|section| section.title == title).unwrap()

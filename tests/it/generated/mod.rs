@@ -12,7 +12,7 @@ mod reference;
 
 use clap::{Command, CommandFactory};
 use clap_complete::Shell;
-use provender::cli::{Cli, completion_script, man_pages};
+use provender_cli::{Cli, completion_script, man_pages};
 
 use committed::Directory;
 

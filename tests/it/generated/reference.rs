@@ -1,7 +1,7 @@
 //! The pages in `docs/reference`: the definition of the command line and the manual, as Markdown.
 
 use clap::{Arg, Command};
-use provender::cli::{Section, sections, visible_subcommands as verbs};
+use provender_cli::{Section, sections, visible_subcommands as verbs};
 
 use super::command;
 use super::committed::Directory;

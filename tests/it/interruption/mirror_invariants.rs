@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use provender::mirror::Catalog;
-use provender::registry::{MirrorIndex, VersionDocument};
+use provender_mirror::Catalog;
+use provender_protocols::registry::{MirrorIndex, VersionDocument};
 use serde_json::Value;
 
 use super::fixture::{Fixture, HOST};

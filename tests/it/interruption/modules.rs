@@ -3,8 +3,8 @@
 use std::fs;
 use std::path::Path;
 
-use provender::address::Tool;
-use provender::module::ModulesManifest;
+use provender_foundation::address::Tool;
+use provender_packages::module::ModulesManifest;
 use rand::Rng;
 
 use super::campaign::CAMPAIGNS;

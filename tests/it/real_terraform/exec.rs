@@ -2,8 +2,8 @@
 
 use std::os::unix::fs::symlink;
 
-use provender::address::Tool;
-use provender::lockfile::Locks;
+use provender_configuration::lockfile::Locks;
+use provender_foundation::address::Tool;
 
 use crate::support::serve::MirrorServer;
 use crate::support::{Reply, TestRegistry, programs, terraform};

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
-use provender::address::Platform;
+use provender_foundation::address::Platform;
 
 use crate::support::terraform::{self, RealTool};
 use crate::support::{Outcome, ProviderSpec, TestContext, TestRegistry};

@@ -3,7 +3,7 @@
 
 use std::fs;
 
-use provender::archive::hash_directory;
+use provender_foundation::archive::hash_directory;
 
 use crate::support::TestRegistry;
 

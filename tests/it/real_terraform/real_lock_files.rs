@@ -5,8 +5,8 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use provender::address::Tool;
-use provender::lockfile::{Locks, parse_header_tool};
+use provender_configuration::lockfile::{Locks, parse_header_tool};
+use provender_foundation::address::Tool;
 
 use super::fixture::Fixture;
 use crate::support::vectors::data_dir;

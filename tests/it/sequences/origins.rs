@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 
-use provender::address::Platform;
+use provender_foundation::address::Platform;
 use serde_json::json;
 use tempfile::TempDir;
 

@@ -84,6 +84,7 @@ impl TestBucket {
     }
 
     /// The URL of a directory in the bucket.
+    #[expect(clippy::unused_self, reason = "the URL is of use only while the bucket runs")]
     pub fn url(&self, prefix: &str) -> String {
         format!("s3://{NAME}/{prefix}")
     }

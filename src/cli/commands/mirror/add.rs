@@ -6,15 +6,16 @@ use std::path::PathBuf;
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 
-use crate::cli::args::{MissingPlatform, parse_positive};
-use crate::cli::commands::mirror::address::parse_address;
-use crate::cli::commands::mirror::args::{DestinationArgs, TargetArgs, listed_platforms};
-use crate::cli::session::{CommandOptions, Session};
-use crate::context::{Recursion, SourceArg};
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use crate::mirror::{self, AddRequest, Targets, UpdateReport};
-use crate::provider::VersionLimit;
-use crate::version::{LatestVersions, Prereleases};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::version::{LatestVersions, Prereleases};
+use provender_mirror::{AddRequest, Targets, UpdateReport};
+use provender_packages::context::{Recursion, SourceArg};
+use provender_packages::provider::VersionLimit;
+
+use crate::args::{MissingPlatform, parse_positive};
+use crate::commands::mirror::address::parse_address;
+use crate::commands::mirror::args::{DestinationArgs, TargetArgs, listed_platforms};
+use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
 pub(super) struct AddArgs {
@@ -99,7 +100,7 @@ impl AddArgs {
             providers_only: self.providers_only,
         };
 
-        Box::pin(mirror::add(session, &request)).await
+        Box::pin(provender_mirror::add(session, &request)).await
     }
 
     fn targets(&self) -> Targets<'_> {

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 
 use clap::{Command, CommandFactory, value_parser};
 
-use crate::cli::definition::Cli;
+use crate::definition::Cli;
 
 /// The id of the positional argument.
 const ADDRESSES: &str = "addresses";

@@ -5,13 +5,14 @@ use std::path::PathBuf;
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 
-use crate::address::DirPattern;
-use crate::cli::args::{KeyArgs, PreviewArgs, VariableArgs};
-use crate::cli::session::CommandOptions;
-use crate::context::Recursion;
-use crate::mirror::trust::NewKeyPolicy;
-use crate::mirror::{Destination, Overwrite, Targets, UpdateMode};
-use crate::provider::SignaturePolicy;
+use provender_foundation::address::DirPattern;
+use provender_mirror::trust::NewKeyPolicy;
+use provender_mirror::{Destination, Overwrite, Targets, UpdateMode};
+use provender_packages::context::Recursion;
+use provender_packages::provider::SignaturePolicy;
+
+use crate::args::{KeyArgs, PreviewArgs, VariableArgs};
+use crate::session::CommandOptions;
 
 // Unlike `RootArgs`, these select nothing by default, so there is no `--no-recursive`.
 #[derive(Debug, Args)]

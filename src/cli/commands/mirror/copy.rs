@@ -3,11 +3,12 @@
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 
-use crate::cli::commands::mirror::args::{DestinationArgs, listed_platforms};
-use crate::cli::session::{CommandOptions, Session};
-use crate::context::SourceArg;
-use crate::diagnostic::Diagnostic;
-use crate::mirror::{self, CopyRequest, UpdateReport};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_mirror::{CopyRequest, UpdateReport};
+use provender_packages::context::SourceArg;
+
+use crate::commands::mirror::args::{DestinationArgs, listed_platforms};
+use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
 pub(super) struct CopyArgs {
@@ -45,6 +46,6 @@ impl CopyArgs {
             providers_only: self.providers_only,
         };
 
-        Box::pin(mirror::copy(session, &request)).await
+        Box::pin(provender_mirror::copy(session, &request)).await
     }
 }

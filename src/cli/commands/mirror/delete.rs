@@ -2,14 +2,15 @@
 
 use clap::Args;
 
-use crate::cli::args::MirrorArg;
-use crate::cli::output::{confirm_delete, is_interactive};
-use crate::cli::session::Session;
-use crate::diagnostic::Diagnostic;
-use crate::mirror::Confirmation;
-use crate::mirror::list::ListedEntry;
-use crate::mirror::publish::{DeleteReport, DeleteRequest, delete};
-use crate::report::WriteMode;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_mirror::Confirmation;
+use provender_mirror::list::ListedEntry;
+use provender_mirror::publish::{DeleteReport, DeleteRequest, delete};
+use provender_packages::report::WriteMode;
+
+use crate::args::MirrorArg;
+use crate::output::{confirm_delete, is_interactive};
+use crate::session::Session;
 
 #[derive(Debug, Args)]
 pub(super) struct DeleteArgs {

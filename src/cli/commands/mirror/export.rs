@@ -4,10 +4,11 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use crate::cli::args::MirrorArg;
-use crate::cli::session::Session;
-use crate::diagnostic::Diagnostic;
-use crate::mirror::{self, ExportReport, ExportRequest};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_mirror::{ExportReport, ExportRequest};
+
+use crate::args::MirrorArg;
+use crate::session::Session;
 
 #[derive(Debug, Args)]
 pub(super) struct ExportArgs {
@@ -31,6 +32,6 @@ impl ExportArgs {
             since: self.since.as_deref(),
         };
 
-        Box::pin(mirror::export(session, &request)).await
+        Box::pin(provender_mirror::export(session, &request)).await
     }
 }

@@ -4,13 +4,14 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use crate::cli::args::{KeyArgs, MirrorArg, PreviewArgs};
-use crate::cli::commands::mirror::args::{overwrite, update_mode};
-use crate::cli::output::{confirm_digest, is_interactive};
-use crate::cli::session::{CommandOptions, Session};
-use crate::diagnostic::Diagnostic;
-use crate::hash::Sha256Digest;
-use crate::mirror::{self, DigestCheck, ImportRequest, UpdateReport};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::hash::Sha256Digest;
+use provender_mirror::{DigestCheck, ImportRequest, UpdateReport};
+
+use crate::args::{KeyArgs, MirrorArg, PreviewArgs};
+use crate::commands::mirror::args::{overwrite, update_mode};
+use crate::output::{confirm_digest, is_interactive};
+use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
 pub(super) struct ImportArgs {
@@ -59,7 +60,7 @@ impl ImportArgs {
             overwrite: overwrite(self.replace),
             mode: update_mode(self.preview),
         };
-        Box::pin(mirror::import(session, &request)).await
+        Box::pin(provender_mirror::import(session, &request)).await
     }
 }
 

@@ -2,11 +2,12 @@
 
 use clap::Args;
 
-use crate::cli::args::MirrorArg;
-use crate::cli::session::Session;
-use crate::diagnostic::Diagnostic;
-use crate::mirror::list::Listing;
-use crate::mirror::{self, ListRequest};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_mirror::ListRequest;
+use provender_mirror::list::Listing;
+
+use crate::args::MirrorArg;
+use crate::session::Session;
 
 #[derive(Debug, Args)]
 pub(super) struct ListArgs {
@@ -18,6 +19,6 @@ impl ListArgs {
     pub(super) async fn run(&self, session: &Session<'_>) -> Result<Listing, Diagnostic> {
         let request = ListRequest { mirror: self.location.mirror.as_deref() };
 
-        Box::pin(mirror::list(session, &request)).await
+        Box::pin(provender_mirror::list(session, &request)).await
     }
 }

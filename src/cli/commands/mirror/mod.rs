@@ -17,9 +17,10 @@ use clap::{Args, Subcommand};
 
 pub(crate) use address::mirror_address_hint;
 
-use crate::cli::output::AnyReport;
-use crate::cli::session::{CommandOptions, Session};
-use crate::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::Diagnostic;
+
+use crate::output::AnyReport;
+use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true, disable_help_subcommand = true)]

@@ -4,14 +4,15 @@ use std::time::Duration;
 
 use clap::Args;
 
-use crate::cli::args::{MirrorArg, PreviewArgs};
-use crate::cli::commands::mirror::args::{TargetArgs, update_mode};
-use crate::cli::output::{confirm_prune, is_interactive};
-use crate::cli::session::{CommandOptions, Session};
-use crate::diagnostic::Diagnostic;
-use crate::mirror::list::ListedEntry;
-use crate::mirror::{self, Confirmation, PruneReport, PruneRequest};
-use crate::settings::parse_duration;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::settings::parse_duration;
+use provender_mirror::list::ListedEntry;
+use provender_mirror::{Confirmation, PruneReport, PruneRequest};
+
+use crate::args::{MirrorArg, PreviewArgs};
+use crate::commands::mirror::args::{TargetArgs, update_mode};
+use crate::output::{confirm_prune, is_interactive};
+use crate::session::{CommandOptions, Session};
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
@@ -76,7 +77,7 @@ impl PruneArgs {
             mode: update_mode(self.preview),
             confirmation,
         };
-        Box::pin(mirror::prune(session, &request)).await
+        Box::pin(provender_mirror::prune(session, &request)).await
     }
 }
 

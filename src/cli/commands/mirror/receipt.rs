@@ -4,10 +4,11 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use crate::cli::args::MirrorArg;
-use crate::cli::session::Session;
-use crate::diagnostic::Diagnostic;
-use crate::mirror::{self, ReceiptReport, ReceiptRequest};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_mirror::{ReceiptReport, ReceiptRequest};
+
+use crate::args::MirrorArg;
+use crate::session::Session;
 
 #[derive(Debug, Args)]
 pub(super) struct ReceiptArgs {
@@ -24,6 +25,6 @@ impl ReceiptArgs {
         let request =
             ReceiptRequest { mirror: self.location.mirror.as_deref(), file: self.file.as_deref() };
 
-        Box::pin(mirror::receipt(session, &request)).await
+        Box::pin(provender_mirror::receipt(session, &request)).await
     }
 }

@@ -2,11 +2,12 @@
 
 use clap::Args;
 
-use crate::address::Hostname;
-use crate::cli::args::MirrorArg;
-use crate::cli::session::Session;
-use crate::diagnostic::Diagnostic;
-use crate::server::{BaseUrl, SettingsKind, SettingsReport, SettingsRequest, mirror_settings};
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_server::{BaseUrl, SettingsKind, SettingsReport, SettingsRequest, mirror_settings};
+
+use crate::args::MirrorArg;
+use crate::session::Session;
 
 #[derive(Debug, Args)]
 pub(super) struct SettingsArgs {

@@ -4,12 +4,13 @@ use std::path::PathBuf;
 
 use clap::{ArgGroup, Args};
 
-use crate::cli::args::{KeyArgs, MirrorArg};
-use crate::cli::commands::mirror::args::{TargetArgs, signature_policy};
-use crate::cli::session::{CommandOptions, Session};
-use crate::diagnostic::Diagnostic;
-use crate::mirror::{self, VerifyRequest, VerifyScope};
-use crate::report::VerifyReport;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_mirror::{VerifyRequest, VerifyScope};
+use provender_packages::report::VerifyReport;
+
+use crate::args::{KeyArgs, MirrorArg};
+use crate::commands::mirror::args::{TargetArgs, signature_policy};
+use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
 #[command(
@@ -80,6 +81,6 @@ impl VerifyArgs {
 
         let request =
             VerifyRequest { mirror: self.location.mirror.as_deref(), scope, fix: self.fix };
-        Box::pin(mirror::verify(session, &request)).await
+        Box::pin(provender_mirror::verify(session, &request)).await
     }
 }

@@ -4,9 +4,10 @@ use std::path::PathBuf;
 
 use clap::{ArgGroup, Args, ValueEnum};
 
-use crate::cli::commands::serve::sign_in::SignInArgs;
-use crate::cli::session::Session;
-use crate::server::{AccessRequest, BaseUrl, LogFormat};
+use provender_server::{AccessRequest, BaseUrl, LogFormat};
+
+use crate::commands::serve::sign_in::SignInArgs;
+use crate::session::Session;
 
 const HEADING: &str = "Access and logging";
 

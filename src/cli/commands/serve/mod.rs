@@ -10,15 +10,16 @@ use std::time::Duration;
 
 use clap::Args;
 
-use crate::cli::args::parse_size;
-use crate::cli::commands::serve::access::AccessArgs;
-use crate::cli::commands::serve::pull_through::PullThroughArgs;
-use crate::cli::interrupt::{OnHangup, wait_for_signal};
-use crate::cli::output::print_server_start;
-use crate::cli::serve_variables::unknown_serve_variables;
-use crate::cli::session::Session;
-use crate::diagnostic::Diagnostic;
-use crate::server::{LogFormat, ServeRequest, TlsFiles, serve};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_server::{LogFormat, ServeRequest, TlsFiles, serve};
+
+use crate::args::parse_size;
+use crate::commands::serve::access::AccessArgs;
+use crate::commands::serve::pull_through::PullThroughArgs;
+use crate::interrupt::{OnHangup, wait_for_signal};
+use crate::output::print_server_start;
+use crate::serve_variables::unknown_serve_variables;
+use crate::session::Session;
 
 #[derive(Debug, Args)]
 pub(crate) struct ServeArgs {

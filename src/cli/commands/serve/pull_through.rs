@@ -4,10 +4,11 @@ use std::time::Duration;
 
 use clap::Args;
 
-use crate::address::Hostname;
-use crate::cli::args::parse_size;
-use crate::server::PullThroughRequest;
-use crate::settings::parse_duration;
+use provender_foundation::address::Hostname;
+use provender_foundation::settings::parse_duration;
+use provender_server::PullThroughRequest;
+
+use crate::args::parse_size;
 
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Pull-through")]

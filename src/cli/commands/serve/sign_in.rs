@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use clap::Args;
 
-use crate::server::{BaseUrl, RequiredClaim, SignInOptions};
-use crate::settings::parse_duration;
+use provender_foundation::settings::parse_duration;
+use provender_server::{BaseUrl, RequiredClaim, SignInOptions};
 
 const DEFAULT_LOGIN_TTL: Duration = Duration::from_secs(24 * 60 * 60);
 

@@ -8,14 +8,15 @@ use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 use url::Url;
 
-use crate::address::{
+use provender_configuration::lockfile::{LockedModule, ModuleLock};
+use provender_foundation::address::{
     CallKey, ModuleSource, PackageDir, ProviderAddr, RemoteModule, Tool, escape_component,
 };
-use crate::cli::output::{Printer, Report};
-use crate::diagnostic::Diagnostic;
-use crate::hash::{CommitId, PackageIdentity, Sha256Digest};
-use crate::lockfile::{LockedModule, ModuleLock};
-use crate::project::{Inventory, InventoryReport, UsedProvider};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::hash::{CommitId, PackageIdentity, Sha256Digest};
+use provender_project::{Inventory, InventoryReport, UsedProvider};
+
+use crate::output::{Printer, Report};
 
 /// The `bom-ref` of what the document describes.
 const SUBJECT: &str = "subject";

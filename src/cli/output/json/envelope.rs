@@ -2,8 +2,9 @@
 
 use serde::Serialize;
 
-use crate::cli::output::error_report::ErrorReport;
-use crate::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+
+use crate::output::error_report::ErrorReport;
 
 /// Later versions may add fields, but do not remove any.
 #[derive(Serialize)]

@@ -1,17 +1,18 @@
 //! The text output of the `cache` commands: entries, totals, findings.
 
-use crate::cache::{
+use provender_foundation::diagnostic::{Diagnostic, UserDisplay as _};
+use provender_packages::cache::{
     CacheFinding, CacheGcReport, CacheListing, CacheTotals, CacheVerifyReport, CachedModule,
     CachedProvider,
 };
-use crate::cli::output::lines::Lines;
-use crate::cli::output::progress::describe_verdict;
-use crate::cli::output::table::Table;
-use crate::cli::output::text::source_order::SourceSortKey;
-use crate::cli::output::text::summary::plan_lines;
-use crate::cli::output::{Printer, Report, format_bytes, pluralize};
-use crate::diagnostic::{Diagnostic, UserDisplay as _};
-use crate::report::WriteMode;
+use provender_packages::report::{WriteMode, format_bytes, pluralize};
+
+use crate::output::lines::Lines;
+use crate::output::progress::describe_verdict;
+use crate::output::table::Table;
+use crate::output::text::source_order::SourceSortKey;
+use crate::output::text::summary::plan_lines;
+use crate::output::{Printer, Report};
 
 impl Report for CacheListing {
     fn print_text(&self, printer: &Printer) {

@@ -3,15 +3,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::address::{short_repository, split_subdir};
-use crate::cli::output::format_list;
-use crate::cli::output::progress::{action_verb, describe_verdict};
-use crate::cli::output::table::Table;
-use crate::cli::output::text::source_order::git_ref;
-use crate::project::RootsSummary;
-use crate::report::{Action, ModuleOutcome, PackageOutcome};
-use crate::signature::Verdict;
-use crate::version::VersionSortKey;
+use provender_foundation::address::{short_repository, split_subdir};
+use provender_foundation::version::VersionSortKey;
+use provender_packages::report::{Action, ModuleOutcome, PackageOutcome};
+use provender_project::RootsSummary;
+use provender_protocols::signature::Verdict;
+
+use crate::output::format_list;
+use crate::output::progress::{action_verb, describe_verdict};
+use crate::output::table::Table;
+use crate::output::text::source_order::git_ref;
 
 /// The length of a full and of an abbreviated commit id.
 const COMMIT_LEN: usize = 40;

@@ -1,9 +1,12 @@
 //! The text output of `login`, `logout` and `auth`. It never has a token.
 
-use crate::cli::output::{Lines, Printer, Report, Table};
-use crate::credentials::HELPER_NAME;
-use crate::diagnostic::UserDisplay as _;
-use crate::login::{AuthStatus, HostStatus, InstalledHelper, LoginOutcome, LogoutOutcome};
+use provender_foundation::diagnostic::UserDisplay as _;
+use provender_protocols::credentials::HELPER_NAME;
+use provender_protocols::login::{
+    AuthStatus, HostStatus, InstalledHelper, LoginOutcome, LogoutOutcome,
+};
+
+use crate::output::{Lines, Printer, Report, Table};
 
 impl Report for LoginOutcome {
     fn print_text(&self, printer: &Printer) {
@@ -110,7 +113,7 @@ fn format_duration(seconds: u64) -> String {
         172_800.. => (seconds / 86_400, "day"),
     };
 
-    crate::cli::output::pluralize(usize::try_from(count).unwrap_or(usize::MAX), unit)
+    provender_packages::report::pluralize(usize::try_from(count).unwrap_or(usize::MAX), unit)
 }
 
 #[cfg(test)]

@@ -1,7 +1,8 @@
 //! The output of `exec --shims`.
 
-use crate::cli::output::{Lines, Printer, Report};
-use crate::project::ShimFiles;
+use provender_project::ShimFiles;
+
+use crate::output::{Lines, Printer, Report};
 
 impl Report for ShimFiles {
     fn print_text(&self, printer: &Printer) {

@@ -1,9 +1,11 @@
 //! The text output of `explain`.
 
-use crate::cli::output::{Lines, Printer, Report, pluralize};
-use crate::diagnostic::{Diagnostic, UserDisplay as _};
-use crate::project::{ExplainReport, HostReport};
-use crate::provider::ExplainedMethod;
+use provender_foundation::diagnostic::{Diagnostic, UserDisplay as _};
+use provender_packages::provider::ExplainedMethod;
+use provender_packages::report::pluralize;
+use provender_project::{ExplainReport, HostReport};
+
+use crate::output::{Lines, Printer, Report};
 
 impl Report for ExplainReport {
     fn print_text(&self, printer: &Printer) {

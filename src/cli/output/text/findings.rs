@@ -7,19 +7,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use crate::cli::output::abbreviation::root_module_dir;
-use crate::cli::output::error_report::ErrorReport;
-use crate::cli::output::lines::Lines;
-use crate::cli::output::table::Table;
-use crate::cli::output::text::summary::{module_count, package_ids};
-use crate::cli::output::wrap::message_lines;
-use crate::cli::output::{
-    Printer, Report, Verbosity, format_bytes, format_list, pluralize, stdout_width,
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::UserDisplay;
+use provender_packages::report::{
+    Action, Finding, Summary, VerifiedAgainst, VerifyReport, format_bytes, pluralize,
 };
-use crate::diagnostic::Diagnostic;
-use crate::diagnostic::UserDisplay;
-use crate::report::{Action, Finding, Summary, VerifiedAgainst, VerifyReport};
-use crate::signature::Verdict;
+use provender_protocols::signature::Verdict;
+
+use crate::output::abbreviation::root_module_dir;
+use crate::output::error_report::ErrorReport;
+use crate::output::lines::Lines;
+use crate::output::table::Table;
+use crate::output::text::summary::{module_count, package_ids};
+use crate::output::wrap::message_lines;
+use crate::output::{Printer, Report, Verbosity, format_list, stdout_width};
 
 const INDENT: &str = "    ";
 
@@ -245,9 +246,10 @@ impl FindingGroup<'_> {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::address::PackageId;
+    use provender_packages::report::FindingKind;
+
     use super::*;
-    use crate::address::PackageId;
-    use crate::report::FindingKind;
 
     fn finding() -> Finding {
         let id = PackageId {

@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::cli::output::abbreviation::{abbreviate, format_list, is_verbose, shorten_sources};
-use crate::cli::output::lines::Lines;
-use crate::cli::output::text::source_order::SourceSortKey;
-use crate::cli::output::text::tree::{Node, draw, package_label};
-use crate::diagnostic::Location;
-use crate::project::{DependencyEdge, RootTree};
-use crate::version::VersionSortKey;
+use provender_foundation::diagnostic::Location;
+use provender_foundation::version::VersionSortKey;
+use provender_project::{DependencyEdge, RootTree};
+
+use crate::output::abbreviation::{abbreviate, format_list, is_verbose, shorten_sources};
+use crate::output::lines::Lines;
+use crate::output::text::source_order::SourceSortKey;
+use crate::output::text::tree::{Node, draw, package_label};
 
 /// What the root modules of a group have in common: everything but files and lines.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]

@@ -2,15 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::address::short_source;
-use crate::cli::output::abbreviation::is_verbose;
-use crate::cli::output::lines::Lines;
-use crate::cli::output::table::Table;
-use crate::cli::output::text::source_order::SourceSortKey;
-use crate::cli::output::{Printer, Report, format_list, format_roots};
-use crate::diagnostic::Diagnostic;
-use crate::project::{ListReport, ListedDirectory, ListedPackage};
-use crate::version::VersionSortKey;
+use provender_foundation::address::short_source;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::version::VersionSortKey;
+use provender_project::{ListReport, ListedDirectory, ListedPackage};
+
+use crate::output::abbreviation::is_verbose;
+use crate::output::lines::Lines;
+use crate::output::table::Table;
+use crate::output::text::source_order::SourceSortKey;
+use crate::output::{Printer, Report, format_list, format_roots};
 
 impl Report for ListReport {
     fn print_text(&self, printer: &Printer) {

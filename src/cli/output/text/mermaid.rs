@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::cli::output::lines::Lines;
-use crate::cli::output::text::tree::{package_label, root_label};
-use crate::project::RootTree;
+use provender_project::RootTree;
+
+use crate::output::lines::Lines;
+use crate::output::text::tree::{package_label, root_label};
 
 /// The brackets around the label of each kind of node.
 type Shape = (&'static str, &'static str);

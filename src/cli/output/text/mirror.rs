@@ -3,22 +3,22 @@
 use futures_util::future::BoxFuture;
 use jiff::tz::Offset;
 
-use crate::address::short_source;
-use crate::cli::output::lines::Lines;
-use crate::cli::output::progress::describe_verdict;
-use crate::cli::output::table::Table;
-use crate::cli::output::text::summary::{SummaryFormat, plan_lines};
-use crate::cli::output::wrap::message_lines;
-use crate::cli::output::{
-    Printer, Report, TerminalDialog, format_bytes, format_list, pluralize, stdout_width,
-};
-use crate::diagnostic::Diagnostic;
-use crate::fs::run_blocking;
-use crate::hash::Sha256Digest;
-use crate::login::LoginDialog;
-use crate::mirror::list::{ListedEntry, Listing};
-use crate::mirror::{ExportReport, PruneReport, ReceiptReport, Status, UpdateReport};
-use crate::server::SettingsReport;
+use provender_foundation::address::short_source;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::run_blocking;
+use provender_foundation::hash::Sha256Digest;
+use provender_mirror::list::{ListedEntry, Listing};
+use provender_mirror::{ExportReport, PruneReport, ReceiptReport, Status, UpdateReport};
+use provender_packages::report::{format_bytes, pluralize};
+use provender_protocols::login::LoginDialog;
+use provender_server::SettingsReport;
+
+use crate::output::lines::Lines;
+use crate::output::progress::describe_verdict;
+use crate::output::table::Table;
+use crate::output::text::summary::{SummaryFormat, plan_lines};
+use crate::output::wrap::message_lines;
+use crate::output::{Printer, Report, TerminalDialog, format_list, stdout_width};
 
 impl Report for UpdateReport {
     fn print_text(&self, printer: &Printer) {

@@ -1,11 +1,12 @@
 //! The reports that consist of package outcomes, such as those of `install` and `lock`.
 
-use crate::cli::output::text::changes::changes_table;
-use crate::cli::output::text::summary::SummaryFormat;
-use crate::cli::output::{Printer, Report, Verbosity};
-use crate::diagnostic::Diagnostic;
-use crate::project::{InstallReport, LockDifference, LockReport, RootsSummary};
-use crate::report::Summary;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_packages::report::Summary;
+use provender_project::{InstallReport, LockDifference, LockReport, RootsSummary};
+
+use crate::output::text::changes::changes_table;
+use crate::output::text::summary::SummaryFormat;
+use crate::output::{Printer, Report, Verbosity};
 
 impl Report for Summary {
     /// Prints nothing, because each package was already reported during the run.

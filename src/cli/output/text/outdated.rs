@@ -3,13 +3,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::cli::output::abbreviation::is_verbose;
-use crate::cli::output::lines::Lines;
-use crate::cli::output::table::Table;
-use crate::cli::output::wrap::message_lines;
-use crate::cli::output::{Printer, Report, format_list, format_roots, pluralize, stdout_width};
-use crate::diagnostic::Diagnostic;
-use crate::project::{Candidates, HeldBack, Obstacle, OutdatedReport, Release};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_packages::report::pluralize;
+use provender_project::{Candidates, HeldBack, Obstacle, OutdatedReport, Release};
+
+use crate::output::abbreviation::is_verbose;
+use crate::output::lines::Lines;
+use crate::output::table::Table;
+use crate::output::wrap::message_lines;
+use crate::output::{Printer, Report, format_list, format_roots, stdout_width};
 
 /// How many reasons are shown for one release without `-v`.
 const MAX_REASONS: usize = 3;

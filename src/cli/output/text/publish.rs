@@ -1,8 +1,9 @@
 //! The text of `publish` and `mirror delete`.
 
-use crate::cli::output::{Lines, Printer, Report};
-use crate::mirror::publish::{DeleteReport, PublishAction, PublishReport};
-use crate::report::{format_bytes, pluralize};
+use provender_mirror::publish::{DeleteReport, PublishAction, PublishReport};
+use provender_packages::report::{format_bytes, pluralize};
+
+use crate::output::{Lines, Printer, Report};
 
 impl Report for PublishReport {
     fn print_text(&self, printer: &Printer) {

@@ -1,7 +1,8 @@
 //! The message that `serve` prints once it is listening.
 
-use crate::cli::output::{Lines, Printer};
-use crate::server::ServerStart;
+use provender_server::ServerStart;
+
+use crate::output::{Lines, Printer};
 
 pub(crate) fn print_server_start(printer: &Printer, start: &ServerStart) {
     printer.output(format!("Serving {} at {}", start.mirror, start.url));

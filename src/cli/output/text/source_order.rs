@@ -1,7 +1,7 @@
 //! The order of packages in tables and trees.
 
-use crate::address::{query_pairs, short_source, split_query};
-use crate::version::VersionSortKey;
+use provender_foundation::address::{query_pairs, short_source, split_query};
+use provender_foundation::version::VersionSortKey;
 
 /// Sorts addresses and module sources by their short spelling, and then by the version in `ref`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]

@@ -3,16 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crate::address::PackageId;
-use crate::cli::output::error_report::ErrorReport;
-use crate::cli::output::lines::Lines;
-use crate::cli::output::printer::Verbosity;
-use crate::cli::output::table::Table;
-use crate::cli::output::text::changes::ModulePackageKey;
-use crate::cli::output::{format_bytes, format_list, format_roots, pluralize};
-use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
-use crate::project::RootsSummary;
-use crate::report::{Action, Summary};
+use provender_configuration::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
+use provender_foundation::address::PackageId;
+use provender_packages::report::{Action, Summary, format_bytes, pluralize};
+use provender_project::RootsSummary;
+
+use crate::output::error_report::ErrorReport;
+use crate::output::lines::Lines;
+use crate::output::printer::Verbosity;
+use crate::output::table::Table;
+use crate::output::text::changes::ModulePackageKey;
+use crate::output::{format_list, format_roots};
 
 /// What a command counts in its summary.
 #[derive(Debug, Clone, Copy)]

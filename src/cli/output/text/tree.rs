@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::address::short_source;
-use crate::cli::output::abbreviation::abbreviate;
-use crate::cli::output::lines::Lines;
-use crate::project::{DependencyEdge, RootTree};
+use provender_foundation::address::short_source;
+use provender_project::{DependencyEdge, RootTree};
+
+use crate::output::abbreviation::abbreviate;
+use crate::output::lines::Lines;
 
 /// A line of a tree, and the lines below it.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]

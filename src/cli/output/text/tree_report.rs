@@ -1,11 +1,12 @@
 //! Prints the report of `tree` as a tree, an inverted tree or a flowchart.
 
-use crate::cli::output::text::inverted_tree::inverted_tree_lines;
-use crate::cli::output::text::mermaid::mermaid_lines;
-use crate::cli::output::text::tree::tree_lines;
-use crate::cli::output::{Format, Printer, Report};
-use crate::diagnostic::Diagnostic;
-use crate::project::TreeReport;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_project::TreeReport;
+
+use crate::output::text::inverted_tree::inverted_tree_lines;
+use crate::output::text::mermaid::mermaid_lines;
+use crate::output::text::tree::tree_lines;
+use crate::output::{Format, Printer, Report};
 
 impl Report for TreeReport {
     fn print_text(&self, printer: &Printer) {

@@ -4,13 +4,14 @@ use std::path::Path;
 
 use jiff::Timestamp;
 
-use crate::cli::output::lines::{Lines, sanitize_line};
-use crate::cli::output::printer::Printer;
-use crate::cli::output::text::outdated::{held_back_lines, unchecked_lines};
-use crate::cli::output::{Format, Report, format_list, pluralize};
-use crate::diagnostic::Diagnostic;
-use crate::project::{ChangeDetails, EditedFile, UpgradeReport, VersionChange, VersionChanges};
-use crate::report::WriteMode;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_packages::report::{WriteMode, pluralize};
+use provender_project::{ChangeDetails, EditedFile, UpgradeReport, VersionChange, VersionChanges};
+
+use crate::output::lines::{Lines, sanitize_line};
+use crate::output::printer::Printer;
+use crate::output::text::outdated::{held_back_lines, unchecked_lines};
+use crate::output::{Format, Report, format_list};
 
 impl Report for UpgradeReport {
     fn print_text(&self, printer: &Printer) {

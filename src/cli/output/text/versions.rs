@@ -1,7 +1,8 @@
 //! The table of `versions`.
 
-use crate::cli::output::{Printer, Report, Table, format_list};
-use crate::project::{VersionRow, VersionsReport};
+use provender_project::{VersionRow, VersionsReport};
+
+use crate::output::{Printer, Report, Table, format_list};
 
 impl Report for VersionsReport {
     fn print_text(&self, printer: &Printer) {

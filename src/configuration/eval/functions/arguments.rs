@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use crate::configuration::eval::conversion::type_mismatch;
-use crate::configuration::eval::cost_limit::CostLimit;
-use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::file_access::FileAccess;
-use crate::configuration::eval::value::{MappingKind, ObjectMap, SequenceKind, Value};
-use crate::hcl::Number;
+use provender_foundation::hcl::Number;
+
+use crate::eval::conversion::type_mismatch;
+use crate::eval::cost_limit::CostLimit;
+use crate::eval::error::EvalError;
+use crate::eval::file_access::FileAccess;
+use crate::eval::value::{MappingKind, ObjectMap, SequenceKind, Value};
 
 /// The arguments of a call, converted to the types that the function needs.
 #[derive(Clone, Copy)]

@@ -3,14 +3,15 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::configuration::eval::conversion::type_mismatch;
-use crate::configuration::eval::error::{EvalError, INEXACT_RESULT};
-use crate::configuration::eval::functions::arguments::Arguments;
-use crate::configuration::eval::functions::definition::{Function, VARIADIC};
-use crate::configuration::eval::functions::strings::to_string_sequence;
-use crate::configuration::eval::types::Type;
-use crate::configuration::eval::value::{EvalResult, MappingKind, ObjectMap, SequenceKind, Value};
-use crate::hcl::Number;
+use provender_foundation::hcl::Number;
+
+use crate::eval::conversion::type_mismatch;
+use crate::eval::error::{EvalError, INEXACT_RESULT};
+use crate::eval::functions::arguments::Arguments;
+use crate::eval::functions::definition::{Function, VARIADIC};
+use crate::eval::functions::strings::to_string_sequence;
+use crate::eval::types::Type;
+use crate::eval::value::{EvalResult, MappingKind, ObjectMap, SequenceKind, Value};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     ("alltrue", 1..=1, |args| {

@@ -1,10 +1,10 @@
 //! Functions that convert values, and those for sensitive and ephemeral values.
 
-use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::functions::arguments::Arguments;
-use crate::configuration::eval::functions::definition::Function;
-use crate::configuration::eval::types::Type;
-use crate::configuration::eval::value::{EvalResult, Value};
+use crate::eval::error::EvalError;
+use crate::eval::functions::arguments::Arguments;
+use crate::eval::functions::definition::Function;
+use crate::eval::types::Type;
+use crate::eval::value::{EvalResult, Value};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     ("ephemeralasnull", 1..=1, |args| Ok(args.values[0].clone())),

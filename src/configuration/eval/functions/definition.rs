@@ -2,8 +2,8 @@
 
 use std::ops::RangeInclusive;
 
-use crate::configuration::eval::functions::arguments::Arguments;
-use crate::configuration::eval::value::EvalResult;
+use crate::eval::functions::arguments::Arguments;
+use crate::eval::value::EvalResult;
 
 /// The name of a function, its number of arguments, and its implementation.
 pub(super) type Function = (&'static str, RangeInclusive<usize>, fn(&Arguments<'_>) -> EvalResult);

@@ -9,12 +9,13 @@ use md5::Md5;
 use sha1::Sha1;
 use sha2::{Digest, Sha256, Sha512};
 
-use crate::address::escape_query;
-use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::functions::arguments::Arguments;
-use crate::configuration::eval::functions::definition::Function;
-use crate::configuration::eval::value::{EvalResult, Value};
-use crate::json::{JsonTree, to_go_string};
+use provender_foundation::address::escape_query;
+use provender_foundation::json::{JsonTree, to_go_string};
+
+use crate::eval::error::EvalError;
+use crate::eval::functions::arguments::Arguments;
+use crate::eval::functions::definition::Function;
+use crate::eval::value::{EvalResult, Value};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     ("base64decode", 1..=1, |args| {

@@ -4,15 +4,17 @@ use std::sync::Arc;
 
 use sha2::{Digest, Sha512};
 
-use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::functions::arguments::Arguments;
-use crate::configuration::eval::functions::definition::Function;
-use crate::configuration::eval::functions::encodings::{decode_utf8, hex};
-use crate::hash::Sha256Hasher;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use md5::Md5;
 use sha1::Sha1;
+
+use provender_foundation::hash::Sha256Hasher;
+
+use crate::eval::error::EvalError;
+use crate::eval::functions::arguments::Arguments;
+use crate::eval::functions::definition::Function;
+use crate::eval::functions::encodings::{decode_utf8, hex};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     ("abspath", 1..=1, |args| Ok(args.files.absolute(&args.string(0)?)?.into())),
@@ -61,5 +63,5 @@ fn base_name(path: &str) -> &str {
 /// A path without its last component.
 fn dir_name(path: &str) -> String {
     let end = path.rfind('/').map_or(0, |index| index + 1);
-    crate::address::clean_path(&path[..end])
+    provender_foundation::address::clean_path(&path[..end])
 }

@@ -1,11 +1,11 @@
 //! `format` and `formatlist`, with the verbs that are common in names and paths.
 
-use crate::configuration::eval::conversion::type_mismatch;
-use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::functions::arguments::{Arguments, NON_ASCII_TEXT, is_plain_ascii};
-use crate::configuration::eval::functions::definition::{Function, VARIADIC};
-use crate::configuration::eval::functions::encodings::encode_json;
-use crate::configuration::eval::value::{EvalResult, SequenceKind, Value};
+use crate::eval::conversion::type_mismatch;
+use crate::eval::error::EvalError;
+use crate::eval::functions::arguments::{Arguments, NON_ASCII_TEXT, is_plain_ascii};
+use crate::eval::functions::definition::{Function, VARIADIC};
+use crate::eval::functions::encodings::encode_json;
+use crate::eval::value::{EvalResult, SequenceKind, Value};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     ("format", 1..=VARIADIC, |args| {

@@ -2,12 +2,13 @@
 
 use std::cmp::Ordering;
 
-use crate::configuration::eval::conversion::type_mismatch;
-use crate::configuration::eval::error::{EvalError, INEXACT_RESULT};
-use crate::configuration::eval::functions::arguments::Arguments;
-use crate::configuration::eval::functions::definition::{Function, VARIADIC};
-use crate::configuration::eval::value::{EvalResult, Value};
-use crate::hcl::Number;
+use provender_foundation::hcl::Number;
+
+use crate::eval::conversion::type_mismatch;
+use crate::eval::error::{EvalError, INEXACT_RESULT};
+use crate::eval::functions::arguments::Arguments;
+use crate::eval::functions::definition::{Function, VARIADIC};
+use crate::eval::value::{EvalResult, Value};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     ("abs", 1..=1, |args| Ok(args.number(0)?.abs().into())),

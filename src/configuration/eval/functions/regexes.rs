@@ -8,11 +8,11 @@ use std::sync::LazyLock;
 
 use regex::{Captures, Regex, RegexBuilder};
 
-use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::functions::arguments::Arguments;
-use crate::configuration::eval::functions::definition::Function;
-use crate::configuration::eval::types::Type;
-use crate::configuration::eval::value::{EvalResult, SequenceKind, Value};
+use crate::eval::error::EvalError;
+use crate::eval::functions::arguments::Arguments;
+use crate::eval::functions::definition::Function;
+use crate::eval::types::Type;
+use crate::eval::value::{EvalResult, SequenceKind, Value};
 
 /// The maximum size of a compiled pattern in bytes.
 const MAX_COMPILED_BYTES: usize = 1 << 18;

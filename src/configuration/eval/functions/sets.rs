@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use crate::configuration::eval::functions::arguments::Arguments;
-use crate::configuration::eval::functions::collections::unified_items;
-use crate::configuration::eval::functions::definition::{Function, VARIADIC};
-use crate::configuration::eval::types::Type;
-use crate::configuration::eval::value::{EvalResult, SequenceKind, Value};
+use crate::eval::functions::arguments::Arguments;
+use crate::eval::functions::collections::unified_items;
+use crate::eval::functions::definition::{Function, VARIADIC};
+use crate::eval::types::Type;
+use crate::eval::value::{EvalResult, SequenceKind, Value};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     ("setintersection", 1..=VARIADIC, |args| {

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::functions::arguments::Arguments;
-use crate::configuration::eval::functions::definition::{Function, VARIADIC};
-use crate::configuration::eval::functions::regexes;
-use crate::configuration::eval::types::Type;
-use crate::configuration::eval::value::{EvalResult, SequenceKind, Value};
+use crate::eval::error::EvalError;
+use crate::eval::functions::arguments::Arguments;
+use crate::eval::functions::definition::{Function, VARIADIC};
+use crate::eval::functions::regexes;
+use crate::eval::types::Type;
+use crate::eval::value::{EvalResult, SequenceKind, Value};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     ("chomp", 1..=1, |args| Ok(args.string(0)?.trim_end_matches(['\r', '\n']).into())),

@@ -1,14 +1,14 @@
 //! Looks up a function by name, checks the number of arguments and calls it.
 
-use crate::configuration::eval::cost_limit::CostLimit;
-use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::file_access::FileAccess;
-use crate::configuration::eval::functions::arguments::Arguments;
-use crate::configuration::eval::functions::definition::Function;
-use crate::configuration::eval::functions::{
+use crate::eval::cost_limit::CostLimit;
+use crate::eval::error::EvalError;
+use crate::eval::file_access::FileAccess;
+use crate::eval::functions::arguments::Arguments;
+use crate::eval::functions::definition::Function;
+use crate::eval::functions::{
     collections, conversions, encodings, files, format, numbers, regexes, sets, strings, yaml,
 };
-use crate::configuration::eval::value::{EvalResult, Value};
+use crate::eval::value::{EvalResult, Value};
 
 const TABLES: [&[Function]; 10] = [
     collections::FUNCTIONS,

@@ -14,12 +14,13 @@ use serde_saphyr::{
     DuplicateKeyPolicy, Error, MergeKeyPolicy, NonFiniteFloatPolicy, Spanned, Tagged,
 };
 
-use crate::configuration::eval::cost_limit::CostLimit;
-use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::functions::arguments::Arguments;
-use crate::configuration::eval::functions::definition::Function;
-use crate::configuration::eval::value::{EvalResult, Value};
-use crate::hcl::Number;
+use provender_foundation::hcl::Number;
+
+use crate::eval::cost_limit::CostLimit;
+use crate::eval::error::EvalError;
+use crate::eval::functions::arguments::Arguments;
+use crate::eval::functions::definition::Function;
+use crate::eval::value::{EvalResult, Value};
 
 pub(super) const FUNCTIONS: &[Function] = &[("yamldecode", 1..=1, yamldecode)];
 

@@ -2,38 +2,38 @@
 
 use std::collections::BTreeMap;
 
-use crate::address::{CallKey, PackageDir};
-use crate::hash::{ModuleHash, PackageIdentity};
-use crate::version::ModuleVersion;
+use provender_foundation::address::{CallKey, PackageDir};
+use provender_foundation::hash::{ModuleHash, PackageIdentity};
+use provender_foundation::version::ModuleVersion;
 
 /// The module lock, which is in the root module's directory, next to the tools' lock file.
-pub(crate) const MODULE_LOCK_NAME: &str = ".provender.lock.hcl";
+pub const MODULE_LOCK_NAME: &str = ".provender.lock.hcl";
 
 /// The locked modules in the order of the file, which is bytewise by key.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ModuleLock {
     /// By key, as in the manifest of installed modules.
-    pub(crate) calls: BTreeMap<CallKey, LockedModule>,
+    pub calls: BTreeMap<CallKey, LockedModule>,
 }
 
 /// The module that a call resolved to.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct LockedModule {
+pub struct LockedModule {
     /// The normalised source of the call, without secrets because the file is shared.
-    pub(crate) source: String,
+    pub source: String,
     /// The version, for modules from registries.
-    pub(crate) version: Option<ModuleVersion>,
+    pub version: Option<ModuleVersion>,
     /// The identity of the package when it was downloaded.
-    pub(crate) identity: PackageIdentity,
-    pub(crate) hash: ModuleHash,
+    pub identity: PackageIdentity,
+    pub hash: ModuleHash,
     /// The module's directory in the package. The lock file records it only if it differs from the
     /// source's `//SUBDIR`: a registry may choose the directory, and a source may have a pattern.
-    pub(crate) directory: PackageDir,
+    pub directory: PackageDir,
 }
 
 impl LockedModule {
     /// For messages: the source in backticks, and the version if there is one.
-    pub(crate) fn label(&self) -> String {
+    pub fn label(&self) -> String {
         match &self.version {
             Some(version) => format!("`{}` {version}", self.source),
             None => format!("`{}`", self.source),
@@ -44,13 +44,13 @@ impl LockedModule {
 impl ModuleLock {
     /// Whether `installed` is the hash of an installed package of `locked`. Hidden files may only
     /// be missing if another call has the same package.
-    pub(crate) fn accepts(&self, locked: &LockedModule, installed: &ModuleHash) -> bool {
+    pub fn accepts(&self, locked: &LockedModule, installed: &ModuleHash) -> bool {
         *installed == locked.hash
             || (locked.hash.matches_copy(installed) && self.has_several_uses(locked))
     }
 
     /// Whether more than one call has the package of `locked`.
-    pub(crate) fn has_several_uses(&self, locked: &LockedModule) -> bool {
+    pub fn has_several_uses(&self, locked: &LockedModule) -> bool {
         self.calls.values().filter(|other| other.hash == locked.hash).nth(1).is_some()
     }
 }

@@ -12,5 +12,4 @@ mod locked;
 mod read;
 mod render;
 
-pub use locked::ModuleLock;
-pub(crate) use locked::{LockedModule, MODULE_LOCK_NAME};
+pub use locked::{LockedModule, MODULE_LOCK_NAME, ModuleLock};

@@ -15,14 +15,17 @@
 
 use std::collections::btree_map::Entry;
 
-use crate::address::{CallKey, OutsidePackageError, PackageDir};
-use crate::diagnostic::{Hint, hint};
-use crate::hash::{
+use provender_foundation::address::{CallKey, OutsidePackageError, PackageDir};
+use provender_foundation::diagnostic::{Hint, hint};
+use provender_foundation::hash::{
     CommitIdError, HashScheme, ModuleHash, PackageHash, PackageIdentity, Sha256Digest,
 };
-use crate::hcl::{Attribute, Block, HclDecoder, HclFileError, HclMessage, read_hcl_file};
+use provender_foundation::hcl::{
+    Attribute, Block, HclDecoder, HclFileError, HclMessage, read_hcl_file,
+};
+use provender_foundation::version::{ModuleVersion, ModuleVersionError};
+
 use crate::lockfile::modules::locked::{LockedModule, ModuleLock};
-use crate::version::{ModuleVersion, ModuleVersionError};
 
 fn conflict_hint() -> Hint {
     hint!(
@@ -94,10 +97,10 @@ impl Reader<'_> {
             return self.problems.add(block.labels_offset, message);
         };
 
-        let problem_count = self.problems.len();
+        let problem_count = self.problems.count();
         let arguments = self.read_arguments(block);
         // Missing arguments are only reported if all others are valid.
-        let module = if self.problems.len() == problem_count {
+        let module = if self.problems.count() == problem_count {
             self.build_module(block, arguments)
         } else {
             None

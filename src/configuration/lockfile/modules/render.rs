@@ -2,8 +2,9 @@
 
 use std::fmt::{self, Display, Formatter};
 
-use crate::address::PackageDir;
-use crate::hash::{ModuleHash, PackageIdentity};
+use provender_foundation::address::PackageDir;
+use provender_foundation::hash::{ModuleHash, PackageIdentity};
+
 use crate::lockfile::modules::locked::{LockedModule, ModuleLock};
 use crate::lockfile::providers::HclString;
 

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::address::ProviderAddr;
-use crate::hash::PackageHash;
-use crate::version::{Version, VersionConstraints};
+use provender_foundation::address::ProviderAddr;
+use provender_foundation::hash::PackageHash;
+use provender_foundation::version::{Version, VersionConstraints};
 
 /// The lock file, which is in the root module's directory, not in `TF_DATA_DIR` (facts/providers
 /// 5.1).
-pub(crate) const LOCK_FILE_NAME: &str = ".terraform.lock.hcl";
+pub const LOCK_FILE_NAME: &str = ".terraform.lock.hcl";
 
 /// The selections in a lock file, in its order (facts/providers 5.8). Clones share them, since a
 /// run can have thousands of lock files open.
@@ -17,8 +17,8 @@ pub(crate) const LOCK_FILE_NAME: &str = ".terraform.lock.hcl";
 /// # Examples
 ///
 /// ```
-/// use provender::address::{ProviderAddr, Tool};
-/// use provender::lockfile::Locks;
+/// use provender_foundation::address::{ProviderAddr, Tool};
+/// use provender_configuration::lockfile::Locks;
 ///
 /// let text = r#"
 /// provider "registry.terraform.io/hashicorp/random" {
@@ -99,8 +99,9 @@ impl ProviderLock {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::address::Tool;
+
     use super::*;
-    use crate::address::Tool;
 
     fn locks(version: &str, constraints: &str, hashes: &str) -> Locks {
         let text = format!(

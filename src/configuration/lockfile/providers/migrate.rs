@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use crate::address::{ProviderAddr, Tool};
+use provender_foundation::address::{ProviderAddr, Tool};
+
 use crate::lockfile::providers::locks::{Locks, ProviderLock};
 
 const NAMESPACE: &str = "hashicorp";
@@ -53,8 +54,9 @@ impl Locks {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::address::Tool;
+
     use super::*;
-    use crate::address::Tool;
 
     #[test]
     fn migration_is_idempotent() {

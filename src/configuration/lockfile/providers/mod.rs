@@ -9,8 +9,7 @@ mod migrate;
 mod read;
 mod render;
 
-pub(crate) use locks::{LOCK_FILE_NAME, OtherBlocks};
-pub use locks::{Locks, ProviderLock};
-pub(crate) use read::NonCanonicalConstraints;
+pub use locks::{LOCK_FILE_NAME, Locks, OtherBlocks, ProviderLock};
+pub use read::NonCanonicalConstraints;
 pub(crate) use render::HclString;
 pub use render::parse_header_tool;

@@ -12,14 +12,15 @@ use std::collections::btree_map::Entry;
 use std::str::FromStr;
 use std::sync::Arc;
 
-use crate::address::{ProviderAddr, Tool};
-use crate::diagnostic::{Classify, Hint, hint};
-use crate::hash::PackageHash;
-use crate::hcl::{
+use provender_foundation::address::{ProviderAddr, Tool};
+use provender_foundation::diagnostic::{Classify, Hint, hint};
+use provender_foundation::hash::PackageHash;
+use provender_foundation::hcl::{
     Attribute, Block, Expression, HclDecoder, HclFileError, HclMessage, read_hcl_file,
 };
+use provender_foundation::version::{Version, VersionConstraints};
+
 use crate::lockfile::providers::locks::{Locks, ProviderLock};
-use crate::version::{Version, VersionConstraints};
 
 fn conflict_hint() -> Hint {
     hint!(
@@ -31,7 +32,7 @@ fn conflict_hint() -> Hint {
 
 /// How to read `constraints` that are invalid or not in canonical form.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum NonCanonicalConstraints {
+pub enum NonCanonicalConstraints {
     /// Refuse the file, as the tools do.
     Reject,
     /// Accept them, and drop invalid ones. For callers that rewrite the constraints.
@@ -52,7 +53,7 @@ impl Locks {
     }
 
     /// Like [`Self::parse`], with a choice about `constraints`.
-    pub(crate) fn parse_with(
+    pub fn parse_with(
         text: &str,
         tool: Tool,
         non_canonical: NonCanonicalConstraints,

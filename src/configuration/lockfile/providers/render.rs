@@ -2,7 +2,8 @@
 
 use std::fmt::{self, Display, Formatter, Write};
 
-use crate::address::{ProviderAddr, Tool};
+use provender_foundation::address::{ProviderAddr, Tool};
+
 use crate::lockfile::providers::locks::{Locks, ProviderLock};
 
 impl Locks {
@@ -12,7 +13,7 @@ impl Locks {
     }
 
     /// The text for a Terraform Stack, whose locks have no constraints.
-    pub(crate) fn render_for_stack(&self) -> String {
+    pub fn render_for_stack(&self) -> String {
         self.render_with_header(header_of_command("terraform stacks providers lock"))
     }
 
@@ -105,8 +106,9 @@ fn is_printable(c: char) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::hcl::{Constant, parse_expression};
+
     use super::*;
-    use crate::hcl::{Constant, parse_expression};
 
     #[test]
     fn strings_are_quoted_so_that_they_read_back() {

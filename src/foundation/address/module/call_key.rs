@@ -49,45 +49,45 @@ pub enum CallKeyError {
 
 impl CallKey {
     /// The key of the root module, which is empty.
-    pub(crate) fn root() -> Self {
+    pub fn root() -> Self {
         Self::default()
     }
 
     /// The key `module-NUMBER`, for a module that no configuration calls.
-    pub(crate) fn numbered(number: usize) -> Self {
+    pub fn numbered(number: usize) -> Self {
         Self(format!("module-{number}"))
     }
 
     /// The key of a Terragrunt unit's source. The calls in it have no prefix, because the tool sees
     /// it as the root module.
-    pub(crate) fn unit_source() -> Self {
+    pub fn unit_source() -> Self {
         Self(UNIT_SOURCE.to_owned())
     }
 
-    pub(crate) fn is_unit_source(&self) -> bool {
+    pub fn is_unit_source(&self) -> bool {
         self.0 == UNIT_SOURCE
     }
 
     /// The key of a call made by this module. `name` is the name of the call, or `test.FILE.RUN`
     /// for a call in a test.
-    pub(crate) fn call(&self, name: &str) -> Result<Self, CallKeyError> {
+    pub fn call(&self, name: &str) -> Result<Self, CallKeyError> {
         if self.is_empty() {
             return name.parse();
         }
         format!("{self}.{name}").parse()
     }
 
-    pub(crate) fn as_str(&self) -> &str {
+    pub fn as_str(&self) -> &str {
         &self.0
     }
 
     /// The key in Unicode composed form, so that equivalent spellings compare equal.
-    pub(crate) fn to_nfc(&self) -> String {
+    pub fn to_nfc(&self) -> String {
         self.0.nfc().collect()
     }
 
     /// A form that is equal for all keys that some file system would map to the same directory.
-    pub(crate) fn to_case_folded(&self) -> String {
+    pub fn to_case_folded(&self) -> String {
         fold_case(&self.0)
     }
 }
@@ -97,7 +97,7 @@ fn fold_case(text: &str) -> String {
 }
 
 /// Whether a text is an identifier of the language, as the names of calls and `run` blocks must be.
-pub(crate) fn is_identifier(text: &str) -> bool {
+pub fn is_identifier(text: &str) -> bool {
     !text.is_empty() && identifier_length(text) == text.len()
 }
 

@@ -19,47 +19,47 @@ pub struct PackageDir(String);
 /// A directory that is outside its package or in `.git`. Holds the text as given.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("the directory `{}` is {}", .0, if contains_git_dir(.0) { "in `.git`, which no hash covers" } else { "outside the package" })]
-pub struct OutsidePackageError(pub(crate) String);
+pub struct OutsidePackageError(pub String);
 
 impl PackageDir {
     /// The characters that have a meaning in a pattern.
-    pub(crate) const WILDCARDS: [char; 4] = ['*', '?', '[', '\\'];
+    pub const WILDCARDS: [char; 4] = ['*', '?', '[', '\\'];
 
     /// The package itself.
-    pub(crate) fn root() -> Self {
+    pub fn root() -> Self {
         Self(".".to_owned())
     }
 
     /// The directory that the text of a module source names after `//`.
-    pub(crate) fn from_source(source: &str) -> Result<Self, OutsidePackageError> {
+    pub fn from_source(source: &str) -> Result<Self, OutsidePackageError> {
         split(source).subdir.parse()
     }
 
-    pub(crate) fn is_root(&self) -> bool {
+    pub fn is_root(&self) -> bool {
         self.0 == "."
     }
 
-    pub(crate) fn is_pattern(&self) -> bool {
+    pub fn is_pattern(&self) -> bool {
         self.0.contains(Self::WILDCARDS)
     }
 
-    pub(crate) fn as_str(&self) -> &str {
+    pub fn as_str(&self) -> &str {
         &self.0
     }
 
     /// The path components; none for the package itself.
-    pub(crate) fn parts(&self) -> impl Iterator<Item = &str> {
+    pub fn parts(&self) -> impl Iterator<Item = &str> {
         self.0.split('/').filter(|part| *part != ".")
     }
 
     /// Appends `relative` to this directory.
     #[must_use]
-    pub(crate) fn join(&self, relative: &Self) -> Self {
+    pub fn join(&self, relative: &Self) -> Self {
         Self(clean_path(&format!("{self}/{relative}")))
     }
 
     /// The path of the directory if the package is in `package`.
-    pub(crate) fn to_path(&self, package: &Path) -> PathBuf {
+    pub fn to_path(&self, package: &Path) -> PathBuf {
         let mut path = package.to_owned();
         path.extend(self.parts());
         path

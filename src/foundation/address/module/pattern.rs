@@ -11,7 +11,7 @@ use crate::address::tool::Tool;
 
 /// A module address in which whole parts may be `*`. Ignores the case of names, as registries do.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct ModulePattern {
+pub struct ModulePattern {
     host: PatternPart<Hostname>,
     namespace: PatternPart<String>,
     name: PatternPart<String>,

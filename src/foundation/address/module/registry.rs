@@ -45,7 +45,7 @@ impl ModuleAddr {
     }
 
     /// The address as users of `tool` write it, without the default host.
-    pub(crate) fn for_display(&self, tool: Tool) -> String {
+    pub fn for_display(&self, tool: Tool) -> String {
         if self.hostname.for_display() == tool.default_host() {
             return format!("{}/{}/{}", self.namespace, self.name, self.target_system);
         }
@@ -66,7 +66,7 @@ impl ModuleAddr {
     /// Parses `[HOST/]NAMESPACE/NAME/SYSTEM` with the default host of `tool`.
     ///
     /// If several parts are invalid, the host is reported first, then the others in order.
-    pub(crate) fn parse(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
+    pub fn parse(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
         let parts: Vec<&str> = text.split('/').collect();
         let (hostname, parts) = match parts[..] {
             [namespace, name, system] => (default_host(text, tool)?, [namespace, name, system]),

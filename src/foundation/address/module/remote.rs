@@ -26,7 +26,7 @@ pub struct RemoteModule {
 
 impl RemoteModule {
     /// Parses a source that is neither a local path nor a registry address.
-    pub(crate) fn parse(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
+    pub fn parse(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
         let split = subdir::split(text);
         if split.subdir.starts_with("../") {
             return Err(ModuleSourceError::SubdirOutside(text.to_owned()));
@@ -69,7 +69,7 @@ impl RemoteModule {
 
     /// The same package with another subdirectory, which is not validated.
     #[must_use]
-    pub(crate) fn with_subdir(&self, subdir: impl Into<String>) -> Self {
+    pub fn with_subdir(&self, subdir: impl Into<String>) -> Self {
         Self { package: self.package.clone(), subdir: subdir.into() }
     }
 
@@ -90,7 +90,7 @@ impl RemoteModule {
 
     /// Parses an address that must already have a scheme. Shorthands and absolute paths are
     /// refused.
-    pub(crate) fn parse_url(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
+    pub fn parse_url(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
         let SplitSource { package, .. } = subdir::split(text);
         if go_url::scheme(split_forced_getter(&package).1).is_none() {
             return Err(ModuleSourceError::Unrecognised(text.to_owned()));
@@ -100,7 +100,7 @@ impl RemoteModule {
     }
 
     /// Whether the package is on this machine's disk, whichever getter copies it.
-    pub(crate) fn is_local_path(&self) -> bool {
+    pub fn is_local_path(&self) -> bool {
         self.getter().eq_ignore_ascii_case("file")
             || go_url::scheme(self.url()).is_some_and(|scheme| scheme == "file")
     }
@@ -108,7 +108,7 @@ impl RemoteModule {
     /// Why a server may not refer to this package, or `None` if it may. A server must not choose
     /// what is read from this machine's disk. For an unencrypted URL without a hash of the content,
     /// `allows_unencrypted` decides.
-    pub(crate) fn redirect_refusal_reason(
+    pub fn redirect_refusal_reason(
         &self,
         allows_unencrypted: impl FnOnce(&Url) -> bool,
     ) -> Option<&'static str> {
@@ -159,13 +159,13 @@ impl RemoteModule {
     }
 
     /// The URL without the getter prefix.
-    pub(crate) fn url(&self) -> &str {
+    pub fn url(&self) -> &str {
         split_forced_getter(&self.package).1
     }
 
     /// The source for messages, without passwords and without the values of query keys that may be
     /// secrets.
-    pub(crate) fn redacted(&self) -> String {
+    pub fn redacted(&self) -> String {
         redact_url(&self.to_string())
     }
 }

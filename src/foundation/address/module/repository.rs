@@ -13,7 +13,7 @@ const GIT_PREFIX: &str = "git::";
 
 /// The repository of a git source or URL as `HOST[:PORT]/PATH`, e.g. `github.com/acme/vpc`. It has
 /// no login, subdirectory or query. A repository on this machine keeps its `file://` URL.
-pub(crate) fn short_repository(source: &str) -> String {
+pub fn short_repository(source: &str) -> String {
     let package = subdir::split(source).package;
     let (address, _) = split_query(package.strip_prefix(GIT_PREFIX).unwrap_or(&package));
 
@@ -31,7 +31,7 @@ pub(crate) fn short_repository(source: &str) -> String {
 
 /// A redacted module source with its repository as in [`short_repository`], e.g.
 /// `github.com/acme/vpc//modules/a?ref=v1`. A source that does not use git is unchanged.
-pub(crate) fn short_source(source: &str) -> String {
+pub fn short_source(source: &str) -> String {
     let url = source.strip_prefix(GIT_PREFIX).map(Url::parse);
     if !matches!(url, Some(Ok(_))) {
         return source.to_owned();

@@ -7,20 +7,20 @@ use crate::version::ModuleConstraints;
 
 /// A module and the requested versions.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct ModuleRequest {
-    pub(crate) addr: ModuleAddr,
+pub struct ModuleRequest {
+    pub addr: ModuleAddr,
     /// `None` means any version.
-    pub(crate) constraints: Option<ModuleConstraints>,
+    pub constraints: Option<ModuleConstraints>,
 }
 
 impl ModuleRequest {
     /// Whether an argument is the address of a module, with or without a constraint.
-    pub(crate) fn looks_like_module(text: &str) -> bool {
+    pub fn looks_like_module(text: &str) -> bool {
         ModuleAddr::looks_like(text.split_once('@').map_or(text, |(address, _)| address))
     }
 
     /// Parses `ADDRESS[@CONSTRAINT]` with the default host of `tool`.
-    pub(crate) fn parse(text: &str, tool: Tool) -> Result<Self, Diagnostic> {
+    pub fn parse(text: &str, tool: Tool) -> Result<Self, Diagnostic> {
         let (address, constraints) = match text.split_once('@') {
             Some((address, constraints)) => (address, Some(constraints)),
             None => (text, None),

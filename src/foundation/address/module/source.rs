@@ -20,7 +20,7 @@ use crate::address::tool::Tool;
 /// # Examples
 ///
 /// ```
-/// use provender::address::{ModuleSource, Tool};
+/// use provender_foundation::address::{ModuleSource, Tool};
 ///
 /// let registry = ModuleSource::parse("hashicorp/consul/aws", Tool::Terraform)?;
 /// assert_eq!(registry.to_string(), "registry.terraform.io/hashicorp/consul/aws");
@@ -85,13 +85,13 @@ impl ModuleSource {
     }
 
     /// Whether `text` is a local path: it begins with `./` or `../`, or the same with a backslash.
-    pub(crate) fn is_local(text: &str) -> bool {
+    pub fn is_local(text: &str) -> bool {
         ["./", "../", ".\\", "..\\"].iter().any(|prefix| text.starts_with(prefix))
     }
 
     /// Whether `text` is a registry address. An address with an invalid name or target system
     /// counts too, so that parsing it reports that mistake.
-    pub(crate) fn is_registry(text: &str) -> bool {
+    pub fn is_registry(text: &str) -> bool {
         // The tool only decides the default host.
         matches!(
             Self::parse_versioned(text, Tool::Terraform),
@@ -124,7 +124,7 @@ impl ModuleSource {
 
     /// Whether the module can be in this directory of its package. A registry may choose the
     /// directories above the one that the source names.
-    pub(crate) fn matches_dir(&self, dir: &PackageDir) -> bool {
+    pub fn matches_dir(&self, dir: &PackageDir) -> bool {
         let Ok(source_dir) = self.directory() else {
             return false;
         };

@@ -5,7 +5,6 @@ use crate::diagnostic::{Classification, Classify, ExitCode};
 
 /// Why a text is not a module source. Each variant holds the text as given.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum ModuleSourceError {
     #[error("the module source is empty")]
     Empty,

@@ -9,13 +9,13 @@
 /// A source split into the package with its query, and the cleaned subdirectory, which may be
 /// empty.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct SplitSource {
-    pub(crate) package: String,
-    pub(crate) subdir: String,
+pub struct SplitSource {
+    pub package: String,
+    pub subdir: String,
 }
 
 /// Splits at the first `//` after the scheme and before the query (facts/modules 1.5).
-pub(crate) fn split(source: &str) -> SplitSource {
+pub fn split(source: &str) -> SplitSource {
     let (address, query) = match source.find('?') {
         Some(at) => source.split_at(at),
         None => (source, ""),
@@ -34,7 +34,7 @@ pub(crate) fn split(source: &str) -> SplitSource {
 }
 
 /// Inserts the subdirectory before the query (facts/modules 1.6).
-pub(crate) fn join(package: &str, subdir: &str) -> String {
+pub fn join(package: &str, subdir: &str) -> String {
     if subdir.is_empty() {
         return package.to_owned();
     }
@@ -47,7 +47,7 @@ pub(crate) fn join(package: &str, subdir: &str) -> String {
 
 /// Removes double slashes, `.` and `..` from a path separated by `/`, without looking at the disk.
 /// The empty path becomes `.`.
-pub(crate) fn clean_path(path: &str) -> String {
+pub fn clean_path(path: &str) -> String {
     let is_absolute = path.starts_with('/');
     let mut parts: Vec<&str> = Vec::new();
     for part in path.split('/') {

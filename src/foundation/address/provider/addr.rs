@@ -29,7 +29,7 @@ const TOFU_BUILT_IN_HOST: &str = "opentofu.org";
 /// # Examples
 ///
 /// ```
-/// use provender::address::{ProviderAddr, ProviderSource, Tool};
+/// use provender_foundation::address::{ProviderAddr, ProviderSource, Tool};
 ///
 /// let addr = ProviderAddr::parse_canonical("registry.opentofu.org/hashicorp/aws")?;
 /// assert_eq!(addr.namespace(), "hashicorp");
@@ -82,13 +82,13 @@ impl ProviderAddr {
 
     /// Parses the full canonical form by the rules of `tool`, as in its lock file
     /// (facts/providers 5.3).
-    pub(crate) fn parse_canonical_for(text: &str, tool: Tool) -> Result<Self, ProviderAddrError> {
+    pub fn parse_canonical_for(text: &str, tool: Tool) -> Result<Self, ProviderAddrError> {
         Self::parse(text, tool)?.require_canonical(text)
     }
 
     /// Parses `[HOST/][NAMESPACE/]TYPE` with the defaults of `tool`. Refuses built-in and legacy
     /// addresses.
-    pub(crate) fn parse(text: &str, tool: Tool) -> Result<Self, ProviderAddrError> {
+    pub fn parse(text: &str, tool: Tool) -> Result<Self, ProviderAddrError> {
         match ProviderSource::parse(text, tool)? {
             ProviderSource::Installable(addr) => Ok(addr),
             ProviderSource::BuiltIn(address) => Err(ProviderAddrError::BuiltIn(address)),
@@ -133,7 +133,7 @@ impl ProviderAddr {
 
     /// The provider of a local name without `source`: `DEFAULT_HOST/hashicorp/NAME`, or the
     /// built-in provider for `terraform` (facts/providers 12.5).
-    pub(crate) fn implied(name: &str, tool: Tool) -> Result<ProviderSource, ProviderAddrError> {
+    pub fn implied(name: &str, tool: Tool) -> Result<ProviderSource, ProviderAddrError> {
         let ty = parse_type(name, name)?;
         if ty == "terraform" {
             let address = format!("{BUILT_IN_HOST}/{BUILT_IN_NAMESPACE}/{ty}");
@@ -147,7 +147,7 @@ impl ProviderAddr {
 
     /// The provider with the same name in the registry of `tool`, if this one is in the registry of
     /// the other tool.
-    pub(crate) fn with_default_registry(&self, tool: Tool) -> Option<Self> {
+    pub fn with_default_registry(&self, tool: Tool) -> Option<Self> {
         if self.0.hostname.for_comparison() != tool.other().default_host() {
             return None;
         }
@@ -169,7 +169,7 @@ impl ProviderAddr {
     }
 
     /// Whether it is an address that the tools assume for a provider without `source`.
-    pub(crate) fn is_implied(&self) -> bool {
+    pub fn is_implied(&self) -> bool {
         let is_default = |tool: &Tool| self.hostname().for_comparison() == tool.default_host();
         self.namespace() == "hashicorp" && Tool::ALL.iter().any(is_default)
     }

@@ -5,7 +5,6 @@ use crate::diagnostic::{Classification, Classify, ExitCode};
 
 /// Why a text is not the address of an installable provider. Each variant holds the text as given.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum ProviderAddrError {
     #[error("`{0}` is not a provider address; expected `[HOST/][NAMESPACE/]TYPE`")]
     Malformed(String),

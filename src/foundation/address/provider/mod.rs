@@ -9,6 +9,6 @@ mod request;
 
 pub use addr::{ProviderAddr, ProviderSource};
 pub use error::ProviderAddrError;
-pub use pattern::ProviderPattern;
-pub(crate) use pattern::{PatternPart, ProviderPatternError, WILDCARD};
+pub(crate) use pattern::{PatternPart, WILDCARD};
+pub use pattern::{ProviderPattern, ProviderPatternError};
 pub use request::ProviderRequest;

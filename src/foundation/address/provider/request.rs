@@ -9,9 +9,9 @@ use crate::version::VersionConstraints;
 /// A provider and the requested versions.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ProviderRequest {
-    pub(crate) addr: ProviderAddr,
+    pub addr: ProviderAddr,
     /// Empty means any version.
-    pub(crate) constraints: VersionConstraints,
+    pub constraints: VersionConstraints,
 }
 
 impl ProviderRequest {

@@ -117,7 +117,7 @@ impl ModuleChecksum {
 
     /// Hashes a file with this checksum's algorithm, and returns lower-case hexadecimal digits.
     /// Blocks.
-    pub(crate) fn digest_file(&self, path: &Path) -> io::Result<String> {
+    pub fn digest_file(&self, path: &Path) -> io::Result<String> {
         let file = open_file(path)?;
         match self.algorithm {
             Algorithm::Md5 => hex_digest::<Md5>(file),
@@ -128,7 +128,7 @@ impl ModuleChecksum {
     }
 
     /// The digest in lower-case digits.
-    pub(crate) fn hex(&self) -> &str {
+    pub fn hex(&self) -> &str {
         &self.hex
     }
 }

@@ -10,19 +10,19 @@ use crate::hash::{ModuleHash, PackageIdentity, Sha256Digest};
 
 /// The digests of a package's files, by relative path with `/`.
 #[derive(Debug)]
-pub(crate) struct FileList(BTreeMap<Vec<u8>, Sha256Digest>);
+pub struct FileList(BTreeMap<Vec<u8>, Sha256Digest>);
 
 /// The paths in which a directory differs from a package, sorted.
 #[derive(Debug, Default)]
-pub(crate) struct FileChanges {
-    pub(crate) changed: Vec<String>,
-    pub(crate) removed: Vec<String>,
-    pub(crate) added: Vec<String>,
+pub struct FileChanges {
+    pub changed: Vec<String>,
+    pub removed: Vec<String>,
+    pub added: Vec<String>,
 }
 
 impl FileList {
     /// Hashes the files in `dir` as for a lock entry with this `identity`. Blocks.
-    pub(crate) fn read(dir: &Path, identity: &PackageIdentity) -> Result<Self, ModuleHashError> {
+    pub fn read(dir: &Path, identity: &PackageIdentity) -> Result<Self, ModuleHashError> {
         let files = read_lines(dir)?.into_iter().map(|line| match identity {
             PackageIdentity::Archive(_) => (line.name, line.exact),
             PackageIdentity::Commit(_) | PackageIdentity::Directory => (line.name, line.with_lf),
@@ -32,19 +32,19 @@ impl FileList {
     }
 
     /// Whether these are all files of the package with this hash.
-    pub(crate) fn matches(&self, hash: &ModuleHash) -> bool {
+    pub fn matches(&self, hash: &ModuleHash) -> bool {
         // A line feed in a name would forge lines of the hashed text.
         let has_valid_names = self.0.keys().all(|name| !name.contains(&b'\n'));
         has_valid_names && hash_lines(self.0.clone().into_iter().collect()) == hash.all
     }
 
     /// A JSON object with the digest for each path.
-    pub(crate) fn to_json(&self) -> serde_json::Value {
+    pub fn to_json(&self) -> serde_json::Value {
         self.0.iter().map(|(name, digest)| (to_text(name), digest.to_string())).collect()
     }
 
     /// The inverse of [`Self::to_json`]; `None` for anything else.
-    pub(crate) fn from_json(bytes: &[u8]) -> Option<Self> {
+    pub fn from_json(bytes: &[u8]) -> Option<Self> {
         let files: BTreeMap<String, String> = serde_json::from_slice(bytes).ok()?;
         let files =
             files.into_iter().map(|(name, digest)| Some((name.into_bytes(), digest.parse().ok()?)));
@@ -53,7 +53,7 @@ impl FileList {
     }
 
     /// How the files `installed` differ from these.
-    pub(crate) fn changes(&self, installed: &Self) -> FileChanges {
+    pub fn changes(&self, installed: &Self) -> FileChanges {
         let mut changes = FileChanges::default();
         for (name, digest) in &self.0 {
             match installed.0.get(name) {
@@ -71,7 +71,7 @@ impl FileList {
     /// Adds the entries that the tools leave out when they copy `package` for a second use
     /// (facts/modules 3.3): hidden files, and the content of symlinks to them. `dir` is the
     /// directory of this list. Does nothing if the list has any of the hidden files. Blocks.
-    pub(crate) fn complete_visible_copy(&mut self, dir: &Path, package: &Self) {
+    pub fn complete_visible_copy(&mut self, dir: &Path, package: &Self) {
         if package.0.keys().any(|name| is_hidden(name) && self.0.contains_key(name)) {
             return;
         }

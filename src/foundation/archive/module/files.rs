@@ -23,7 +23,7 @@ pub(super) const GIT_DIR_NAME: &str = ".git";
 
 /// Why the files of a module cannot be used.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum ModuleFilesError {
+pub enum ModuleFilesError {
     #[error("cannot read `{}`", path.user_display())]
     Read { path: PathBuf, source: io::Error },
     #[error("`{}` has more than {} files or more than {} bytes", path.user_display(), limits.entries, limits.bytes)]
@@ -64,17 +64,17 @@ pub(super) struct ModuleFiles {
 }
 
 /// Fails if the package in `dir` exceeds the limits (promise 8). Blocks.
-pub(crate) fn check_size(dir: &Path) -> Result<(), ModuleFilesError> {
+pub fn check_size(dir: &Path) -> Result<(), ModuleFilesError> {
     ModuleFiles::list(dir, ModuleLimits::default()).map(drop)
 }
 
 /// Like [`check_size`], but also fails if git would take a part of it for a repository (promise 1).
-pub(crate) fn check_installable(dir: &Path) -> Result<(), ModuleFilesError> {
+pub fn check_installable(dir: &Path) -> Result<(), ModuleFilesError> {
     ModuleFiles::list(dir, ModuleLimits::default())?.reject_repository(dir)
 }
 
 /// Whether the files below `dir` are within the limits so far; more may be arriving. Blocks.
-pub(crate) fn is_within_limits(dir: &Path, limits: ModuleLimits) -> bool {
+pub fn is_within_limits(dir: &Path, limits: ModuleLimits) -> bool {
     let listing = ModuleFiles::list(dir, limits);
     !matches!(listing, Err(ModuleFilesError::TooLarge { .. }))
 }

@@ -20,7 +20,7 @@ pub enum ModuleFormat {
 
 impl ModuleFormat {
     /// The format of a file that starts with these bytes.
-    pub(crate) fn from_magic_bytes(start: &[u8]) -> Option<Self> {
+    pub fn from_magic_bytes(start: &[u8]) -> Option<Self> {
         const MAGIC_BYTES: [(&[u8], ModuleFormat); 4] = [
             (b"PK", ModuleFormat::Zip),
             (b"\x1f\x8b", ModuleFormat::TarGz),
@@ -37,7 +37,7 @@ impl ModuleFormat {
 
 /// The kind of content that the extension or the `archive` parameter of a URL declares.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum UrlFormat {
+pub enum UrlFormat {
     Archive(ModuleFormat),
     /// A single compressed file, which cannot be a module: `gz`, `bz2`, `xz`.
     SingleFile,
@@ -65,7 +65,7 @@ const TERRAFORM_ONLY_EXTENSION: &str = "tbz2";
 
 impl UrlFormat {
     /// Detects the format from a URL's `archive` parameter, or else from the extension of its path.
-    pub(crate) fn detect(path: &str, archive: Option<&str>, tool: Tool) -> Self {
+    pub fn detect(path: &str, archive: Option<&str>, tool: Tool) -> Self {
         let mut extensions = EXTENSIONS.iter().filter(|(extension, _)| {
             tool == Tool::Terraform || *extension != TERRAFORM_ONLY_EXTENSION
         });

@@ -38,7 +38,7 @@ use crate::archive::module::pack::{PackedFile, PackedFiles};
 
 /// Why a module package cannot be hashed.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum ModuleHashError {
+pub enum ModuleHashError {
     /// The files exceed the limits or cannot be listed.
     #[error(transparent)]
     Listing(#[from] ModuleFilesError),
@@ -62,7 +62,7 @@ impl Classify for ModuleHashError {
 
 /// The hashes of a package's files: as they are, and with CRLF read as LF in text files.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct ModuleHashes {
+pub struct ModuleHashes {
     exact: ModuleHash,
     with_lf: ModuleHash,
 }
@@ -70,7 +70,7 @@ pub(crate) struct ModuleHashes {
 impl ModuleHashes {
     /// The hash to compare with a lock entry: the exact one for an archive, and the one with LF for
     /// a commit or a local directory.
-    pub(crate) fn for_package(&self, identity: &PackageIdentity) -> &ModuleHash {
+    pub fn for_package(&self, identity: &PackageIdentity) -> &ModuleHash {
         match identity {
             PackageIdentity::Archive(_) => &self.exact,
             PackageIdentity::Commit(_) | PackageIdentity::Directory => &self.with_lf,
@@ -88,12 +88,12 @@ pub(super) struct HashLine {
 
 /// Computes the hashes of the module package in the directory `path`, which may be a link. Blocks,
 /// and reads all files.
-pub(crate) fn hash_module(path: &Path) -> Result<ModuleHashes, ModuleHashError> {
+pub fn hash_module(path: &Path) -> Result<ModuleHashes, ModuleHashError> {
     Ok(combine_lines(&read_lines(path)?))
 }
 
 /// Does the work of `check_installable` and [`hash_module`] with one listing of the files.
-pub(crate) fn hash_installable(path: &Path) -> Result<ModuleHashes, ModuleHashError> {
+pub fn hash_installable(path: &Path) -> Result<ModuleHashes, ModuleHashError> {
     let root = real_path(path).map_err(read_error(path))?;
     let listing = ModuleFiles::list(&root, ModuleLimits::default())?;
     listing.reject_repository(&root)?;
@@ -115,13 +115,13 @@ fn combine_lines(lines: &[HashLine]) -> ModuleHashes {
 
 /// The digest in the `h1:` hash of all files. It identifies a package that has neither an archive
 /// nor a commit. Blocks, and reads all files.
-pub(crate) fn digest_module(path: &Path) -> Result<Sha256Digest, ModuleHashError> {
+pub fn digest_module(path: &Path) -> Result<Sha256Digest, ModuleHashError> {
     Ok(digest_lines(read_lines(path)?.into_iter().map(|line| (line.name, line.exact)).collect()))
 }
 
 /// Whether `copy` has exactly the files and links of `original` that are not hidden. Unlike the
 /// hashes, this holds if a link leads to a hidden file. Blocks, and reads all files.
-pub(crate) fn is_visible_copy(copy: &Path, original: &Path) -> Result<bool, ModuleHashError> {
+pub fn is_visible_copy(copy: &Path, original: &Path) -> Result<bool, ModuleHashError> {
     let mut expected = read_entries(original)?;
     expected.retain(|name, _| !is_hidden(name));
 

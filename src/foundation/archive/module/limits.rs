@@ -13,7 +13,7 @@ pub struct ModuleLimits {
 
 impl ModuleLimits {
     /// The maximum number of components in a path.
-    pub(crate) const MAX_DEPTH: usize = SafePath::MAX_DEPTH;
+    pub const MAX_DEPTH: usize = SafePath::MAX_DEPTH;
 }
 
 impl Default for ModuleLimits {

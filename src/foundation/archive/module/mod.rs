@@ -23,15 +23,14 @@ mod writer;
 mod zip;
 
 pub use checksum::{ChecksumSource, ModuleChecksum};
-pub(crate) use error::ModuleArchiveError;
-pub(crate) use file_list::{FileChanges, FileList};
-pub(crate) use files::{ModuleFilesError, check_installable, check_size, is_within_limits};
-pub use format::ModuleFormat;
-pub(crate) use format::UrlFormat;
-pub(crate) use hash::{
+pub use error::ModuleArchiveError;
+pub use file_list::{FileChanges, FileList};
+pub use files::{ModuleFilesError, check_installable, check_size, is_within_limits};
+pub use format::{ModuleFormat, UrlFormat};
+pub use hash::{
     ModuleHashError, ModuleHashes, digest_module, hash_installable, hash_module, is_visible_copy,
 };
 pub use limits::ModuleLimits;
-pub(crate) use pack::{PackedFiles, pack_module};
+pub use pack::{PackedFiles, pack_module};
 pub use unpack::unpack_module;
-pub(crate) use writer::ModuleWriter;
+pub use writer::ModuleWriter;

@@ -27,7 +27,7 @@ const PLACEHOLDER_PREFIX: &str = "provender: unresolved symbolic link to ";
 
 /// Packs the files below `dir` into `out`. Returns the names of links that could not be
 /// followed. Blocks.
-pub(crate) fn pack_module(
+pub fn pack_module(
     dir: &Path,
     out: impl Write,
     limits: ModuleLimits,
@@ -46,11 +46,11 @@ pub(crate) fn pack_module(
 type FileFilter<'f> = &'f dyn Fn(&Path, bool) -> bool;
 
 /// The files of an archive, by their names with `/`.
-pub(crate) struct PackedFiles(pub(super) BTreeMap<String, PackedFile>);
+pub struct PackedFiles(pub(super) BTreeMap<String, PackedFile>);
 
 impl PackedFiles {
     /// The files below `dir` that `filter` accepts. Links to other files are not followed. Blocks.
-    pub(crate) fn select(
+    pub fn select(
         dir: &Path,
         limits: ModuleLimits,
         filter: Option<FileFilter<'_>>,
@@ -60,18 +60,18 @@ impl PackedFiles {
         Ok(Self(collector.files))
     }
 
-    pub(crate) fn names(&self) -> Vec<String> {
+    pub fn names(&self) -> Vec<String> {
         self.0.keys().cloned().collect()
     }
 
     /// The names of the links that could not be followed.
-    pub(crate) fn unresolved_links(&self) -> Vec<String> {
+    pub fn unresolved_links(&self) -> Vec<String> {
         let links = self.0.iter().filter(|(_, file)| matches!(file, PackedFile::Placeholder(_)));
         links.map(|(name, _)| name.clone()).collect()
     }
 
     /// Writes the archive. Blocks.
-    pub(crate) fn write(&self, out: impl Write) -> Result<(), Diagnostic> {
+    pub fn write(&self, out: impl Write) -> Result<(), Diagnostic> {
         let mut out = DeferredErrorWriter { writer: io::BufWriter::new(out), result: Ok(()) };
         let mut archive = ZipWriter::new_stream(&mut out);
 

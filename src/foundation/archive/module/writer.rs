@@ -15,7 +15,7 @@ use crate::fs::{RootedPath, SafePath, UnsafePathReason, create_new_file};
 const ANY_EXECUTE: u32 = 0o111;
 
 /// Writes files and directories, and counts them against the limits.
-pub(crate) struct ModuleWriter<'d> {
+pub struct ModuleWriter<'d> {
     dest: &'d Path,
     limits: ModuleLimits,
     entries: usize,
@@ -26,10 +26,7 @@ pub(crate) struct ModuleWriter<'d> {
 impl<'d> ModuleWriter<'d> {
     /// Fails if `dest` or one of its parents below the root is a symlink. Only files and
     /// directories are created below it, so that one check is enough.
-    pub(crate) fn new(
-        dest: &'d RootedPath,
-        limits: ModuleLimits,
-    ) -> Result<Self, ModuleArchiveError> {
+    pub fn new(dest: &'d RootedPath, limits: ModuleLimits) -> Result<Self, ModuleArchiveError> {
         let dest = dest.checked().map_err(|error| write_error(&error.path)(error.source))?;
         Ok(Self { dest, limits, entries: 0, bytes: 0, files: 0 })
     }
@@ -39,7 +36,7 @@ impl<'d> ModuleWriter<'d> {
     }
 
     /// Counts an entry of any kind, or a parent directory without an entry of its own.
-    pub(crate) fn count_entry(&mut self) -> Result<(), ModuleArchiveError> {
+    pub fn count_entry(&mut self) -> Result<(), ModuleArchiveError> {
         self.entries += 1;
         if self.entries > self.limits.entries {
             let limit = self.limits.entries;
@@ -106,7 +103,7 @@ impl<'d> ModuleWriter<'d> {
 
     /// Creates an empty file and its parent directories. Only the executable bits of `mode` count.
     /// Returns `None` for files in `.git`, which are skipped.
-    pub(crate) fn create_file(
+    pub fn create_file(
         &mut self,
         name: &[u8],
         mode: u32,
@@ -130,7 +127,7 @@ impl<'d> ModuleWriter<'d> {
     }
 
     /// Counts content against the size limit.
-    pub(crate) fn add_bytes(&mut self, count: u64) -> Result<(), ModuleArchiveError> {
+    pub fn add_bytes(&mut self, count: u64) -> Result<(), ModuleArchiveError> {
         self.bytes = self.bytes.saturating_add(count);
         if self.bytes > self.limits.bytes {
             let limit = self.limits.bytes;
@@ -140,7 +137,7 @@ impl<'d> ModuleWriter<'d> {
     }
 
     /// Fails if the package had no file.
-    pub(crate) fn finish(self) -> Result<(), ModuleArchiveError> {
+    pub fn finish(self) -> Result<(), ModuleArchiveError> {
         if self.files == 0 {
             return Err(ModuleArchiveError::Empty);
         }

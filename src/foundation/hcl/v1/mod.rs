@@ -24,7 +24,7 @@ mod syntax_error;
 mod tests;
 mod tree;
 
-pub(crate) use tree::{Body, Item, Key, Value, ValueKind};
+pub use tree::{Body, Item, Key, Value, ValueKind};
 
 use crate::diagnostic::{Position, SourceText};
 use crate::hcl::v1::lexer::Dialect;

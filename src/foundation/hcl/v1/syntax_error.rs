@@ -9,7 +9,7 @@ pub struct SyntaxError {
     /// Where parsing stopped.
     pub position: Position,
     /// A lower-case phrase without any values from the file, because they may be tokens.
-    pub(crate) message: String,
+    pub message: String,
 }
 
 impl SyntaxError {

@@ -5,15 +5,15 @@ use crate::diagnostic::Position;
 /// The items of a file or object in the order in which they were written. Nothing is merged.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Body {
-    pub(crate) items: Vec<Item>,
+    pub items: Vec<Item>,
 }
 
 /// An item: `key = value`, or `key "label" { … }` with the labels as additional keys.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Item {
+pub struct Item {
     /// The key and the labels. Never empty.
-    pub(crate) keys: Vec<Key>,
-    pub(crate) value: Value,
+    pub keys: Vec<Key>,
+    pub value: Value,
     /// Whether the item was written with `=`. Always true in JSON.
     pub(crate) assigned: bool,
 }
@@ -26,20 +26,20 @@ impl Item {
 
 /// A key or label without its quotes.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Key {
-    pub(crate) text: String,
+pub struct Key {
+    pub text: String,
     pub(crate) position: Position,
 }
 
 /// A value with the position of its first character.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Value {
-    pub(crate) kind: ValueKind,
+    pub kind: ValueKind,
     pub(crate) position: Position,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum ValueKind {
+pub enum ValueKind {
     /// `null`, which only exists in JSON.
     Null,
     Bool(bool),
@@ -64,7 +64,7 @@ impl ValueKind {
         }
     }
 
-    pub(crate) fn as_list(&self) -> Option<&[Value]> {
+    pub fn as_list(&self) -> Option<&[Value]> {
         if let Self::List(values) = self { Some(values) } else { None }
     }
 

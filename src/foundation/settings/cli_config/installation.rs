@@ -18,7 +18,7 @@ pub struct ProviderInstallation {
     pub methods: Vec<InstallationMethod>,
     /// Providers under development, each with the directory that contains its executable.
     pub dev_overrides: BTreeMap<ProviderAddr, PathBuf>,
-    pub(crate) location: SettingLocation,
+    pub location: SettingLocation,
 }
 
 /// One method of a `provider_installation` block, with the providers that it applies to.
@@ -60,7 +60,7 @@ pub enum InstallationMethodKind {
 
 /// Why a method does or does not serve a provider.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum MatchReason<'m> {
+pub enum MatchReason<'m> {
     NoPatterns,
     /// This `include` pattern matches, and no `exclude` pattern does.
     Included(&'m ProviderPattern),
@@ -74,7 +74,7 @@ pub(crate) enum MatchReason<'m> {
 
 impl InstallationMethod {
     /// Whether the method serves `addr`, and why.
-    pub(crate) fn match_reason(&self, addr: &ProviderAddr) -> MatchReason<'_> {
+    pub fn match_reason(&self, addr: &ProviderAddr) -> MatchReason<'_> {
         let find_match = |patterns: &'_ [ProviderPattern]| {
             patterns.iter().position(|pattern| pattern.matches(addr))
         };
@@ -94,7 +94,7 @@ impl InstallationMethod {
 }
 
 impl MatchReason<'_> {
-    pub(crate) fn is_served(self) -> bool {
+    pub fn is_served(self) -> bool {
         match self {
             Self::NoPatterns | Self::Included(_) | Self::NotExcluded => true,
             Self::Excluded(_) | Self::NotIncluded => false,

@@ -5,7 +5,6 @@ use crate::settings::cli_config::arguments::IgnoredSetting;
 
 /// A mistake in `provider_installation`. Its message says what is ignored because of it.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum InstallationProblem {
     /// `provider_installation` or one of its methods is written with `=`, or is not an object.
     #[error("`{0}` must be a block without `=`; it is ignored")]

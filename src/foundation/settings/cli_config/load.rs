@@ -35,27 +35,27 @@ pub struct CliConfig {
     /// warning.
     pub provider_installations: Vec<ProviderInstallation>,
     /// The `oci_credentials` and `oci_default_credentials` blocks.
-    pub(crate) oci: OciSettings,
+    pub oci: OciSettings,
     /// `TF_PLUGIN_CACHE_DIR` as it is, or `plugin_cache_dir` with its references expanded.
     pub plugin_cache_dir: Option<PathBuf>,
     /// Whether the plugin cache may be used when the lock file does not contain a hash for the
     /// package.
     pub plugin_cache_may_break_dependency_lock_file: bool,
     /// Settings in the files that this version does not support.
-    pub(crate) unsupported: Vec<UnsupportedSetting>,
+    pub unsupported: Vec<UnsupportedSetting>,
     /// The problems that were found while reading, for the caller to report.
     pub warnings: Vec<CliConfigWarning>,
     /// The files that were read, in that order.
-    pub(crate) files: Vec<PathBuf>,
+    pub files: Vec<PathBuf>,
     /// The hosts in the credentials file, if `TF_CLI_CONFIG_FILE` keeps the tools from reading it.
-    pub(crate) ignored_token_files: BTreeMap<Hostname, PathBuf>,
+    pub ignored_token_files: BTreeMap<Hostname, PathBuf>,
 }
 
 impl CliConfig {
     /// The file name under which clients save the settings that `serve` generates.
-    pub(crate) const SERVER_SETTINGS_NAME: &str = "provender.tfrc";
+    pub const SERVER_SETTINGS_NAME: &str = "provender.tfrc";
     /// The text that starts these settings, and identifies them under any other file name.
-    pub(crate) const SERVER_SETTINGS_HEADER: &str = "# Makes `terraform` and `tofu` use the mirror";
+    pub const SERVER_SETTINGS_HEADER: &str = "# Makes `terraform` and `tofu` use the mirror";
 
     /// Finds, reads and merges the configuration of `tool`.
     ///
@@ -94,7 +94,8 @@ impl CliConfig {
     /// The configuration without the files that `serve` generated for clients. Their `host` blocks
     /// would point a server at itself, and their tokens would replace its upstream tokens
     /// (promise 5).
-    pub(crate) fn without_server_settings(self, tool: Tool, environment: &Environment) -> Self {
+    #[must_use]
+    pub fn without_server_settings(self, tool: Tool, environment: &Environment) -> Self {
         if !self.files.iter().any(|file| is_server_settings(file)) {
             return self;
         }
@@ -107,7 +108,7 @@ impl CliConfig {
     }
 
     /// How to renew the tokens in `file`, if a server has handed it out.
-    pub(crate) fn renewal_hint(file: &Path) -> Option<String> {
+    pub fn renewal_hint(file: &Path) -> Option<String> {
         is_server_settings(file).then(|| {
             format!(
                 "download `{}` again with a current token, as the server's page `/-/setup` shows, and also `provender.gitconfig` if you use it",

@@ -28,13 +28,12 @@ mod warning;
 pub use installation::{InstallationMethod, InstallationMethodKind, ProviderInstallation};
 pub use installation_problem::InstallationProblem;
 pub use load::CliConfig;
-pub(crate) use oci_settings::{OciAuthMethod, OciSettings, is_safe_helper_name};
-#[cfg(test)]
-pub(crate) use setting::CredentialsEntry;
-pub(crate) use setting::{HelperSetting, HostServices, TofuSetting};
-pub use setting::{ServiceValue, SettingLocation};
-pub(crate) use tool_dirs::{
-    HelperInstallDir, helper_install_dir, tofu_only_config_file, tofu_xdg_config_dir,
+pub use oci_settings::{OciAuthMethod, OciSettings, is_safe_helper_name};
+pub use setting::{
+    CredentialsEntry, HelperSetting, HostServices, ServiceValue, SettingLocation, TofuSetting,
 };
-pub use tool_dirs::{credentials_file, helper_dirs};
+pub use tool_dirs::{
+    HelperInstallDir, credentials_file, helper_dirs, helper_install_dir, tofu_only_config_file,
+    tofu_xdg_config_dir,
+};
 pub use warning::{CliConfigProblem, CliConfigWarning};

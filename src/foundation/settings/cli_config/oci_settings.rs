@@ -8,22 +8,22 @@ use crate::settings::cli_config::setting::SettingLocation;
 
 /// The OCI blocks of all files. Of two blocks for the same thing, the first is kept.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub(crate) struct OciSettings {
+pub struct OciSettings {
     /// `oci_credentials` blocks by label, which is `DOMAIN` or `DOMAIN/PATH`.
-    pub(crate) credentials: BTreeMap<String, OciCredentials>,
+    pub credentials: BTreeMap<String, OciCredentials>,
     /// The `oci_default_credentials` block.
-    pub(crate) defaults: Option<OciDefaults>,
+    pub defaults: Option<OciDefaults>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct OciCredentials {
-    pub(crate) auth: OciAuthMethod,
-    pub(crate) location: SettingLocation,
+pub struct OciCredentials {
+    pub auth: OciAuthMethod,
+    pub location: SettingLocation,
 }
 
 /// How an `oci_credentials` block authenticates.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum OciAuthMethod {
+pub enum OciAuthMethod {
     Password {
         username: String,
         password: Secret,
@@ -37,15 +37,15 @@ pub(crate) enum OciAuthMethod {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct OciDefaults {
+pub struct OciDefaults {
     /// The files of Docker and similar programs to read. `None` for those at the default paths.
-    pub(crate) files: Option<Vec<PathBuf>>,
+    pub files: Option<Vec<PathBuf>>,
     /// The name of the helper for all other registries.
-    pub(crate) helper: Option<String>,
-    pub(crate) location: SettingLocation,
+    pub helper: Option<String>,
+    pub location: SettingLocation,
 }
 
 /// Whether `docker-credential-NAME` can be a program in `PATH`.
-pub(crate) fn is_safe_helper_name(name: &str) -> bool {
+pub fn is_safe_helper_name(name: &str) -> bool {
     !name.is_empty() && !name.contains(['/', '\\'])
 }

@@ -29,7 +29,7 @@ impl fmt::Display for SettingLocation {
 pub struct HostServices {
     /// Values by service id as written, e.g. `providers.v1`. Empty if the block has no services.
     pub services: BTreeMap<String, ServiceValue>,
-    pub(crate) location: SettingLocation,
+    pub location: SettingLocation,
 }
 
 /// The value of one service in a `host` block.
@@ -46,7 +46,7 @@ pub enum ServiceValue {
 pub struct CredentialsEntry {
     /// The token as written, or `None` if the block has no token or it is not a string.
     pub token: Option<Secret>,
-    pub(crate) location: SettingLocation,
+    pub location: SettingLocation,
 }
 
 /// A `credentials_helper` block.
@@ -56,19 +56,19 @@ pub struct HelperSetting {
     pub name: String,
     /// Arguments before the verb.
     pub args: Vec<String>,
-    pub(crate) location: SettingLocation,
+    pub location: SettingLocation,
 }
 
 /// A setting that this version does not support, so that commands affected by it can report it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct UnsupportedSetting {
-    pub(crate) setting: TofuSetting,
+pub struct UnsupportedSetting {
+    pub setting: TofuSetting,
     pub(crate) location: SettingLocation,
 }
 
 /// The settings of OpenTofu that have no effect here.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum TofuSetting {
+pub enum TofuSetting {
     /// `registry_protocols`: retries and timeouts of registry requests.
     RegistryProtocols,
     /// `download_retry_count` of a network mirror.

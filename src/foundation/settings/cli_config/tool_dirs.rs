@@ -11,10 +11,7 @@ use crate::settings::environment::Environment;
 const CREDENTIALS_FILE: &str = "credentials.tfrc.json";
 
 /// The configuration file that `tofu` reads and `terraform` does not, if it exists.
-pub(crate) fn tofu_only_config_file(
-    environment: &Environment,
-    home: Option<&Path>,
-) -> Option<PathBuf> {
+pub fn tofu_only_config_file(environment: &Environment, home: Option<&Path>) -> Option<PathBuf> {
     let config_file = |tool| {
         let search = CliConfigSearch {
             tool,
@@ -60,10 +57,7 @@ pub fn credentials_file(
 
 /// The configuration directory of `tofu` below `XDG_CONFIG_HOME`, if `tofu` reads it. If
 /// `~/.terraform.d` exists, it reads that one instead.
-pub(crate) fn tofu_xdg_config_dir(
-    environment: &Environment,
-    home: Option<&Path>,
-) -> Option<PathBuf> {
+pub fn tofu_xdg_config_dir(environment: &Environment, home: Option<&Path>) -> Option<PathBuf> {
     let tofu_dir = config_dir(Tool::Tofu, environment, home);
     tofu_dir.filter(|tofu_dir| {
         config_dir(Tool::Terraform, environment, home).as_ref() != Some(tofu_dir)
@@ -72,16 +66,16 @@ pub(crate) fn tofu_xdg_config_dir(
 
 /// The directory for a new credentials helper.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct HelperInstallDir {
+pub struct HelperInstallDir {
     /// May not exist yet.
-    pub(crate) dir: PathBuf,
+    pub dir: PathBuf,
     /// The directory that `tofu` stops reading when `dir` is created.
-    pub(crate) shadowed_dir: Option<PathBuf>,
+    pub shadowed_dir: Option<PathBuf>,
 }
 
 /// The first directory in which `tool` looks for helpers. If creating it would hide another
 /// configuration directory, the first one that would not.
-pub(crate) fn helper_install_dir(
+pub fn helper_install_dir(
     tool: Tool,
     environment: &Environment,
     home: Option<&Path>,

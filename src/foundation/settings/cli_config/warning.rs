@@ -28,7 +28,6 @@ impl std::fmt::Display for CliConfigWarning {
 
 /// A mistake in the CLI configuration. `Syntax` and `Type` make the whole file count as empty.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum CliConfigProblem {
     #[error("the CLI configuration file set in the environment does not exist")]
     Missing,

@@ -18,7 +18,7 @@ pub(crate) struct AgeRules {
 
 /// The minimum age and the cutoff date that apply to one release.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct AgeLimit {
+pub struct AgeLimit {
     min_age: Duration,
     scope: AgeScope,
     not_after: Option<Timestamp>,
@@ -52,7 +52,7 @@ impl AgeLimit {
     }
 
     /// Why a release of this date is too new; `None` if it is not.
-    pub(crate) fn block_reason(self, released: Timestamp, now: Timestamp) -> Option<BlockReason> {
+    pub fn block_reason(self, released: Timestamp, now: Timestamp) -> Option<BlockReason> {
         if let Some(not_after) = self.not_after.filter(|not_after| released > *not_after) {
             return Some(BlockReason::AfterCutoff { released, not_after });
         }

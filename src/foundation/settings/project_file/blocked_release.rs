@@ -11,16 +11,16 @@ use crate::diagnostic::{Classification, Classify, ExitCode, hint};
 /// A release that is denied or held back. It is also the error for requiring that release.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct BlockedRelease {
-    pub(crate) addr: String,
-    pub(crate) version: String,
-    pub(crate) reason: BlockReason,
+    pub addr: String,
+    pub version: String,
+    pub reason: BlockReason,
     /// The root modules and files that need it, as far as they are known.
-    pub(crate) needed_by: BTreeSet<String>,
+    pub needed_by: BTreeSet<String>,
 }
 
 /// The rule that blocks a release.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum BlockReason {
+pub enum BlockReason {
     /// A `deny` block matches.
     Denied {
         reason: Option<String>,
@@ -35,7 +35,7 @@ pub(crate) enum BlockReason {
 
 /// For which releases a minimum age was set.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum AgeScope {
+pub enum AgeScope {
     All,
     /// By a `provider` or `module` block, which `--min-age` does not replace.
     SomePackages,
@@ -43,7 +43,7 @@ pub(crate) enum AgeScope {
 
 impl BlockedRelease {
     #[expect(clippy::unnecessary_box_returns, reason = "it keeps the results that carry it small")]
-    pub(crate) fn new(
+    pub fn new(
         addr: &dyn fmt::Display,
         version: &dyn fmt::Display,
         reason: BlockReason,
@@ -57,24 +57,24 @@ impl BlockedRelease {
     }
 
     /// Whether `other` refuses the same release for the same reason.
-    pub(crate) fn is_same(&self, other: &Self) -> bool {
+    pub fn is_same(&self, other: &Self) -> bool {
         (&self.addr, &self.version, &self.reason) == (&other.addr, &other.version, &other.reason)
     }
 
     /// Whether a `deny` block matches, as opposed to an age rule.
-    pub(crate) fn is_denied(&self) -> bool {
+    pub fn is_denied(&self) -> bool {
         matches!(self.reason, BlockReason::Denied { .. })
     }
 
     /// When it reaches the minimum age. `None` if waiting does not unblock it.
-    pub(crate) fn until(&self) -> Option<Timestamp> {
+    pub fn until(&self) -> Option<Timestamp> {
         self.reason.until()
     }
 }
 
 impl BlockReason {
     /// See [`BlockedRelease::until`].
-    pub(crate) fn until(&self) -> Option<Timestamp> {
+    pub fn until(&self) -> Option<Timestamp> {
         match self {
             Self::TooNew { until, .. } => Some(*until),
             Self::Denied { .. } | Self::AfterCutoff { .. } => None,
@@ -83,7 +83,7 @@ impl BlockReason {
 }
 
 /// Formats a time as `2026-12-01 12:00 UTC`.
-pub(crate) fn format_utc_minute(time: Timestamp) -> String {
+pub fn format_utc_minute(time: Timestamp) -> String {
     let time = Offset::UTC.to_datetime(time);
     format!("{} {:02}:{:02} UTC", time.date(), time.hour(), time.minute())
 }

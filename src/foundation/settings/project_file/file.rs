@@ -6,7 +6,7 @@ use crate::address::{DirPattern, ModuleAddr, PerTool, Platform, ProviderAddr, To
 use crate::settings::project_file::release_rules::ReleaseRules;
 use crate::version::{LatestVersions, ModuleConstraints, VersionConstraints};
 
-pub(crate) const PROJECT_FILE_NAME: &str = "provender.hcl";
+pub const PROJECT_FILE_NAME: &str = "provender.hcl";
 
 /// The settings in `provender.hcl`. All are optional, and command-line options override them.
 #[derive(Debug, Clone, Default)]
@@ -17,7 +17,7 @@ pub struct ProjectFile {
     /// Whether commands for root modules act as with `--recursive`.
     pub(crate) recursive: Option<bool>,
     /// Directories that `--recursive` skips, relative to the project file's directory.
-    pub(crate) exclude: Vec<DirPattern>,
+    pub exclude: Vec<DirPattern>,
     /// A URL, or a path relative to the project file's directory.
     pub(crate) mirror: Option<String>,
     /// Which releases are denied or held back.
@@ -32,13 +32,13 @@ pub struct ProjectFile {
 pub struct MirrorEntry<A, C> {
     /// Parsed once for each tool, since their default hosts differ.
     pub addr: PerTool<A>,
-    pub(crate) constraints: C,
-    pub(crate) latest: LatestVersions,
+    pub constraints: C,
+    pub latest: LatestVersions,
 }
 
 impl ProjectFile {
     /// Whether the file names packages to mirror.
-    pub(crate) fn has_mirror_entries(&self) -> bool {
+    pub fn has_mirror_entries(&self) -> bool {
         !(self.providers.is_empty() && self.modules.is_empty())
     }
 

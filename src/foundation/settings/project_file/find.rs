@@ -25,7 +25,7 @@ use crate::settings::project_file::nested::{ProjectSettings, canonical};
 
 /// The project files of a run. Each is read once, also by clones. The default has none.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct ProjectFiles {
+pub struct ProjectFiles {
     run: ProjectSettings,
     /// The highest directory that is searched; `None` if no other file is read.
     top: Option<PathBuf>,
@@ -35,14 +35,14 @@ pub(crate) struct ProjectFiles {
 
 impl ProjectFiles {
     /// Only the file that the user named. `home` is the user's home directory.
-    pub(crate) fn named(path: PathBuf, home: Option<&Path>) -> Result<Self, Diagnostic> {
+    pub fn named(path: PathBuf, home: Option<&Path>) -> Result<Self, Diagnostic> {
         let mut files = Self::default();
         files.run.push(LoadedProjectFile::read(path, home)?);
         Ok(files)
     }
 
     /// The files of the repository around `dir`. Outside of a repository, those in `dir` and below.
-    pub(crate) fn discover(dir: &Path, home: Option<&Path>) -> Result<Self, Diagnostic> {
+    pub fn discover(dir: &Path, home: Option<&Path>) -> Result<Self, Diagnostic> {
         let top = find_repository_root(dir, home).unwrap_or_else(|| canonical(dir));
         let files = Self { top: Some(top), ..Self::default() };
 
@@ -50,18 +50,18 @@ impl ProjectFiles {
     }
 
     /// Whether the files came with the checkout, so that a pull request can change them.
-    pub(crate) fn is_in_checkout(&self) -> bool {
+    pub fn is_in_checkout(&self) -> bool {
         self.top.is_some()
     }
 
     /// The settings of the directory in which the command runs.
-    pub(crate) fn for_run(&self) -> &ProjectSettings {
+    pub fn for_run(&self) -> &ProjectSettings {
         &self.run
     }
 
     /// The settings of `dir`, or those of the run if `dir` is outside of the repository. Fails if a
     /// file in `dir` or above is invalid. Blocks.
-    pub(crate) fn for_dir(&self, dir: &Path) -> Result<ProjectSettings, Diagnostic> {
+    pub fn for_dir(&self, dir: &Path) -> Result<ProjectSettings, Diagnostic> {
         let dir = canonical(dir);
         let Some(top) = self.top.as_ref().filter(|top| dir.starts_with(top)) else {
             return Ok(self.run.clone());

@@ -12,14 +12,14 @@ const MAX_BYTES: u64 = 128 << 10;
 
 /// A parsed project file and its path.
 #[derive(Debug)]
-pub(crate) struct LoadedProjectFile {
-    pub(crate) path: PathBuf,
-    pub(crate) file: ProjectFile,
+pub struct LoadedProjectFile {
+    pub path: PathBuf,
+    pub file: ProjectFile,
 }
 
 impl LoadedProjectFile {
     /// Reads the file that the user named.
-    pub(crate) fn read(path: PathBuf, home: Option<&Path>) -> Result<Self, Diagnostic> {
+    pub fn read(path: PathBuf, home: Option<&Path>) -> Result<Self, Diagnostic> {
         let mut links = path.ancestors().filter(|ancestor| ancestor.is_symlink());
         if let Some(repository_root) =
             links.find_map(|link| find_repository_root(link.parent()?, home))

@@ -12,56 +12,56 @@ use crate::settings::project_file::release_rules::ReleaseRules;
 
 /// What the project files say about one directory. The default has no file.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct ProjectSettings {
+pub struct ProjectSettings {
     /// The project files, outermost first.
     files: Vec<Arc<LoadedProjectFile>>,
 }
 
 impl ProjectSettings {
     /// Adds a file that is below all others.
-    pub(crate) fn push(&mut self, file: LoadedProjectFile) {
+    pub fn push(&mut self, file: LoadedProjectFile) {
         self.files.push(Arc::new(file));
     }
 
     /// The project files, outermost first.
-    pub(crate) fn files(&self) -> &[Arc<LoadedProjectFile>] {
+    pub fn files(&self) -> &[Arc<LoadedProjectFile>] {
         &self.files
     }
 
     /// The nearest file, which says what to mirror.
-    pub(crate) fn file(&self) -> Option<&ProjectFile> {
+    pub fn file(&self) -> Option<&ProjectFile> {
         self.files.last().map(|loaded| &loaded.file)
     }
 
     /// The path of the nearest file.
-    pub(crate) fn path(&self) -> Option<&Path> {
+    pub fn path(&self) -> Option<&Path> {
         self.files.last().map(|loaded| &*loaded.path)
     }
 
     /// The nearest `tool`, and the path of its file.
-    pub(crate) fn tool(&self) -> Option<(Tool, &Path)> {
+    pub fn tool(&self) -> Option<(Tool, &Path)> {
         self.files.iter().rev().find_map(|loaded| Some((loaded.file.tool?, &*loaded.path)))
     }
 
     /// The nearest `platforms` that is not empty.
-    pub(crate) fn platforms(&self) -> Option<&BTreeSet<Platform>> {
+    pub fn platforms(&self) -> Option<&BTreeSet<Platform>> {
         let mut lists = self.files.iter().map(|loaded| &loaded.file.platforms);
         lists.rfind(|platforms| !platforms.is_empty())
     }
 
     /// The nearest `recursive`.
-    pub(crate) fn is_recursive(&self) -> bool {
+    pub fn is_recursive(&self) -> bool {
         self.files.iter().rev().find_map(|loaded| loaded.file.recursive).unwrap_or(false)
     }
 
     /// The outermost `mirror`, and the path of its file. A mirror limits the available releases, so
     /// a nested file cannot replace it.
-    pub(crate) fn mirror(&self) -> Option<(&str, &Path)> {
+    pub fn mirror(&self) -> Option<(&str, &Path)> {
         self.files.iter().find_map(|loaded| Some((loaded.file.mirror.as_deref()?, &*loaded.path)))
     }
 
     /// The `exclude` patterns of all files, made relative to `dir`.
-    pub(crate) fn excluded(&self, dir: &Path) -> Vec<DirPattern> {
+    pub fn excluded(&self, dir: &Path) -> Vec<DirPattern> {
         let dir = canonical(dir);
 
         let mut excluded = Vec::new();
@@ -81,7 +81,7 @@ impl ProjectSettings {
     ///
     /// `run` has the files of the directory in which the command runs. Files below that directory
     /// apply to only some root modules, so they do not hide versions in a mirror.
-    pub(crate) fn rules(&self, min_age: Option<Duration>, run: &Self) -> ReleaseRules {
+    pub fn rules(&self, min_age: Option<Duration>, run: &Self) -> ReleaseRules {
         let mut combined = ReleaseRules::none();
 
         for (depth, loaded) in self.files.iter().enumerate() {

@@ -8,11 +8,11 @@ use crate::settings::project_file::suggestion::find_similar_provider;
 use crate::version::{ModuleConstraints, ModuleVersion, Prereleases, Version, VersionConstraints};
 
 /// Providers with all their published versions, or with `None` if these are unknown.
-pub(crate) type KnownProviders = BTreeMap<ProviderAddr, Option<BTreeSet<Version>>>;
+pub type KnownProviders = BTreeMap<ProviderAddr, Option<BTreeSet<Version>>>;
 
 /// Releases of providers or modules.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum ReleasePattern {
+pub enum ReleasePattern {
     Provider(PerTool<ProviderPattern>, VersionConstraints),
     Module(PerTool<ModulePattern>, ModuleConstraints),
 }
@@ -42,12 +42,12 @@ impl ReleasePattern {
     }
 
     /// Whether the address matches, whatever the version.
-    pub(crate) fn names_provider(&self, addr: &ProviderAddr) -> bool {
+    pub fn names_provider(&self, addr: &ProviderAddr) -> bool {
         matches!(self, Self::Provider(pattern, _) if pattern.any(|pattern| pattern.matches(addr)))
     }
 
     /// Whether the address matches, whatever the version.
-    pub(crate) fn names_module(&self, addr: &ModuleAddr) -> bool {
+    pub fn names_module(&self, addr: &ModuleAddr) -> bool {
         matches!(self, Self::Module(pattern, _) if pattern.any(|pattern| pattern.matches(addr)))
     }
 

@@ -27,18 +27,18 @@ pub struct ReleaseRules {
 
 /// An `allow` or `deny` block.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Rule {
-    pub(crate) action: RuleAction,
-    pub(crate) releases: ReleasePattern,
-    pub(crate) reason: Option<String>,
+pub struct Rule {
+    pub action: RuleAction,
+    pub releases: ReleasePattern,
+    pub reason: Option<String>,
     /// The label of the block.
-    pub(crate) label: String,
+    pub label: String,
     /// Where the block begins.
     pub(crate) line: usize,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum RuleAction {
+pub enum RuleAction {
     /// Overrides earlier `deny` blocks and all age rules of its own file.
     Allow,
     Deny,
@@ -46,7 +46,7 @@ pub(crate) enum RuleAction {
 
 impl ReleaseRules {
     /// Rules that allow all releases.
-    pub(crate) const fn none() -> Self {
+    pub const fn none() -> Self {
         Self {
             file: String::new(),
             rules: Vec::new(),
@@ -62,12 +62,12 @@ impl ReleaseRules {
     }
 
     /// The `allow` and `deny` blocks of all files.
-    pub(crate) fn blocks(&self) -> impl Iterator<Item = &Rule> {
+    pub fn blocks(&self) -> impl Iterator<Item = &Rule> {
         self.files().flat_map(|file| &file.rules)
     }
 
     /// Whether any release could be denied or too new.
-    pub(crate) fn can_block(&self) -> bool {
+    pub fn can_block(&self) -> bool {
         let overrides = self.age.min_age_overrides.iter().map(|(_, min_age)| min_age);
 
         self.rules.iter().any(|rule| rule.action == RuleAction::Deny)
@@ -78,7 +78,7 @@ impl ReleaseRules {
 
     /// Only the `allow` and `deny` blocks.
     #[must_use]
-    pub(crate) fn without_age_limits(&self) -> Self {
+    pub fn without_age_limits(&self) -> Self {
         let nested = self.nested.iter().map(Self::without_age_limits).collect();
         Self { age: AgeRules::none(), nested, ..self.clone() }
     }
@@ -111,7 +111,7 @@ impl ReleaseRules {
 
     /// Describes the blocks that seem to have a typo. `known` lists the providers of a mirror. It
     /// includes the published versions of each provider whose registry was queried.
-    pub(crate) fn likely_typos(&self, known: &KnownProviders) -> Vec<String> {
+    pub fn likely_typos(&self, known: &KnownProviders) -> Vec<String> {
         let rules = self.rules.iter().take(MAX_RULES_CHECKED_FOR_TYPOS);
         let typos = rules.filter_map(|Rule { releases, label, line, .. }| {
             let typo = releases.likely_typo(label, known)?;
@@ -121,30 +121,22 @@ impl ReleaseRules {
     }
 
     /// The rule that decides the status of a provider's version in a mirror.
-    pub(crate) fn provider_rule(&self, addr: &ProviderAddr, version: &Version) -> Option<&Rule> {
+    pub fn provider_rule(&self, addr: &ProviderAddr, version: &Version) -> Option<&Rule> {
         self.mirror_rule(|releases| releases.matches_provider(addr, version))
     }
 
     /// The rule that decides the status of a module's version in a mirror.
-    pub(crate) fn module_rule(&self, addr: &ModuleAddr, version: &ModuleVersion) -> Option<&Rule> {
+    pub fn module_rule(&self, addr: &ModuleAddr, version: &ModuleVersion) -> Option<&Rule> {
         self.mirror_rule(|releases| releases.matches_module(addr, version))
     }
 
     /// The limit for the age of a provider's version; `None` if it may have any age.
-    pub(crate) fn provider_age_limit(
-        &self,
-        addr: &ProviderAddr,
-        version: &Version,
-    ) -> Option<AgeLimit> {
+    pub fn provider_age_limit(&self, addr: &ProviderAddr, version: &Version) -> Option<AgeLimit> {
         self.age_limit(|releases| releases.matches_provider(addr, version))
     }
 
     /// The limit for the age of a module's version; `None` if it may have any age.
-    pub(crate) fn module_age_limit(
-        &self,
-        addr: &ModuleAddr,
-        version: &ModuleVersion,
-    ) -> Option<AgeLimit> {
+    pub fn module_age_limit(&self, addr: &ModuleAddr, version: &ModuleVersion) -> Option<AgeLimit> {
         self.age_limit(|releases| releases.matches_module(addr, version))
     }
 

@@ -1,9 +1,10 @@
 //! Which repository of an OCI mirror holds the packages of a catalog.
 
-use crate::address::{OciNameError, OciRepository};
-use crate::hash::Sha256Digest;
-use crate::mirror::catalog::CatalogId;
-use crate::oci::OciMirrorLocation;
+use provender_foundation::address::{OciNameError, OciRepository};
+use provender_foundation::hash::Sha256Digest;
+use provender_protocols::oci::OciMirrorLocation;
+
+use crate::catalog::CatalogId;
 
 /// An address that registries do not allow as a name, such as one with upper-case letters, gets a
 /// digest instead.

@@ -23,19 +23,18 @@ use std::sync::Arc;
 use futures_util::future::BoxFuture;
 use tokio::sync::Mutex;
 
-use crate::address::OciRepository;
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::fs::{LocalCopy, RootedPath, TempFile};
-use crate::mirror::backend::local::{ScratchDir, stream_file};
-use crate::mirror::backend::oci::repository::{Repository, try_map};
-use crate::mirror::backend::oci::tags::{
-    CATALOG_PREFIX, catalog_tag, package_manifest, package_tag,
-};
-use crate::mirror::backend::{ByteStream, MirrorRead, MirrorWrite, Revision};
-use crate::mirror::catalog::{Catalog, CatalogId};
-use crate::mirror::layout::{MirrorPath, PackageFile};
-use crate::mirror::plan::{IndexCheck, MirrorPlan};
-use crate::oci::{OciClient, OciMirrorLocation};
+use provender_foundation::address::OciRepository;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::fs::{LocalCopy, RootedPath, TempFile};
+use provender_protocols::oci::{OciClient, OciMirrorLocation};
+
+use crate::backend::local::{ScratchDir, stream_file};
+use crate::backend::oci::repository::{Repository, try_map};
+use crate::backend::oci::tags::{CATALOG_PREFIX, catalog_tag, package_manifest, package_tag};
+use crate::backend::{ByteStream, MirrorRead, MirrorWrite, Revision};
+use crate::catalog::{Catalog, CatalogId};
+use crate::layout::{MirrorPath, PackageFile};
+use crate::plan::{IndexCheck, MirrorPlan};
 
 #[derive(Debug)]
 pub(crate) struct OciBackend {

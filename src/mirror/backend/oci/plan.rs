@@ -4,15 +4,16 @@
 
 use std::collections::BTreeSet;
 
-use crate::diagnostic::Diagnostic;
-use crate::mirror::backend::oci::repository::{Repository, try_map};
-use crate::mirror::backend::oci::tags::{
+use provender_foundation::diagnostic::Diagnostic;
+
+use crate::backend::oci::repository::{Repository, try_map};
+use crate::backend::oci::tags::{
     PACKAGE_PREFIX, PUBLISHED, PublishedTags, package_tag, published_tags, version_tag,
     version_tags,
 };
-use crate::mirror::catalog::{Catalog, ReservationState};
-use crate::mirror::layout::{MirrorPath, PackageFile};
-use crate::mirror::plan::{IndexChange, IndexCheck, MirrorPlan, ObservedFile};
+use crate::catalog::{Catalog, ReservationState};
+use crate::layout::{MirrorPath, PackageFile};
+use crate::plan::{IndexChange, IndexCheck, MirrorPlan, ObservedFile};
 
 pub(super) async fn plan(
     repository: &Repository<'_>,

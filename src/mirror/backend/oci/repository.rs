@@ -5,14 +5,15 @@ use std::collections::BTreeSet;
 use futures_util::future::BoxFuture;
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 
-use crate::address::OciRepository;
-use crate::diagnostic::Diagnostic;
-use crate::hash::Sha256Digest;
-use crate::mirror::backend::MAX_CONCURRENT_REQUESTS;
-use crate::mirror::catalog::MAX_CATALOG_LEN;
-use crate::oci::{
+use provender_foundation::address::OciRepository;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::hash::Sha256Digest;
+use provender_protocols::oci::{
     ArtifactType, Descriptor, EMPTY_CONFIG, OciClient, OciError, OciManifest, PulledManifest,
 };
+
+use crate::backend::MAX_CONCURRENT_REQUESTS;
+use crate::catalog::MAX_CATALOG_LEN;
 
 pub(super) struct Repository<'a> {
     pub(super) client: &'a OciClient,

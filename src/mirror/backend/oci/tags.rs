@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::address::version_to_tag;
-use crate::hash::Sha256Digest;
-use crate::mirror::catalog::{Catalog, CatalogId, Entry, EntryId};
-use crate::mirror::layout::{MirrorPath, PackageFile, UNLISTED_DIR};
-use crate::mirror::plan::MirrorPlan;
-use crate::oci::{ArtifactType, Descriptor, OciManifest};
+use provender_foundation::address::version_to_tag;
+use provender_foundation::hash::Sha256Digest;
+use provender_protocols::oci::{ArtifactType, Descriptor, OciManifest};
+
+use crate::catalog::{Catalog, CatalogId, Entry, EntryId};
+use crate::layout::{MirrorPath, PackageFile, UNLISTED_DIR};
+use crate::plan::MirrorPlan;
 
 /// The tag of a package starts with this, so that it is not a version.
 pub(super) const PACKAGE_PREFIX: &str = "file_";

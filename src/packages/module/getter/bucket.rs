@@ -12,18 +12,21 @@ use std::fs::File;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use url::Url;
 
-use crate::archive::{ModuleArchiveError, ModuleLimits, ModuleWriter, digest_module};
-use crate::bucket::{
+use provender_foundation::archive::{
+    ModuleArchiveError, ModuleLimits, ModuleWriter, digest_module,
+};
+use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode};
+use provender_foundation::fs::{DiskError, RootedPath, run_blocking};
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::settings::{Environment, environment, home_dir};
+use provender_protocols::bucket::{
     AwsProfile, BucketKind, BucketSettings, InlineCredentials, ListedObject, ObjectAddress,
     ObjectReader, has_aws_credential_variables,
 };
-use crate::diagnostic::{Classify, Diagnostic, ExitCode};
-use crate::fs::{DiskError, RootedPath, run_blocking};
-use crate::hash::Sha256Digest;
-use crate::http::{AccessLevel, Client, SpecifiedBy, host_and_port};
+use provender_protocols::http::{AccessLevel, Client, SpecifiedBy, host_and_port};
+use provender_protocols::registry::SpecifiedModule;
+
 use crate::module::getter::error::ModuleFetchError;
-use crate::registry::SpecifiedModule;
-use crate::settings::{Environment, environment, home_dir};
 
 /// How many objects of a directory are fetched at once.
 const MAX_CONCURRENT_DOWNLOADS: usize = 16;

@@ -4,13 +4,15 @@ use std::path::Path;
 
 use url::Url;
 
-use crate::address::OutsidePackageError;
-use crate::archive::ModuleArchiveError;
-use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode, UserDisplay};
-use crate::fs::DiskError;
-use crate::git::{GitError, source_errors};
-use crate::http::host_and_port;
-use crate::oci::OciError;
+use provender_foundation::address::OutsidePackageError;
+use provender_foundation::archive::ModuleArchiveError;
+use provender_foundation::diagnostic::{
+    Classification, Classify, Diagnostic, ExitCode, UserDisplay,
+};
+use provender_foundation::fs::DiskError;
+use provender_protocols::git::{GitError, source_errors};
+use provender_protocols::http::host_and_port;
+use provender_protocols::oci::OciError;
 
 /// Why a module package cannot be fetched.
 #[derive(Debug, thiserror::Error)]
@@ -96,7 +98,7 @@ impl ModuleFetchError {
     }
 
     /// The error for a source on the disk that a downloaded module names (promise 5).
-    pub(crate) fn local_path_in_download() -> Self {
+    pub fn local_path_in_download() -> Self {
         source_errors::local_path_in_download().into()
     }
 

@@ -11,22 +11,23 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::address::{PackageDir, RemoteModule, Tool};
-use crate::archive::{ModuleLimits, unpack_module};
-use crate::diagnostic::ExitCode;
-use crate::fs::{DiskError, RootedPath, TempDir, TempFile, run_blocking};
-use crate::git::{GitClient, GitSource, LockedCommit};
-use crate::hash::{PackageIdentity, Sha256Digest};
-use crate::http::{Client, RetryPolicy, SpecifiedBy};
+use provender_foundation::address::{PackageDir, RemoteModule, Tool};
+use provender_foundation::archive::{ModuleLimits, unpack_module};
+use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::fs::{DiskError, RootedPath, TempDir, TempFile, run_blocking};
+use provender_foundation::hash::{PackageIdentity, Sha256Digest};
+use provender_foundation::settings::Environment;
+use provender_protocols::git::{GitClient, GitSource, LockedCommit};
+use provender_protocols::http::{Client, RetryPolicy, SpecifiedBy};
+use provender_protocols::oci::OciClient;
+use provender_protocols::registry::{DirectArchive, SpecifiedModule};
+
 use crate::module::getter::bucket::BucketGetter;
 use crate::module::getter::error::ModuleFetchError;
 use crate::module::getter::file::LocalModule;
 use crate::module::getter::http::HttpGetter;
 use crate::module::getter::subdir::find_subdir;
 use crate::module::getter::{file, http, oci};
-use crate::oci::OciClient;
-use crate::registry::{DirectArchive, SpecifiedModule};
-use crate::settings::Environment;
 
 /// The maximum number of redirects (facts/modules 2.5).
 const MAX_REDIRECTS: usize = 10;
@@ -52,7 +53,7 @@ pub struct ModuleFetcher {
 
 /// The result of a fetch.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum FetchedModule {
+pub enum FetchedModule {
     /// The package's files are in the destination directory. The value is its commit or archive
     /// digest.
     Files(PackageIdentity),
@@ -61,7 +62,7 @@ pub(crate) enum FetchedModule {
 }
 
 impl FetchedModule {
-    pub(crate) fn identity(&self) -> PackageIdentity {
+    pub fn identity(&self) -> PackageIdentity {
         match self {
             Self::Files(identity) => identity.clone(),
             Self::Symlink(_) => PackageIdentity::Directory,
@@ -72,7 +73,7 @@ impl FetchedModule {
 impl ModuleFetcher {
     /// Fetches the whole package of `module` into the empty directory `dest`. If the source is a
     /// git branch, fetches the `locked` commit.
-    pub(crate) async fn fetch(
+    pub async fn fetch(
         &self,
         module: &SpecifiedModule,
         locked: Option<&LockedCommit>,
@@ -203,7 +204,7 @@ impl ModuleFetcher {
 
     /// Downloads the archive of the http or bucket source `module` to a file next to `near`, and
     /// checks it against the `checksum` of the source.
-    pub(crate) async fn fetch_archive(
+    pub async fn fetch_archive(
         &self,
         module: &SpecifiedModule,
         near: &RootedPath,
@@ -214,7 +215,7 @@ impl ModuleFetcher {
     }
 
     /// Unpacks `archive`, the archive of `module`, into the empty directory `dest`. Blocks.
-    pub(crate) fn unpack(
+    pub fn unpack(
         &self,
         module: &RemoteModule,
         archive: &Path,
@@ -249,7 +250,7 @@ impl ModuleFetcher {
 }
 
 /// Whether the http source `module` is an archive, according to its extension or query.
-pub(crate) fn is_archive(module: &RemoteModule, tool: Tool) -> bool {
+pub fn is_archive(module: &RemoteModule, tool: Tool) -> bool {
     http::archive_format(module.url(), tool).is_ok()
 }
 

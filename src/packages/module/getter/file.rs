@@ -4,16 +4,17 @@
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use crate::address::{ModuleSource, Tool, query_pairs, split_query};
-use crate::archive::{
+use provender_foundation::address::{ModuleSource, Tool, query_pairs, split_query};
+use provender_foundation::archive::{
     ChecksumSource, ModuleArchiveError, ModuleChecksum, ModuleFormat, ModuleLimits, UrlFormat,
     unpack_module,
 };
-use crate::diagnostic::ExitCode;
-use crate::fs;
-use crate::fs::{DiskError, RootedPath};
-use crate::git::source_errors;
-use crate::hash::Sha256Digest;
+use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::fs;
+use provender_foundation::fs::{DiskError, RootedPath};
+use provender_foundation::hash::Sha256Digest;
+use provender_protocols::git::source_errors;
+
 use crate::module::getter::error::ModuleFetchError;
 use crate::module::getter::http::{ArchiveFile, verify_checksum};
 

@@ -10,24 +10,25 @@ use std::path::{Path, PathBuf};
 
 use url::Url;
 
-use crate::address::{RemoteModule, Tool, encode_pairs, query_pairs};
-use crate::archive::{
+use provender_foundation::address::{RemoteModule, Tool, encode_pairs, query_pairs};
+use provender_foundation::archive::{
     ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, UrlFormat, unpack_module,
 };
-use crate::diagnostic::ExitCode;
-use crate::fs;
-use crate::fs::{DiskError, RootedPath, TempFile, run_blocking};
-use crate::git::source_errors;
-use crate::hash::Sha256Digest;
-use crate::http::{
+use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::fs;
+use provender_foundation::fs::{DiskError, RootedPath, TempFile, run_blocking};
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::secret::{RedactedUrl, Secret, excerpt, redact_url};
+use provender_protocols::git::source_errors;
+use provender_protocols::http::{
     Client, DocumentRequest, DownloadRequest, HttpError, NoProgress, OverflowPolicy, RetryPolicy,
     SpecifiedBy, is_safe_reference,
 };
+use provender_protocols::registry::{DirectArchive, SpecifiedModule};
+
 use crate::module::getter::bucket::BucketGetter;
 use crate::module::getter::error::ModuleFetchError;
 use crate::module::getter::html_meta::find_meta_location;
-use crate::registry::{DirectArchive, SpecifiedModule};
-use crate::secret::{RedactedUrl, Secret, excerpt, redact_url};
 
 /// The maximum size of an archive.
 const MAX_ARCHIVE_SIZE: u64 = 2 << 30;
@@ -375,7 +376,7 @@ fn verify_and_unpack(
     Ok(())
 }
 
-pub(crate) fn verify_checksum(
+pub fn verify_checksum(
     path: &Path,
     expected: Option<&ModuleChecksum>,
 ) -> Result<(), ModuleFetchError> {

@@ -1,7 +1,7 @@
 //! Getters, which download the package of a remote module source.
 //!
 //! `fetcher` selects one by the source's scheme or `GETTER::` prefix: `http`, `bucket` (`s3::` and
-//! `gcs::`), `oci`, `file`, or `crate::git`. A new getter is added to
+//! `gcs::`), `oci`, `file`, or `provender_protocols::git`. A new getter is added to
 //! `ModuleFetcher::fetch_package`. `subdir` finds the module's directory in the package.
 
 mod bucket;
@@ -14,9 +14,8 @@ mod http;
 mod oci;
 mod subdir;
 
-pub(crate) use error::ModuleFetchError;
-pub use fetcher::ModuleFetcher;
-pub(crate) use fetcher::{FetchedModule, is_archive};
+pub use error::ModuleFetchError;
+pub use fetcher::{FetchedModule, ModuleFetcher, is_archive};
 pub(crate) use file::local_directory;
-pub(crate) use http::verify_checksum;
-pub(crate) use subdir::{Subdir, find_subdir};
+pub use http::verify_checksum;
+pub use subdir::{Subdir, find_subdir};

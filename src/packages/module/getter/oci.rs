@@ -1,13 +1,14 @@
 //! Module packages from OCI registries, which only OpenTofu supports:
 //! `oci://REGISTRY/REPOSITORY[?tag=TAG|?digest=DIGEST]` (facts/providers 10.10).
 
-use crate::address::{OciRepository, query_pairs, split_query};
-use crate::archive::{ModuleFormat, ModuleLimits, unpack_module};
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::fs::{RootedPath, TempFile, run_blocking};
-use crate::hash::Sha256Digest;
+use provender_foundation::address::{OciRepository, query_pairs, split_query};
+use provender_foundation::archive::{ModuleFormat, ModuleLimits, unpack_module};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::fs::{RootedPath, TempFile, run_blocking};
+use provender_foundation::hash::Sha256Digest;
+use provender_protocols::oci::{ArtifactType, OciClient, OciManifest, PulledManifest};
+
 use crate::module::getter::error::ModuleFetchError;
-use crate::oci::{ArtifactType, OciClient, OciManifest, PulledManifest};
 
 /// The maximum size of an archive.
 const MAX_ARCHIVE_SIZE: u64 = 2 << 30;

@@ -6,9 +6,10 @@
 use std::fs;
 use std::path::Path;
 
-use crate::address::{OutsidePackageError, PackageDir};
-use crate::diagnostic::ExitCode;
-use crate::fs::{ReadRoot, run_blocking};
+use provender_foundation::address::{OutsidePackageError, PackageDir};
+use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::fs::{ReadRoot, run_blocking};
+
 use crate::module::getter::error::ModuleFetchError;
 use crate::module::getter::glob::Glob;
 
@@ -22,7 +23,7 @@ const MAX_NAMES: usize = 20_000;
 
 /// The directory of a module in its package: the part of the source after `//`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Subdir {
+pub enum Subdir {
     /// The directory of a registry module, taken literally.
     Literal(PackageDir),
     /// The directory of any other source. It may contain wildcards, and must have exactly one match.
@@ -32,7 +33,7 @@ pub(crate) enum Subdir {
 impl Subdir {
     /// This directory below `prefix`, the subdirectory that the registry returned.
     #[must_use]
-    pub(crate) fn with_prefix(&self, prefix: &PackageDir) -> Self {
+    pub fn with_prefix(&self, prefix: &PackageDir) -> Self {
         match self {
             Self::Literal(dir) => Self::Literal(prefix.join(dir)),
             Self::Pattern(pattern) => Self::Pattern(prefix.join(pattern)),
@@ -40,7 +41,7 @@ impl Subdir {
     }
 
     /// Like [`Self::find`], but does not block.
-    pub(crate) async fn locate(self, root: &Path) -> Result<PackageDir, ModuleFetchError> {
+    pub async fn locate(self, root: &Path) -> Result<PackageDir, ModuleFetchError> {
         let (Self::Literal(dir) | Self::Pattern(dir)) = &self;
         if dir.is_root() {
             return Ok(PackageDir::root());
@@ -51,7 +52,7 @@ impl Subdir {
     }
 
     /// Finds the directory in the package in `root`. Blocks.
-    pub(crate) fn find(&self, root: &Path) -> Result<PackageDir, ModuleFetchError> {
+    pub fn find(&self, root: &Path) -> Result<PackageDir, ModuleFetchError> {
         match self {
             Self::Literal(dir) if dir.to_path(root).is_dir() => check_inside(root, dir.clone()),
             Self::Literal(dir) => Err(no_subdir(dir)),
@@ -66,10 +67,7 @@ fn no_subdir(subdir: &PackageDir) -> ModuleFetchError {
 }
 
 /// Finds the only directory of the package in `root` that matches `pattern`. Blocks.
-pub(crate) fn find_subdir(
-    root: &Path,
-    pattern: &PackageDir,
-) -> Result<PackageDir, ModuleFetchError> {
+pub fn find_subdir(root: &Path, pattern: &PackageDir) -> Result<PackageDir, ModuleFetchError> {
     let ambiguous = |count| {
         let message = format!("the package has {count} directories that match `{pattern}`");
         ModuleFetchError::Subdir(ExitCode::NotFound.error(message))
@@ -199,7 +197,7 @@ mod tests {
 
         for subdir in ["up", "u*"] {
             let result = find_subdir(&root, &subdir.parse().unwrap());
-            let error = crate::diagnostic::Diagnostic::from(result.unwrap_err());
+            let error = provender_foundation::diagnostic::Diagnostic::from(result.unwrap_err());
             assert_eq!(error.exit_code(), ExitCode::Verification);
         }
 

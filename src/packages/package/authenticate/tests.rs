@@ -1,16 +1,18 @@
 //! Which packages `authenticate` accepts and refuses, and in which order it checks.
 
-use crate::address::PackageId;
 use std::fs;
 use std::path::PathBuf;
 use std::time::SystemTime;
 
-use crate::address::ProviderAddr;
-use crate::archive::hash_zip;
-use crate::fs::RootedPath;
+use provender_foundation::address::PackageId;
+
+use provender_foundation::address::ProviderAddr;
+use provender_foundation::archive::hash_zip;
+use provender_foundation::fs::RootedPath;
+use provender_protocols::signature::SigningPolicy;
+
 use crate::package::authenticate::*;
 use crate::package::verified::LockMatch;
-use crate::signature::SigningPolicy;
 
 static UNLISTED: Result<Sha256Digest, ShasumsError> =
     Err(ShasumsError::NotListed { filename: String::new() });

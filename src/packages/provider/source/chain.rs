@@ -12,17 +12,18 @@ use std::sync::Arc;
 use futures_util::future::{BoxFuture, FutureExt};
 use jiff::Timestamp;
 
-use crate::address::{PackageId, ProviderAddr};
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint};
+use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint};
+use provender_foundation::settings::{InstallationMethod, InstallationMethodKind};
+use provender_foundation::version::Version;
+use provender_protocols::registry::{AvailableVersion, AvailableVersions};
+use provender_protocols::signature::Verdict;
+
 use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::filesystem_mirror::{AcceptedLayouts, FilesystemMirrorSource};
 use crate::provider::source::package_meta::{PackageMeta, SourceTrust};
 use crate::provider::source::package_source::{MirrorUse, PackageSource};
-use crate::registry::{AvailableVersion, AvailableVersions};
-use crate::settings::{InstallationMethod, InstallationMethodKind};
-use crate::signature::Verdict;
-use crate::version::Version;
 
 /// A source and the providers that it serves.
 #[derive(Debug)]
@@ -73,7 +74,7 @@ impl SourceChain {
     }
 
     /// The sources in the order in which they are queried.
-    pub(crate) fn sources(&self) -> &[ChainedSource] {
+    pub fn sources(&self) -> &[ChainedSource] {
         &self.sources
     }
 

@@ -3,14 +3,15 @@
 use std::fmt::Display;
 use std::path::Path;
 
-use crate::address::PackageId;
-use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode, UserDisplay, hint};
-use crate::fs::DiskError;
-use crate::registry::ProviderRegistryError;
+use provender_foundation::address::PackageId;
+use provender_foundation::diagnostic::{
+    Classification, Classify, Diagnostic, ExitCode, UserDisplay, hint,
+};
+use provender_foundation::fs::DiskError;
+use provender_protocols::registry::ProviderRegistryError;
 
 /// Why a source cannot list versions or describe a package.
 #[derive(Debug, thiserror::Error)]
-#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum SourceError {
     /// The source does not have the provider or the version, or hides it.
     #[error(transparent)]
@@ -38,7 +39,7 @@ pub enum SourceError {
 
 impl SourceError {
     /// The error for a package that a mirror lacks. It may have the version for other platforms.
-    pub(crate) fn not_mirrored(id: &PackageId, mirror: &dyn Display, has_version: bool) -> Self {
+    pub fn not_mirrored(id: &PackageId, mirror: &dyn Display, has_version: bool) -> Self {
         let release = format!("{}@{}", id.addr, id.version);
         let add =
             hint!("add it with ", ["mirror", release, "--platform", id.platform, "--to", mirror]);

@@ -6,9 +6,12 @@ use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, FutureExt};
 
-use crate::address::{PackageId, ProviderAddr};
-use crate::diagnostic::{ExitCode, UserDisplay, hint};
-use crate::fs::{ReadRoot, run_blocking};
+use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::diagnostic::{ExitCode, UserDisplay, hint};
+use provender_foundation::fs::{ReadRoot, run_blocking};
+use provender_protocols::registry::AvailableVersions;
+use provender_protocols::signature::Verdict;
+
 use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::filesystem_search::{LocalLayout, LocalPackage, find_packages};
@@ -16,8 +19,6 @@ use crate::provider::source::package_meta::{
     ExpectedChecksums, PackageLocation, PackageMeta, SourceTrust,
 };
 use crate::provider::source::package_source::PackageSource;
-use crate::registry::AvailableVersions;
-use crate::signature::Verdict;
 
 /// Which layouts the caller can use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -50,10 +51,7 @@ impl FilesystemMirrorSource {
     }
 
     /// The versions of `addr` in the directory, which may be none. Blocks.
-    pub(crate) fn read_versions(
-        &self,
-        addr: &ProviderAddr,
-    ) -> Result<AvailableVersions, SourceError> {
+    pub fn read_versions(&self, addr: &ProviderAddr) -> Result<AvailableVersions, SourceError> {
         let packages = find_packages(&self.root, addr)?;
         Ok(packages.into_iter().map(|package| (package.version, package.platform)).collect())
     }

@@ -7,14 +7,14 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::address::{Hostname, Platform, ProviderAddr, parse_packed_name};
-use crate::fs::{DiskError, RootedPath, TargetKind, TreeEntry, dir_entries};
-use crate::version::Version;
+use provender_foundation::address::{Hostname, Platform, ProviderAddr, parse_packed_name};
+use provender_foundation::fs::{DiskError, RootedPath, TargetKind, TreeEntry, dir_entries};
+use provender_foundation::version::Version;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct LocalPackage {
-    pub(crate) version: Version,
-    pub(crate) platform: Platform,
+pub struct LocalPackage {
+    pub version: Version,
+    pub platform: Platform,
     pub(crate) layout: LocalLayout,
 }
 
@@ -28,11 +28,8 @@ pub(crate) enum LocalLayout {
 
 /// All packages of `addr` in a mirror, in the order in which `terraform` and `tofu` find them.
 /// Blocks.
-pub(crate) fn find_packages(
-    root: &Path,
-    addr: &ProviderAddr,
-) -> Result<Vec<LocalPackage>, DiskError> {
-    let root = crate::fs::canonicalize(root)
+pub fn find_packages(root: &Path, addr: &ProviderAddr) -> Result<Vec<LocalPackage>, DiskError> {
+    let root = provender_foundation::fs::canonicalize(root)
         .map_err(DiskError::wrap("search the filesystem mirror", root))?;
     let root = &RootedPath::new(root);
 

@@ -21,14 +21,14 @@ mod release_checksums;
 pub use chain::{ChainedSource, SourceChain, SourceFilter};
 pub use error::SourceError;
 pub use filesystem_mirror::{AcceptedLayouts, FilesystemMirrorSource};
-pub(crate) use filesystem_search::find_packages;
+pub use filesystem_search::find_packages;
 pub use network_mirror::NetworkMirrorSource;
 pub(crate) use oci_mirror::OciMirrorSource;
 pub use offline::OfflineSource;
 pub use origin::{OriginPolicy, OriginSource};
-pub(crate) use package_meta::{ExpectedChecksums, PackageMeta, StoredArchive};
-pub use package_meta::{HashTrust, PackageLocation, SourceTrust};
-pub(crate) use package_source::MirrorUse;
-pub use package_source::PackageSource;
+pub use package_meta::{
+    ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, SourceTrust, StoredArchive,
+};
+pub use package_source::{MirrorUse, PackageSource};
 pub(crate) use policy_source::PolicySource;
-pub(crate) use release_checksums::ReleaseChecksums;
+pub use release_checksums::ReleaseChecksums;

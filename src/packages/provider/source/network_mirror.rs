@@ -4,15 +4,16 @@ use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, FutureExt};
 
-use crate::address::{PackageId, ProviderAddr};
+use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_protocols::registry::{AvailableVersion, AvailableVersions, NetworkMirrorClient};
+use provender_protocols::signature::Verdict;
+
 use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::{
     ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, SourceTrust, single_zh_digest,
 };
 use crate::provider::source::package_source::PackageSource;
-use crate::registry::{AvailableVersion, AvailableVersions, NetworkMirrorClient};
-use crate::signature::Verdict;
 
 /// The number of invalid versions whose text is reported.
 const MAX_REPORTED_VERSIONS: usize = 5;

@@ -6,24 +6,25 @@ use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, FutureExt};
 
-use crate::address::{
+use provender_foundation::address::{
     OciNameError, OciRepository, PackageId, ProviderAddr, RepositoryTemplate, tag_to_version,
     version_to_tag,
 };
-use crate::diagnostic::{Diagnostic, ExitCode, hint};
-use crate::fs::TempFile;
-use crate::hash::{PackageHash, Sha256Digest};
-use crate::http::SingleFlightCache;
-use crate::oci::{ArtifactType, Descriptor, OciClient, OciManifest};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::fs::TempFile;
+use provender_foundation::hash::{PackageHash, Sha256Digest};
+use provender_foundation::version::Version;
+use provender_protocols::http::SingleFlightCache;
+use provender_protocols::oci::{ArtifactType, Descriptor, OciClient, OciManifest};
+use provender_protocols::registry::{AvailableVersion, AvailableVersions};
+use provender_protocols::signature::Verdict;
+
 use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::{
     ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, SourceTrust, StoredArchive,
 };
 use crate::provider::source::package_source::PackageSource;
-use crate::registry::{AvailableVersion, AvailableVersions};
-use crate::signature::Verdict;
-use crate::version::Version;
 
 /// A source that reads OCI repositories as `tofu` does.
 #[derive(Debug)]

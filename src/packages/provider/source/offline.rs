@@ -4,14 +4,15 @@ use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, FutureExt, ready};
 
-use crate::address::{PackageId, ProviderAddr, Tool};
+use provender_foundation::address::{PackageId, ProviderAddr, Tool};
+use provender_protocols::registry::AvailableVersions;
+use provender_protocols::signature::{GpgEnforcement, Verdict};
+
 use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::origin::origin_accepts_cached_verdict;
 use crate::provider::source::package_meta::PackageMeta;
 use crate::provider::source::package_source::PackageSource;
-use crate::registry::AvailableVersions;
-use crate::signature::{GpgEnforcement, Verdict};
 
 /// Fails every query with [`SourceError::Offline`].
 #[derive(Debug)]
@@ -33,7 +34,7 @@ impl OfflineSource {
     }
 
     /// Replaces a network mirror.
-    pub(crate) fn for_network_mirror() -> Self {
+    pub fn for_network_mirror() -> Self {
         let replaces = ReplacedSource::NetworkMirror;
         Self { replaces }
     }

@@ -7,9 +7,18 @@ use std::time::SystemTime;
 use futures_util::future::{BoxFuture, FutureExt, TryFutureExt};
 use jiff::Timestamp;
 
-use crate::address::{PackageId, Platform, ProviderAddr, Tool};
-use crate::diagnostic::ResultExt;
-use crate::http::SingleFlightCache;
+use provender_foundation::address::{PackageId, Platform, ProviderAddr, Tool};
+use provender_foundation::diagnostic::ResultExt;
+use provender_foundation::version::Version;
+use provender_protocols::http::SingleFlightCache;
+use provender_protocols::registry::{
+    AvailableVersions, ProviderRegistryClient, RegistryPackageMeta,
+};
+use provender_protocols::signature::{
+    FilenamePolicy, GpgEnforcement, RevokedKeys, Shasums, SigningKey, SigningPolicy, Verdict,
+    VerifiedChecksums, revoked_keys,
+};
+
 use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::{
@@ -17,12 +26,6 @@ use crate::provider::source::package_meta::{
 };
 use crate::provider::source::package_source::PackageSource;
 use crate::provider::source::release_checksums::ReleaseChecksums;
-use crate::registry::{AvailableVersions, ProviderRegistryClient, RegistryPackageMeta};
-use crate::signature::{
-    FilenamePolicy, GpgEnforcement, RevokedKeys, Shasums, SigningKey, SigningPolicy, Verdict,
-    VerifiedChecksums, revoked_keys,
-};
-use crate::version::Version;
 
 /// Platforms share a verified SHA256SUMS document if their metadata names the same documents and
 /// keys.

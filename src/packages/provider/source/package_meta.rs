@@ -9,18 +9,19 @@ use futures_util::future::BoxFuture;
 use jiff::Timestamp;
 use url::Url;
 
-use crate::address::{PackageId, Platform, Tool};
-use crate::diagnostic::{Diagnostic, UserDisplay};
-use crate::fs::TempFile;
-use crate::hash::{HashScheme, PackageHash, Sha256Digest};
+use provender_foundation::address::{PackageId, Platform, Tool};
+use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
+use provender_foundation::fs::TempFile;
+use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
+use provender_foundation::secret::RedactedUrl;
+use provender_protocols::registry::ReportedPackage;
+use provender_protocols::signature::ShasumsError;
+
 use crate::package::{
     PackageExpectation, PublishedHashes, RegistryExpectation, ReportedEntry, SignerIdentity,
     TrustSource, unix_seconds,
 };
 use crate::provider::source::release_checksums::ReleaseChecksums;
-use crate::registry::ReportedPackage;
-use crate::secret::RedactedUrl;
-use crate::signature::ShasumsError;
 
 /// Where the bytes of a package are.
 #[derive(Debug, Clone)]
@@ -68,21 +69,21 @@ pub enum SourceTrust {
 /// The location and the expected checksums of a package.
 #[derive(Debug, Clone)]
 pub struct PackageMeta {
-    pub(crate) id: PackageId,
+    pub id: PackageId,
     /// Where the bytes are downloaded or read from.
     pub location: PackageLocation,
     /// The plugin protocol versions in the source's spelling; empty if not reported.
-    pub(crate) protocols: Vec<String>,
+    pub protocols: Vec<String>,
     /// The archive's size in bytes, if the source reports it.
-    pub(crate) size: Option<u64>,
-    pub(crate) checksums: ExpectedChecksums,
+    pub size: Option<u64>,
+    pub checksums: ExpectedChecksums,
     /// Who put the package there.
-    pub(crate) trust: SourceTrust,
+    pub trust: SourceTrust,
 }
 
 /// The checksums that a package must match, by the kind of its source.
 #[derive(Debug, Clone)]
-pub(crate) enum ExpectedChecksums {
+pub enum ExpectedChecksums {
     /// The response of an origin registry and its SHA256SUMS document.
     Registry {
         /// The registry's name for the archive.
@@ -122,7 +123,7 @@ pub enum HashTrust {
 
 impl PackageMeta {
     /// The digest that the source announces, if any.
-    pub(crate) fn announced_digest(&self) -> Option<Sha256Digest> {
+    pub fn announced_digest(&self) -> Option<Sha256Digest> {
         match &self.checksums {
             ExpectedChecksums::Registry { announced, .. } => Some(*announced),
             ExpectedChecksums::Mirror { digest, .. } => *digest,
@@ -132,7 +133,7 @@ impl PackageMeta {
     }
 
     /// The SHA256SUMS document, if the source has one.
-    pub(crate) fn shasums(&self) -> Option<&ReleaseChecksums> {
+    pub fn shasums(&self) -> Option<&ReleaseChecksums> {
         match &self.checksums {
             ExpectedChecksums::Registry { shasums, .. } => Some(shasums),
             ExpectedChecksums::Mirror { .. }
@@ -143,7 +144,7 @@ impl PackageMeta {
 
     /// When the registry's document that lists the package was signed. `None` if the document is
     /// unsigned or does not list the package, and for an own release, which has no minimum age.
-    pub(crate) fn signed_at(&self) -> Option<Timestamp> {
+    pub fn signed_at(&self) -> Option<Timestamp> {
         let (PackageLocation::Url(_), ExpectedChecksums::Registry { listed, shasums, .. }) =
             (&self.location, &self.checksums)
         else {
@@ -161,7 +162,7 @@ impl PackageMeta {
     /// The hashes that the source publishes with the package. The hashes in a SHA256SUMS document
     /// count if it is signed. If some package lines in it are unreadable, only the hash of this
     /// package counts.
-    pub(crate) fn published_hashes(&self) -> PublishedHashes {
+    pub fn published_hashes(&self) -> PublishedHashes {
         match &self.checksums {
             ExpectedChecksums::Registry { announced, shasums, packages, .. } => {
                 self.registry_hashes(PackageHash::zh(*announced), shasums, packages)
@@ -183,7 +184,7 @@ impl PackageMeta {
 
     /// The `h1:` that the registry reports for this package. No signature covers it.
     /// `tofu providers mirror` 1.12 takes it from any registry without checking it.
-    pub(crate) fn reported_h1(&self) -> Option<&PackageHash> {
+    pub fn reported_h1(&self) -> Option<&PackageHash> {
         let ExpectedChecksums::Registry { packages, .. } = &self.checksums else {
             return None;
         };
@@ -194,7 +195,7 @@ impl PackageMeta {
 
     /// The reported `h1:` if `tofu` locks it without checking it. It does so only for its own
     /// registry (facts/providers 3.11).
-    pub(crate) fn lockable_h1(&self) -> Option<&PackageHash> {
+    pub fn lockable_h1(&self) -> Option<&PackageHash> {
         if self.is_from_opentofu_registry() { self.reported_h1() } else { None }
     }
 
@@ -244,7 +245,7 @@ impl PackageMeta {
     }
 
     /// The checksums in the form that `package::authenticate` takes.
-    pub(crate) fn expectation(&self) -> PackageExpectation<'_> {
+    pub fn expectation(&self) -> PackageExpectation<'_> {
         let (listed, announced, shasums, packages) = match &self.checksums {
             ExpectedChecksums::Registry { listed, announced, shasums, packages, .. } => {
                 (listed, announced, shasums, packages)

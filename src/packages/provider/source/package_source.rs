@@ -6,15 +6,16 @@ use std::sync::Arc;
 use futures_util::future::{BoxFuture, FutureExt};
 use jiff::Timestamp;
 
-use crate::address::{PackageId, ProviderAddr};
+use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::settings::BlockedRelease;
+use provender_foundation::version::Version;
+use provender_protocols::registry::AvailableVersions;
+use provender_protocols::signature::Verdict;
+
 use crate::package::TrustSource;
 use crate::provider::release_policy::ReleasePolicy;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::PackageMeta;
-use crate::registry::AvailableVersions;
-use crate::settings::BlockedRelease;
-use crate::signature::Verdict;
-use crate::version::Version;
 
 /// Whether the installation methods take a provider from a mirror.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

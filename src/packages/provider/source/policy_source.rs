@@ -9,16 +9,17 @@ use std::sync::Arc;
 use futures_util::future::{BoxFuture, FutureExt};
 use jiff::Timestamp;
 
-use crate::address::{PackageId, ProviderAddr};
+use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::settings::BlockedRelease;
+use provender_foundation::version::Version;
+use provender_protocols::registry::AvailableVersions;
+use provender_protocols::signature::Verdict;
+
 use crate::package::TrustSource;
 use crate::provider::release_policy::ReleasePolicy;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::PackageMeta;
 use crate::provider::source::package_source::{MirrorUse, PackageSource};
-use crate::registry::AvailableVersions;
-use crate::settings::BlockedRelease;
-use crate::signature::Verdict;
-use crate::version::Version;
 
 /// A source with a release policy. Version selection applies the policy to versions, since it knows
 /// which are locked. This type checks the age of each package.

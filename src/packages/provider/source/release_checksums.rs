@@ -1,18 +1,18 @@
 //! A version's SHA256SUMS document with its signature and keys.
 
-use crate::signature::{Shasums, SigningKey, VerifiedChecksums};
+use provender_protocols::signature::{Shasums, SigningKey, VerifiedChecksums};
 
 /// A SHA256SUMS document that was checked once for all platforms of a version.
 #[derive(Debug, Clone)]
-pub(crate) struct ReleaseChecksums {
+pub struct ReleaseChecksums {
     /// The document with its verified signature.
-    pub(crate) verified: VerifiedChecksums,
+    pub verified: VerifiedChecksums,
     /// The parsed lines of the document.
-    pub(crate) parsed: Shasums,
+    pub parsed: Shasums,
     /// The signature as received.
-    pub(crate) signature: Vec<u8>,
+    pub signature: Vec<u8>,
     /// The keys that the registry lists.
-    pub(crate) signing_keys: Vec<SigningKey>,
+    pub signing_keys: Vec<SigningKey>,
     /// Whether the registry says that the release came from `provender publish`.
-    pub(crate) is_own_release: bool,
+    pub is_own_release: bool,
 }

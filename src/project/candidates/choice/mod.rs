@@ -12,16 +12,17 @@ use std::rc::Rc;
 
 use jiff::Timestamp;
 
-use crate::address::Platform;
-use crate::diagnostic::{Diagnostic, ExitCode, Problems, hint};
-use crate::project::candidates::dependency::{Access, Constraint, Dependency, Goal, Selection};
-use crate::project::candidates::files::Edits;
-use crate::project::candidates::release::{Release, ReleaseKind};
-use crate::version::{UpperBounds, rewrite_constraint};
+use provender_foundation::address::Platform;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Problems, hint};
+use provender_foundation::version::{UpperBounds, rewrite_constraint};
+
+use crate::candidates::dependency::{Access, Constraint, Dependency, Goal, Selection};
+use crate::candidates::files::Edits;
+use crate::candidates::release::{Release, ReleaseKind};
 
 /// Why a release cannot be taken.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Obstacle {
+pub enum Obstacle {
     /// The release is below the minimum age or, if `until` is `None`, newer than `not_after`. The
     /// user has already been warned.
     TooNew { until: Option<Timestamp> },
@@ -44,10 +45,10 @@ impl Obstacle {
 
 /// The newest release within the goal, if an upgrade does not reach it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct HeldBack {
+pub struct HeldBack {
     /// `None` if the releases are unknown.
-    pub(crate) release: Option<Release>,
-    pub(crate) obstacle: Obstacle,
+    pub release: Option<Release>,
+    pub obstacle: Obstacle,
 }
 
 /// The releases of a dependency that have turned out not to work. The current one is exempt.

@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::diagnostic::UserDisplay;
-use crate::project::candidates::choice::Choice;
-use crate::project::candidates::dependency::Access;
-use crate::project::candidates::files::TextSpan;
-use crate::project::candidates::release::Release;
+use provender_foundation::diagnostic::UserDisplay;
+
+use crate::candidates::choice::Choice;
+use crate::candidates::dependency::Access;
+use crate::candidates::files::TextSpan;
+use crate::candidates::release::Release;
 
 /// Moves each shared constraint to a version that all of its users accept, if there is one, and
 /// keeps it from further edits.

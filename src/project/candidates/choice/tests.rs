@@ -1,10 +1,11 @@
 use std::path::Path;
 
+use provender_foundation::address::{ProviderAddr, Tool};
+
 use super::*;
-use crate::address::{ProviderAddr, Tool};
-use crate::project::candidates::dependency::DependencyId;
-use crate::project::candidates::files::{TextSpan, VersionSpans};
-use crate::project::candidates::release::Package;
+use crate::candidates::dependency::DependencyId;
+use crate::candidates::files::{TextSpan, VersionSpans};
+use crate::candidates::release::Package;
 
 const VERSIONS: &str =
     "3.1.0-rc1 3.0.0-rc2 3.0.0-rc1 2.1.0 2.0.0 1.10.0 1.9.0 1.2.0 1.0.0 0.9.0 0.3.4 0.3.0";

@@ -1,14 +1,15 @@
 //! The checks of a chosen release that may need requests: its age and its platforms.
 
-use crate::address::Platform;
-use crate::diagnostic::Diagnostic;
-use crate::project::candidates::choice::{Choice, Obstacle};
-use crate::project::candidates::dependency::Dependency;
-use crate::project::candidates::planner::root::{CheckedReleases, RootPlan};
-use crate::project::candidates::release::{Package, Release};
-use crate::project::candidates::sources::{PackagePolicy, missing_platform};
-use crate::project::lock::{LockOptions, LockedPlatforms};
-use crate::provider::MissingPlatformPolicy;
+use provender_foundation::address::Platform;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_packages::provider::MissingPlatformPolicy;
+
+use crate::candidates::choice::{Choice, Obstacle};
+use crate::candidates::dependency::Dependency;
+use crate::candidates::planner::root::{CheckedReleases, RootPlan};
+use crate::candidates::release::{Package, Release};
+use crate::candidates::sources::{PackagePolicy, missing_platform};
+use crate::lock::{LockOptions, LockedPlatforms};
 
 /// How many releases in a row may fail before the older ones are given up.
 const MAX_REJECTED: usize = 100;

@@ -12,18 +12,19 @@ use std::rc::Rc;
 
 use futures_util::{FutureExt, StreamExt, stream};
 
-use crate::diagnostic::Diagnostic;
-use crate::project::candidates::choice::choose_all;
-use crate::project::candidates::conflicts::Search;
-use crate::project::candidates::files::{ConfigFiles, EditedFile};
-use crate::project::candidates::goals::UpgradeGoals;
-use crate::project::candidates::other_roots::{OtherRoots, ProtectedFiles};
-use crate::project::candidates::planner::checks::ReleaseChecks;
-use crate::project::candidates::snapshot::VersionLookup;
-use crate::project::lock::{LockOptions, LockedPlatforms};
-use crate::project::resolve::{ModuleFiles, Pins, ResolveOptions, Resolver};
-use crate::project::roots::{DependencyScope, RootContext};
-use crate::provider::ProviderFetcher;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_packages::provider::ProviderFetcher;
+
+use crate::candidates::choice::choose_all;
+use crate::candidates::conflicts::Search;
+use crate::candidates::files::{ConfigFiles, EditedFile};
+use crate::candidates::goals::UpgradeGoals;
+use crate::candidates::other_roots::{OtherRoots, ProtectedFiles};
+use crate::candidates::planner::checks::ReleaseChecks;
+use crate::candidates::snapshot::VersionLookup;
+use crate::lock::{LockOptions, LockedPlatforms};
+use crate::resolve::{ModuleFiles, Pins, ResolveOptions, Resolver};
+use crate::roots::{DependencyScope, RootContext};
 
 pub(crate) use root::RootPlan;
 

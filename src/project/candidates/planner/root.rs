@@ -4,19 +4,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use crate::address::{CallKey, PackageId, ProviderAddr};
-use crate::diagnostic::{Diagnostic, ExitCode, Scope, with_causes};
-use crate::lockfile::ProviderLock;
-use crate::project::candidates::choice::{Choice, Obstacle, Rejections};
-use crate::project::candidates::conflicts::{Conflict, MovedCalls, Search};
-use crate::project::candidates::dependency::{Access, Constraint, Dependency, DependencyId};
-use crate::project::candidates::files::Edits;
-use crate::project::candidates::other_roots::ProtectedFiles;
-use crate::project::candidates::release::Release;
-use crate::project::candidates::snapshot::{OwnDeclarations, Snapshot, unread_constraints};
-use crate::project::resolve::{CallPackage, ResolvedRoot};
-use crate::project::roots::RootContext;
-use crate::version::{Version, VersionConstraints};
+use provender_configuration::lockfile::ProviderLock;
+use provender_foundation::address::{CallKey, PackageId, ProviderAddr};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Scope, with_causes};
+use provender_foundation::version::{Version, VersionConstraints};
+
+use crate::candidates::choice::{Choice, Obstacle, Rejections};
+use crate::candidates::conflicts::{Conflict, MovedCalls, Search};
+use crate::candidates::dependency::{Access, Constraint, Dependency, DependencyId};
+use crate::candidates::files::Edits;
+use crate::candidates::other_roots::ProtectedFiles;
+use crate::candidates::release::Release;
+use crate::candidates::snapshot::{OwnDeclarations, Snapshot, unread_constraints};
+use crate::resolve::{CallPackage, ResolvedRoot};
+use crate::roots::RootContext;
 
 /// The calls that are pinned to a chosen release in a resolution, with the edits that this needs.
 pub(super) type Moves = BTreeMap<CallKey, (Release, Edits)>;

@@ -5,15 +5,16 @@ use std::rc::Rc;
 use futures_util::future::LocalBoxFuture;
 use futures_util::{FutureExt, StreamExt, stream};
 
-use crate::diagnostic::Diagnostic;
-use crate::project::candidates::dependency::DependencyId;
-use crate::project::candidates::files::Edits;
-use crate::project::candidates::planner::Planner;
-use crate::project::candidates::planner::root::Moves;
-use crate::project::candidates::release::ReleaseKind;
-use crate::project::candidates::snapshot::{Draft, DraftReader};
-use crate::project::resolve::{Pins, ResolvedRoot};
-use crate::project::roots::RootContext;
+use provender_foundation::diagnostic::Diagnostic;
+
+use crate::candidates::dependency::DependencyId;
+use crate::candidates::files::Edits;
+use crate::candidates::planner::Planner;
+use crate::candidates::planner::root::Moves;
+use crate::candidates::release::ReleaseKind;
+use crate::candidates::snapshot::{Draft, DraftReader};
+use crate::resolve::{Pins, ResolvedRoot};
+use crate::roots::RootContext;
 
 impl<'r> Planner<'r> {
     /// Resolves each root module whose chosen modules differ from those in its latest snapshot.

@@ -4,19 +4,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::rc::Rc;
 
-use crate::address::{CallKey, ModuleSource, ProviderAddr};
-use crate::configuration::{DeclaredProvider, DependencyGraph, GraphCall, RootModule};
-use crate::diagnostic::{Location, UserDisplay};
-use crate::fs::normalize_path;
-use crate::lockfile::LockedModule;
-use crate::module::{GitModule, find_lock_entry};
-use crate::project::candidates::dependency::{Access, Constraint, Dependency, DependencyId};
-use crate::project::candidates::files::{ConfigFiles, TextSpan, VersionSpans, find_in_query};
-use crate::project::candidates::goals::UpgradeGoals;
-use crate::project::candidates::release::{Package, Release};
-use crate::project::candidates::snapshot::Snapshot;
-use crate::project::resolve::{CallPackage, ResolvedCall, ResolvedRoot};
-use crate::version::{VersionConstraints, VersionTag};
+use provender_configuration::lockfile::LockedModule;
+use provender_configuration::{DeclaredProvider, DependencyGraph, GraphCall, RootModule};
+use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr};
+use provender_foundation::diagnostic::{Location, UserDisplay};
+use provender_foundation::fs::normalize_path;
+use provender_foundation::version::{VersionConstraints, VersionTag};
+use provender_packages::module::{GitModule, find_lock_entry};
+
+use crate::candidates::dependency::{Access, Constraint, Dependency, DependencyId};
+use crate::candidates::files::{ConfigFiles, TextSpan, VersionSpans, find_in_query};
+use crate::candidates::goals::UpgradeGoals;
+use crate::candidates::release::{Package, Release};
+use crate::candidates::snapshot::Snapshot;
+use crate::resolve::{CallPackage, ResolvedCall, ResolvedRoot};
 
 /// A dependency whose releases are not known yet.
 pub(crate) struct Draft {

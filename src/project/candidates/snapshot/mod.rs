@@ -8,9 +8,10 @@ mod versions;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use crate::diagnostic::Diagnostic;
-use crate::project::candidates::dependency::{Constraint, Dependency, DependencyId};
-use crate::version::ModuleVersion;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::version::ModuleVersion;
+
+use crate::candidates::dependency::{Constraint, Dependency, DependencyId};
 
 pub(super) use draft::{Draft, DraftReader, OwnDeclarations, unread_constraints};
 pub(super) use versions::VersionLookup;

@@ -2,19 +2,20 @@
 
 use std::rc::Rc;
 
-use crate::address::{ProviderAddr, query_pairs, split_query};
-use crate::configuration::RootModule;
-use crate::diagnostic::Diagnostic;
-use crate::git::Refs;
-use crate::hash::PackageIdentity;
-use crate::lockfile::LockedModule;
-use crate::module::RefsCache;
-use crate::project::candidates::dependency::Dependency;
-use crate::project::candidates::release::{Package, Release};
-use crate::project::candidates::snapshot::draft::{Draft, GitDraft};
-use crate::project::candidates::sources::{ReleaseLists, denial, newest_releases};
-use crate::project::list::installed_versions;
-use crate::project::roots::RootContext;
+use provender_configuration::RootModule;
+use provender_configuration::lockfile::LockedModule;
+use provender_foundation::address::{ProviderAddr, query_pairs, split_query};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::hash::PackageIdentity;
+use provender_packages::module::RefsCache;
+use provender_protocols::git::Refs;
+
+use crate::candidates::dependency::Dependency;
+use crate::candidates::release::{Package, Release};
+use crate::candidates::snapshot::draft::{Draft, GitDraft};
+use crate::candidates::sources::{ReleaseLists, denial, newest_releases};
+use crate::list::installed_versions;
+use crate::roots::RootContext;
 
 /// Looks up releases for all root modules of a run, each list once.
 #[derive(Default)]

@@ -1,10 +1,10 @@
 //! The changes of single lock entries, and their descriptions.
 
-use crate::address::ProviderAddr;
-use crate::hash::PackageIdentity;
-use crate::lockfile::LockedModule;
-use crate::module::describe_identity;
-use crate::version::{Version, VersionConstraints};
+use provender_configuration::lockfile::LockedModule;
+use provender_foundation::address::ProviderAddr;
+use provender_foundation::hash::PackageIdentity;
+use provender_foundation::version::{Version, VersionConstraints};
+use provender_packages::module::describe_identity;
 
 /// How the entry of a provider has to change.
 #[derive(Debug, Clone, PartialEq, Eq)]

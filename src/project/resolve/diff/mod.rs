@@ -7,12 +7,13 @@ mod changes;
 #[cfg(test)]
 mod tests;
 
-use crate::address::{CallKey, ModuleSource, ProviderAddr};
-use crate::lockfile::ModuleLock;
-use crate::project::resolve::resolved::{CallPackage, ResolvedRoot};
-use crate::project::resolve::unused::KeepReason;
-use crate::report::Reporter;
-use crate::version::Prereleases;
+use provender_configuration::lockfile::ModuleLock;
+use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr};
+use provender_foundation::version::Prereleases;
+use provender_packages::report::Reporter;
+
+use crate::resolve::resolved::{CallPackage, ResolvedRoot};
+use crate::resolve::unused::KeepReason;
 
 pub(crate) use changes::{ModuleChange, ProviderChange};
 

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use crate::address::{ModuleSource, ProviderAddr, Tool};
-use crate::configuration::{GraphCall, GraphModule, UnresolvedCall};
-use crate::lockfile::{LockedModule, Locks, ModuleLock};
-use crate::project::resolve::diff::*;
-use crate::project::resolve::resolved::{ResolvedCall, RootLocks};
-use crate::project::resolve::unused::OtherUsers;
-use crate::project::roots::{DependencyScope, RootRequirements};
+use provender_configuration::lockfile::{LockedModule, Locks, ModuleLock};
+use provender_configuration::{GraphCall, GraphModule, UnresolvedCall};
+use provender_foundation::address::{ModuleSource, ProviderAddr, Tool};
+
+use crate::resolve::diff::*;
+use crate::resolve::resolved::{ResolvedCall, RootLocks};
+use crate::resolve::unused::OtherUsers;
+use crate::roots::{DependencyScope, RootRequirements};
 
 const NET: &str = "a.example/acme/net";
 const SITE: &str = "a.example/acme/site/any";

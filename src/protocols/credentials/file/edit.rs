@@ -6,12 +6,13 @@
 use std::io;
 use std::path::Path;
 
-use crate::address::Hostname;
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::fs;
+use provender_foundation::fs::{FileLock, RootedPath, TempFile};
+use provender_foundation::secret::Secret;
+
 use crate::credentials::file::format::CredentialsFile;
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use crate::fs;
-use crate::fs::{FileLock, RootedPath, TempFile};
-use crate::secret::Secret;
 
 /// Far larger than any real credentials file.
 const MAX_FILE_SIZE: u64 = 4 << 20;

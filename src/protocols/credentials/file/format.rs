@@ -14,11 +14,11 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::address::Hostname;
-use crate::hcl::v1;
-use crate::json;
-use crate::json::{JsonTree, JsonTreeError, json_members};
-use crate::secret::Secret;
+use provender_foundation::address::Hostname;
+use provender_foundation::hcl::v1;
+use provender_foundation::json;
+use provender_foundation::json::{JsonTree, JsonTreeError, json_members};
+use provender_foundation::secret::Secret;
 
 /// The contents of `credentials.tfrc.json`: `{"credentials": {"HOST": {"token": "…"}}}`, and any
 /// other members.
@@ -29,7 +29,6 @@ pub struct CredentialsFile {
 
 /// Why editing a file would lose some of its contents.
 #[derive(Debug, thiserror::Error)]
-#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum CredentialsFileError {
     #[error("the file is not valid JSON")]
     Syntax(#[source] serde_json::Error),
@@ -182,14 +181,14 @@ fn has_object(entry: &JsonTree) -> bool {
 /// `Debug`, so that the token is never printed.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct CredentialsResponse {
+pub struct CredentialsResponse {
     #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
     token: Option<String>,
 }
 
 impl CredentialsResponse {
     /// Credentials with this token, or the empty object.
-    pub(crate) fn new(token: Option<&Secret>) -> Self {
+    pub fn new(token: Option<&Secret>) -> Self {
         Self { token: token.map(|token| token.expose().to_owned()) }
     }
 
@@ -200,7 +199,7 @@ impl CredentialsResponse {
     }
 
     /// The object on a single line.
-    pub(crate) fn render(&self) -> String {
+    pub fn render(&self) -> String {
         serde_json::json!(self).to_string()
     }
 }

@@ -5,5 +5,4 @@ pub(crate) mod edit;
 mod format;
 
 pub(crate) use edit::EditOutcome;
-pub(crate) use format::CredentialsResponse;
-pub use format::{CredentialsFile, CredentialsFileError};
+pub use format::{CredentialsFile, CredentialsFileError, CredentialsResponse};

@@ -10,16 +10,17 @@
 
 use std::path::PathBuf;
 
-use crate::address::Hostname;
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::secret::{Secret, sanitize_server_text};
+use provender_foundation::settings::HelperSetting;
+
 use crate::credentials::file::CredentialsResponse;
 use crate::credentials::helper::process::run_helper;
 use crate::credentials::helper::search::find_helper;
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use crate::secret::{Secret, sanitize_server_text};
-use crate::settings::HelperSetting;
 
 /// The name of this program in `credentials_helper` blocks.
-pub(crate) const HELPER_NAME: &str = "provender";
+pub const HELPER_NAME: &str = "provender";
 
 /// An installed `terraform-credentials-NAME` program, with the arguments from its
 /// `credentials_helper` block.
@@ -145,9 +146,10 @@ mod tests {
 
     use tempfile::TempDir;
 
+    use provender_foundation::diagnostic::Position;
+    use provender_foundation::settings::SettingLocation;
+
     use super::*;
-    use crate::diagnostic::Position;
-    use crate::settings::SettingLocation;
 
     /// A helper that runs `script`, with its working directory.
     fn helper(script: &str, args: &[&str]) -> (CredentialsHelper, TempDir) {

@@ -2,13 +2,14 @@
 
 use std::path::{Path, PathBuf};
 
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::fs;
+use provender_foundation::settings::HelperInstallDir;
+
 use crate::credentials::token_storage::TokenStorage;
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use crate::fs;
-use crate::settings::HelperInstallDir;
 
 /// The file name under which the tools look for this helper, without the suffix for Windows.
-pub(crate) const HELPER_PROGRAM: &str = "terraform-credentials-provender";
+pub const HELPER_PROGRAM: &str = "terraform-credentials-provender";
 
 /// Installs `program` as a symbolic link on Unix and as a copy elsewhere, and returns the path.
 /// Fails if another file has that name, or if creating the directory would hide files from `tofu`.

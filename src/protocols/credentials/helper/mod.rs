@@ -8,7 +8,8 @@ mod install;
 mod process;
 mod search;
 
-pub use client::CredentialsHelper;
-pub(crate) use client::{HELPER_NAME, error_message};
-pub(crate) use install::{HELPER_PROGRAM, install_helper};
+pub(crate) use client::error_message;
+pub use client::{CredentialsHelper, HELPER_NAME};
+pub use install::HELPER_PROGRAM;
+pub(crate) use install::install_helper;
 pub(crate) use process::{HelperOutput, run_helper};

@@ -11,7 +11,7 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::process::Command;
 
-use crate::process::ProcessTree;
+use provender_foundation::process::ProcessTree;
 
 /// Far longer than any real output.
 const MAX_OUTPUT_SIZE: u64 = 1 << 20;

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::version::Version;
+use provender_foundation::version::Version;
 
 const PREFIX: &str = "terraform-credentials-";
 

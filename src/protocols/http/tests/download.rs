@@ -5,9 +5,10 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 
-use crate::diagnostic::{Classify, ExitCode};
-use crate::fs::{RootedPath, TempFile};
-use crate::hash::Sha256Digest;
+use provender_foundation::diagnostic::{Classify, ExitCode};
+use provender_foundation::fs::{RootedPath, TempFile};
+use provender_foundation::hash::Sha256Digest;
+
 use crate::http::client::Client;
 use crate::http::download_request::{
     DownloadProgress, DownloadRequest, DownloadedFile, NoProgress,

@@ -5,7 +5,8 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
-use crate::diagnostic::{Classify, ExitCode};
+use provender_foundation::diagnostic::{Classify, ExitCode};
+
 use crate::http::client::Client;
 use crate::http::error::HttpError;
 use crate::http::get::{DocumentRequest, OverflowPolicy};
@@ -260,7 +261,11 @@ async fn password_in_an_error_body_is_redacted() {
         Server::start(|_, _| ScriptedResponse::complete(400, &[], "bad p@w in Basic dTpwQHc="))
             .await;
     let mut url = server.url("/");
-    crate::http::basic_auth::set_userinfo(&mut url, "u", &crate::secret::Secret::new("p@w"));
+    crate::http::basic_auth::set_userinfo(
+        &mut url,
+        "u",
+        &provender_foundation::secret::Secret::new("p@w"),
+    );
 
     let response = client().get(&DocumentRequest::new(url, 100)).await.unwrap();
     assert_eq!(String::from_utf8_lossy(&response.body), "bad *** in Basic ***");

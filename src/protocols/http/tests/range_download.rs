@@ -6,8 +6,9 @@ use std::time::Duration;
 
 use sha2::{Digest, Sha256};
 
-use crate::fs::{RootedPath, TempFile};
-use crate::hash::Sha256Digest;
+use provender_foundation::fs::{RootedPath, TempFile};
+use provender_foundation::hash::Sha256Digest;
+
 use crate::http::client::Client;
 use crate::http::download_request::{
     DownloadProgress, DownloadRequest, DownloadedFile, NoProgress,

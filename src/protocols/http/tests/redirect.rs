@@ -1,9 +1,10 @@
 //! Redirects, and which hosts receive the token.
 
+use provender_foundation::secret::Secret;
+
 use crate::http::error::HttpError;
 use crate::http::get::DocumentRequest;
 use crate::http::tests::server::{ScriptedResponse, Server, client};
-use crate::secret::Secret;
 
 const TOKEN: &str = "authorization: bearer s3cret";
 

@@ -9,7 +9,8 @@ use rustls_pki_types::PrivateKeyDer;
 use tempfile::TempDir;
 use tokio_rustls::TlsAcceptor;
 
-use crate::diagnostic::Classify;
+use provender_foundation::diagnostic::Classify;
+
 use crate::http::access::SpecifiedBy;
 use crate::http::client::Client;
 use crate::http::error::HttpError;

@@ -7,7 +7,8 @@ use std::ops::RangeInclusive;
 
 use tokio::net::TcpListener;
 
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use provender_foundation::diagnostic::{Classification, Classify, ExitCode};
+
 use crate::login::oauth::random_bytes;
 
 /// The loopback sockets of one port.

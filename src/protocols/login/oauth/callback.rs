@@ -16,10 +16,11 @@ use std::borrow::Cow;
 use subtle::ConstantTimeEq;
 use url::{Host, Url, form_urlencoded};
 
+use provender_foundation::secret::Secret;
+
 use crate::login::oauth::authorization::CALLBACK_PATH;
 use crate::login::oauth::error_response::OAuthErrorResponse;
 use crate::login::oauth::pkce::encode_random_bytes;
-use crate::secret::Secret;
 
 /// The state of one login: 256 random bits that only its callback knows.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -4,7 +4,7 @@
 
 use std::fmt;
 
-use crate::secret::sanitize_server_text;
+use provender_foundation::secret::sanitize_server_text;
 
 /// An OAuth error: its code and the server's description.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -15,7 +15,7 @@ pub struct OAuthErrorResponse {
 
 impl OAuthErrorResponse {
     /// Takes `error`, and `error_description` unless it is empty.
-    pub(crate) fn new(error: &str, description: Option<&str>) -> Self {
+    pub fn new(error: &str, description: Option<&str>) -> Self {
         let description = description.map(sanitize_server_text).filter(|text| !text.is_empty());
         Self { error: sanitize_server_text(error), description }
     }

@@ -4,7 +4,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use sha2::{Digest, Sha256};
 
-use crate::secret::Secret;
+use provender_foundation::secret::Secret;
 
 /// The code verifier of one login. `Debug` prints a mask.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -17,7 +17,7 @@ pub struct PkceVerifierError;
 
 impl PkceVerifier {
     /// A verifier from 256 random bits, as recommended in section 7.1.
-    pub(crate) fn from_random(bytes: [u8; 32]) -> Self {
+    pub fn from_random(bytes: [u8; 32]) -> Self {
         Self(Secret::new(encode_random_bytes(bytes)))
     }
 
@@ -38,7 +38,7 @@ impl PkceVerifier {
     }
 
     /// The verifier for the token request.
-    pub(crate) fn expose(&self) -> &str {
+    pub fn expose(&self) -> &str {
         self.0.expose()
     }
 

@@ -1,10 +1,10 @@
 //! Random bytes for states and verifiers.
 
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use provender_foundation::diagnostic::{Classification, Classify, ExitCode};
 
 #[derive(Debug, thiserror::Error)]
 #[error("cannot get random bytes from the operating system")]
-pub(crate) struct RandomError(#[source] getrandom::Error);
+pub struct RandomError(#[source] getrandom::Error);
 
 impl Classify for RandomError {
     fn classify(&self) -> Classification {
@@ -12,7 +12,7 @@ impl Classify for RandomError {
     }
 }
 
-pub(crate) fn random_bytes<const N: usize>() -> Result<[u8; N], RandomError> {
+pub fn random_bytes<const N: usize>() -> Result<[u8; N], RandomError> {
     let mut bytes = [0; N];
     getrandom::fill(&mut bytes).map_err(RandomError)?;
     Ok(bytes)

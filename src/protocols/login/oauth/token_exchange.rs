@@ -3,10 +3,11 @@
 
 use url::Url;
 
-use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt};
+use provender_foundation::secret::RedactedUrl;
+
 use crate::http::{Client, PostRequest};
 use crate::login::oauth::token_response::{TokenResponse, TokenResponseError};
-use crate::secret::RedactedUrl;
 
 /// The same limit as in the tools.
 const MAX_RESPONSE_SIZE: u64 = 1 << 20;

@@ -14,10 +14,11 @@
 use serde::{Deserialize, Serialize};
 use url::{Url, form_urlencoded};
 
-use crate::json;
-use crate::json::JsonError;
+use provender_foundation::json;
+use provender_foundation::json::JsonError;
+use provender_foundation::secret::{Secret, sanitize_server_text};
+
 use crate::login::oauth::error_response::OAuthErrorResponse;
-use crate::secret::{Secret, sanitize_server_text};
 
 /// The contents of a successful response.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -30,7 +31,6 @@ pub struct TokenResponse {
 
 /// Why a token endpoint returned no usable token. No variant contains the response body.
 #[derive(Debug, thiserror::Error)]
-#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum TokenResponseError {
     #[error("the server refused the request: {0}")]
     Rejected(OAuthErrorResponse),

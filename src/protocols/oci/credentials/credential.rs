@@ -1,6 +1,6 @@
 //! A password or token for an OCI registry.
 
-use crate::secret::Secret;
+use provender_foundation::secret::Secret;
 
 /// A login for an OCI registry. It is sent only to this registry and to its token server.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -10,9 +10,9 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde::Deserialize;
 
-use crate::json;
-use crate::json::JsonError;
-use crate::secret::Secret;
+use provender_foundation::json;
+use provender_foundation::json::JsonError;
+use provender_foundation::secret::Secret;
 
 /// `config.json` of Docker or `auth.json` of Podman.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]

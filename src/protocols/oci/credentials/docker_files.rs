@@ -3,14 +3,15 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::diagnostic::with_causes;
-use crate::fs;
-use crate::fs::DiskError;
+use provender_foundation::diagnostic::with_causes;
+use provender_foundation::fs;
+use provender_foundation::fs::DiskError;
+use provender_foundation::settings::{Environment, environment, home_dir};
+
 use crate::oci::credentials::credential::OciCredential;
 use crate::oci::credentials::docker_config::DockerConfig;
 use crate::oci::credentials::docker_helper::DockerCredentialHelper;
 use crate::oci::credentials::entry::{CredentialEntry, EntrySource};
-use crate::settings::{Environment, environment, home_dir};
 
 /// Far more than any real file has.
 const MAX_FILE_SIZE: u64 = 1 << 20;

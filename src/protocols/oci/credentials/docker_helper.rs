@@ -12,13 +12,14 @@ use std::path::PathBuf;
 
 use serde::Deserialize;
 
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::json;
+use provender_foundation::json::JsonError;
+use provender_foundation::secret::Secret;
+use provender_foundation::settings::{Environment, is_safe_helper_name};
+
 use crate::credentials::{HelperOutput, error_message, run_helper};
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use crate::json;
-use crate::json::JsonError;
 use crate::oci::credentials::credential::OciCredential;
-use crate::secret::Secret;
-use crate::settings::{Environment, is_safe_helper_name};
 
 /// All helpers print this if they have no login for a registry.
 const NOT_FOUND_MESSAGE: &str = "credentials not found in native keychain";

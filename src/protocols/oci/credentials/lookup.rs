@@ -5,19 +5,20 @@ use std::fmt;
 
 use tokio::sync::OnceCell;
 
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::run_blocking;
+use provender_foundation::settings::{Environment, OciAuthMethod, OciSettings, SettingLocation};
+
 use crate::credentials::usable_token;
-use crate::diagnostic::Diagnostic;
-use crate::fs::run_blocking;
 use crate::http::SingleFlightCache;
 use crate::oci::credentials::credential::OciCredential;
 use crate::oci::credentials::docker_files::{read_configured_entries, read_default_entries};
 use crate::oci::credentials::docker_helper::DockerCredentialHelper;
 use crate::oci::credentials::entry::{CredentialEntry, EntrySource};
-use crate::settings::{Environment, OciAuthMethod, OciSettings, SettingLocation};
 
 /// Finds logins as `tofu` does: `oci_credentials` and `oci_default_credentials` blocks, then the
 /// files of Podman and Docker, with their helpers.
-pub(crate) struct OciCredentialStore {
+pub struct OciCredentialStore {
     settings: OciSettings,
     environment: Environment,
     entries: OnceCell<Result<Vec<CredentialEntry>, Diagnostic>>,
@@ -27,7 +28,7 @@ pub(crate) struct OciCredentialStore {
 
 impl OciCredentialStore {
     /// Reads no file yet.
-    pub(crate) fn new(settings: OciSettings, environment: &Environment) -> Self {
+    pub fn new(settings: OciSettings, environment: &Environment) -> Self {
         let environment = environment.clone();
         Self {
             settings,
@@ -183,10 +184,11 @@ mod lookup_tests {
     use base64::engine::general_purpose::STANDARD;
     use tempfile::TempDir;
 
+    use provender_foundation::address::Tool;
+    use provender_foundation::secret::Secret;
+    use provender_foundation::settings::CliConfig;
+
     use super::*;
-    use crate::address::Tool;
-    use crate::secret::Secret;
-    use crate::settings::CliConfig;
 
     const PODMAN: &str = ".config/containers/auth.json";
     const DOCKER: &str = ".docker/config.json";

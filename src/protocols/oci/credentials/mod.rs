@@ -11,4 +11,4 @@ mod entry;
 mod lookup;
 
 pub(crate) use credential::OciCredential;
-pub(crate) use lookup::OciCredentialStore;
+pub use lookup::OciCredentialStore;

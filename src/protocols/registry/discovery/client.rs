@@ -10,16 +10,17 @@ use std::sync::Arc;
 
 use url::Url;
 
-use crate::address::{Hostname, Tool};
+use provender_foundation::address::{Hostname, Tool};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt};
+use provender_foundation::secret::{RedactedUrl, Secret, register_path_tokens};
+use provender_foundation::settings::{HostServices, ServiceValue};
+
 use crate::credentials::Credentials;
-use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
 use crate::http::{Client, DocumentRequest, Response, RetryPolicy, SingleFlightCache};
 use crate::registry::discovery::host_block_json::service_to_json;
 use crate::registry::discovery::media_type::parse_media_type;
 use crate::registry::discovery::services::{LOGIN_SERVICE, Services, bad_discovery};
 use crate::registry::providers::token_hint;
-use crate::secret::{RedactedUrl, Secret, register_path_tokens};
-use crate::settings::{HostServices, ServiceValue};
 
 /// `terraform` and `tofu` refuse longer documents (facts/providers 1.9).
 const MAX_DOCUMENT_SIZE: u64 = 1 << 20;
@@ -90,12 +91,12 @@ impl DiscoveryClient {
     }
 
     /// The hosts that have responded so far, and that are more than a registry.
-    pub(crate) fn hosts_with_other_services(&self) -> Vec<Hostname> {
+    pub fn hosts_with_other_services(&self) -> Vec<Hostname> {
         self.cache.keys_where(|result| result.as_deref().is_ok_and(Services::has_other_services))
     }
 
     /// The token for the registry of `host`, if it may be sent.
-    pub(crate) async fn token(&self, host: &Hostname) -> Option<Secret> {
+    pub async fn token(&self, host: &Hostname) -> Option<Secret> {
         if !self.http.access_rules().allows_token(&host.url("/")) {
             return None;
         }

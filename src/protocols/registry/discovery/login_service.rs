@@ -12,11 +12,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use url::Url;
 
-use crate::address::Hostname;
+use provender_foundation::address::Hostname;
+use provender_foundation::json;
+use provender_foundation::secret::RedactedUrl;
+
 use crate::http::is_https_or_loopback;
-use crate::json;
 use crate::registry::discovery::service_url::{ServiceUrlError, resolve_service_url};
-use crate::secret::RedactedUrl;
 
 /// Lower ports are reserved for system services.
 const MIN_PORT: u16 = 1024;
@@ -86,7 +87,6 @@ pub enum Grant {
 
 /// Why the value of `login.v1` is unusable.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum LoginServiceError {
     #[error("`login.v1` must be an object")]
     NotAnObject,

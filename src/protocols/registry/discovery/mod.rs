@@ -11,8 +11,7 @@ mod service_url;
 mod services;
 
 pub use client::DiscoveryClient;
-pub(crate) use login_service::Grant;
-pub use login_service::{LoginService, LoginServiceError};
+pub use login_service::{Grant, LoginService, LoginServiceError};
 pub(crate) use media_type::parse_media_type;
 pub use service_url::ServiceUrlError;
 pub(crate) use services::RegistryKind;

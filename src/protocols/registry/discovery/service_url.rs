@@ -9,7 +9,6 @@ use url::Url;
 /// Why a value in a discovery document is not a usable URL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("{}", self.reason())]
-#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum ServiceUrlError {
     NotAUrl,
     Scheme,

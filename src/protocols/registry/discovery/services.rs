@@ -5,14 +5,15 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 use url::Url;
 
-use crate::address::Hostname;
-use crate::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::json;
+use provender_foundation::json::JsonError;
+use provender_foundation::secret::{RedactedUrl, excerpt};
+
 use crate::http::{is_https_or_loopback, is_safe_reference};
-use crate::json;
-use crate::json::JsonError;
 use crate::registry::discovery::login_service::{LoginService, LoginServiceError};
 use crate::registry::discovery::service_url::resolve_service_url;
-use crate::secret::{RedactedUrl, excerpt};
 
 /// The only service whose value is not just a URL.
 pub(crate) const LOGIN_SERVICE: &str = "login.v1";
@@ -25,7 +26,7 @@ impl ServiceId {
     /// The provider registry protocol (facts/providers 2).
     pub const PROVIDERS_V1: Self = Self("providers.v1");
 
-    pub(crate) const MODULES_V1: Self = Self("modules.v1");
+    pub const MODULES_V1: Self = Self("modules.v1");
 
     /// A service with the given key in discovery documents, which is matched literally.
     pub const fn new(key: &'static str) -> Self {
@@ -92,7 +93,7 @@ impl Services {
 
     /// All URLs visited to get the discovery document, including redirects; empty if no request was
     /// made.
-    pub(crate) fn redirect_chain(&self) -> &[RedactedUrl] {
+    pub fn redirect_chain(&self) -> &[RedactedUrl] {
         &self.redirect_chain
     }
 
@@ -137,12 +138,12 @@ impl Services {
     }
 
     /// Whether the host announces a URL for `service`, valid or not.
-    pub(crate) fn offers(&self, service: ServiceId) -> bool {
+    pub fn offers(&self, service: ServiceId) -> bool {
         matches!(self.values.get(service.as_str()), Some(Some(_)))
     }
 
     /// Whether the host is more than a registry: it announces `tfe.v2` or `login.v1`, for example.
-    pub(crate) fn has_other_services(&self) -> bool {
+    pub fn has_other_services(&self) -> bool {
         let mut names = self.values.keys().filter_map(|id| id.split_once(".v"));
         names.any(|(name, _version)| !matches!(name, "providers" | "modules"))
     }

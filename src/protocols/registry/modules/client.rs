@@ -16,21 +16,22 @@ use std::sync::Arc;
 use jiff::Timestamp;
 use url::Url;
 
-use crate::address::{ModuleAddr, ModuleSource, RemoteModule, Tool};
-use crate::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::address::{ModuleAddr, ModuleSource, RemoteModule, Tool};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::json::JsonError;
+use provender_foundation::secret::{RedactedUrl, Secret, excerpt, redact_url};
+use provender_foundation::version::ModuleVersion;
+
 use crate::http::{
     Client, Response, RetryPolicy, SingleFlightCache, SpecifiedBy, is_safe_reference,
     is_same_origin,
 };
-use crate::json::JsonError;
 use crate::registry::api_client::{ApiClient, ApiRequest, ApiResponse};
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
 use crate::registry::modules::response::{AvailableModuleVersions, ModuleDownloadResponse};
 use crate::registry::providers::protocol_violation;
 use crate::registry::published_at::MissingDate;
 use crate::registry::specified_module::SpecifiedModule;
-use crate::secret::{RedactedUrl, Secret, excerpt, redact_url};
-use crate::version::ModuleVersion;
 
 /// Real `versions` responses have a few hundred kilobytes, including the readme texts.
 const MAX_VERSIONS_SIZE: u64 = 16 << 20;
@@ -41,7 +42,7 @@ const LOCATION_HEADER: &str = "x-terraform-get";
 
 /// The location of a module package, from the registry's `download` response.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum ModuleLocation {
+pub enum ModuleLocation {
     /// A module source as in a configuration.
     Source(SpecifiedModule),
     /// An archive that the registry itself serves (OpenTofu, facts/modules 2.4).
@@ -50,12 +51,12 @@ pub(crate) enum ModuleLocation {
 
 /// An archive at a plain URL. Its content determines the format.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct DirectArchive {
-    pub(crate) url: Url,
+pub struct DirectArchive {
+    pub url: Url,
     /// The token of the registry's host, if the archive requires it.
-    pub(crate) bearer: Option<Secret>,
+    pub bearer: Option<Secret>,
     /// Who chose the URL, which decides the credentials and networks that the download may use.
-    pub(crate) specified_by: SpecifiedBy,
+    pub specified_by: SpecifiedBy,
 }
 
 /// A client for the origin registries of modules.
@@ -88,7 +89,7 @@ impl ModuleRegistryClient {
     }
 
     /// All versions of `addr` in the listed order. Requested once per process.
-    pub(crate) async fn available_versions(
+    pub async fn available_versions(
         &self,
         addr: &ModuleAddr,
     ) -> Result<Arc<AvailableModuleVersions>, Diagnostic> {
@@ -98,7 +99,7 @@ impl ModuleRegistryClient {
 
     /// The location of a version's package. Requested once per process and tool, since `terraform`
     /// and `tofu` read different parts of the response (facts/modules 2.3).
-    pub(crate) async fn location(
+    pub async fn location(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
@@ -111,7 +112,7 @@ impl ModuleRegistryClient {
 
     /// When a version was published; `None` if the registry does not report it. Requested once per
     /// process.
-    pub(crate) async fn published_at(
+    pub async fn published_at(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
@@ -121,7 +122,7 @@ impl ModuleRegistryClient {
         Ok(*self.publication_dates.get_or_try_init(key, fetch).await?)
     }
 
-    pub(crate) fn discovery(&self) -> &DiscoveryClient {
+    pub fn discovery(&self) -> &DiscoveryClient {
         &self.api.discovery
     }
 

@@ -4,6 +4,5 @@
 mod client;
 mod response;
 
-pub use client::ModuleRegistryClient;
-pub(crate) use client::{DirectArchive, ModuleLocation};
+pub use client::{DirectArchive, ModuleLocation, ModuleRegistryClient};
 pub use response::{AvailableModuleVersions, ModuleDownloadResponse};

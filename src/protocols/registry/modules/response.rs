@@ -8,11 +8,11 @@
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::address::ModuleAddr;
-use crate::json;
-use crate::json::JsonError;
-use crate::secret::sanitize_server_text;
-use crate::version::ModuleVersion;
+use provender_foundation::address::ModuleAddr;
+use provender_foundation::json;
+use provender_foundation::json::JsonError;
+use provender_foundation::secret::sanitize_server_text;
+use provender_foundation::version::ModuleVersion;
 
 /// The maximum number of invalid versions, and of warnings, that are reported.
 const MAX_REPORTED: usize = 5;
@@ -53,7 +53,7 @@ pub(crate) struct ListedModuleVersion {
 pub struct AvailableModuleVersions {
     /// In the order of the response, because the first of several versions with equal precedence is
     /// selected.
-    pub(crate) versions: Vec<ModuleVersion>,
+    pub versions: Vec<ModuleVersion>,
     /// When OpenTofu's registry found the releases (facts/serving 5.2).
     pub(crate) discovered: Vec<(ModuleVersion, Timestamp)>,
     /// The first few versions that cannot be parsed, as received.
@@ -93,7 +93,7 @@ impl AvailableModuleVersions {
     }
 
     /// Logs the server's warnings.
-    pub(crate) fn report_warnings(&self, addr: &ModuleAddr) {
+    pub fn report_warnings(&self, addr: &ModuleAddr) {
         for warning in &self.warnings {
             let warning = sanitize_server_text(warning);
             tracing::warn!("the registry has a warning about `{addr}`: {warning}");

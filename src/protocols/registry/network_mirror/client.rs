@@ -16,19 +16,20 @@ use std::sync::Arc;
 
 use url::Url;
 
-use crate::address::{Hostname, PackageId, ProviderAddr};
+use provender_foundation::address::{Hostname, PackageId, ProviderAddr};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt};
+use provender_foundation::hash::PackageHash;
+use provender_foundation::json::JsonError;
+use provender_foundation::secret::{RedactedUrl, excerpt, register_path_tokens};
+
 use crate::credentials::Credentials;
-use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
-use crate::hash::PackageHash;
 use crate::http::{
     Client, DocumentRequest, Response, RetryPolicy, SingleFlightCache, is_safe_reference,
 };
-use crate::json::JsonError;
 use crate::registry::discovery::parse_media_type;
 use crate::registry::network_mirror::index::MirrorIndex;
 use crate::registry::network_mirror::version::{ArchiveEntry, VersionDocument};
 use crate::registry::providers::{ProviderRegistryError, token_hint};
-use crate::secret::{RedactedUrl, excerpt, register_path_tokens};
 
 /// 10,000 versions take about 200 KiB.
 const MAX_INDEX_SIZE: u64 = 8 << 20;
@@ -39,14 +40,14 @@ const MAX_REDIRECTS: usize = 5;
 
 /// The URL and hashes of one package in a network mirror.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct MirroredPackage {
-    pub(crate) id: PackageId,
+pub struct MirroredPackage {
+    pub id: PackageId,
     /// The URL of the archive.
-    pub(crate) url: Url,
+    pub url: Url,
     /// The hashes listed for this platform. If empty, the mirror claims nothing about the archive.
-    pub(crate) hashes: Vec<PackageHash>,
+    pub hashes: Vec<PackageHash>,
     /// The hashes listed for all platforms of this version.
-    pub(crate) all_platform_hashes: Vec<PackageHash>,
+    pub all_platform_hashes: Vec<PackageHash>,
 }
 
 /// A client for one network mirror.
@@ -75,7 +76,7 @@ impl NetworkMirrorClient {
     }
 
     /// The versions of `addr` on the mirror. Requested once per process.
-    pub(crate) async fn index(
+    pub async fn index(
         &self,
         addr: &ProviderAddr,
     ) -> Result<Arc<MirrorIndex>, ProviderRegistryError> {
@@ -84,10 +85,7 @@ impl NetworkMirrorClient {
     }
 
     /// Looks up package `id` in its version document, which is requested once per process.
-    pub(crate) async fn package(
-        &self,
-        id: &PackageId,
-    ) -> Result<MirroredPackage, ProviderRegistryError> {
+    pub async fn package(&self, id: &PackageId) -> Result<MirroredPackage, ProviderRegistryError> {
         let key = (id.addr.clone(), id.version.to_string());
         let fetch = || self.fetch_version_document(id);
         let version = self.versions.get_or_try_init(key, fetch).await?;
@@ -217,7 +215,7 @@ impl NetworkMirrorClient {
 }
 
 /// The hostname under which the mirror's token is stored.
-pub(crate) fn mirror_host(base: &Url) -> Option<Hostname> {
+pub fn mirror_host(base: &Url) -> Option<Hostname> {
     let host = base.host_str()?;
     let port = base.port().map(|port| format!(":{port}"));
     let text = format!("{host}{}", port.unwrap_or_default());
@@ -226,7 +224,7 @@ pub(crate) fn mirror_host(base: &Url) -> Option<Hostname> {
 }
 
 /// Fails unless a mirror responded with status 200 for the document of this `description`.
-pub(crate) fn require_mirror_success(
+pub fn require_mirror_success(
     response: &Response,
     description: &str,
     credentials: &Credentials,

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::json;
-use crate::json::JsonError;
-use crate::version::Version;
+use provender_foundation::json;
+use provender_foundation::json::JsonError;
+use provender_foundation::version::Version;
 
 /// `index.json`: the versions of a provider in a mirror.
 #[derive(Debug, Clone, PartialEq, Default)]

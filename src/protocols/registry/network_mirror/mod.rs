@@ -5,7 +5,6 @@ mod client;
 mod index;
 mod version;
 
-pub use client::NetworkMirrorClient;
-pub(crate) use client::{mirror_host, require_mirror_success};
+pub use client::{NetworkMirrorClient, mirror_host, require_mirror_success};
 pub use index::MirrorIndex;
 pub use version::{ArchiveEntry, VersionDocument};

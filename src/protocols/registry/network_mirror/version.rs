@@ -14,10 +14,10 @@ use std::fmt;
 use serde::de::{IgnoredAny, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
-use crate::address::Platform;
-use crate::hash::PackageHash;
-use crate::json;
-use crate::json::JsonError;
+use provender_foundation::address::Platform;
+use provender_foundation::hash::PackageHash;
+use provender_foundation::json;
+use provender_foundation::json::JsonError;
 
 /// `VERSION.json`: the archives of a version in a mirror.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]

@@ -10,9 +10,12 @@ use std::sync::Arc;
 use jiff::Timestamp;
 use url::Url;
 
-use crate::address::{PackageId, Platform, ProviderAddr};
-use crate::diagnostic::{Diagnostic, ExitCode, hint};
-use crate::hash::Sha256Digest;
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::secret::excerpt;
+use provender_foundation::version::Version;
+
 use crate::http::{Client, RetryPolicy, SingleFlightCache};
 use crate::registry::api_client::{ApiClient, ApiRequest, ApiResponse};
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
@@ -24,9 +27,7 @@ use crate::registry::providers::response::{
     AvailableVersion, AvailableVersions, PackageResponse, ReportedPackage,
 };
 use crate::registry::published_at::MissingDate;
-use crate::secret::excerpt;
 use crate::signature::{Shasums, SigningKey};
-use crate::version::Version;
 
 /// Real `versions` responses stay below 1 MiB; 10,000 releases for ten platforms take about 4 MiB.
 const MAX_VERSIONS_SIZE: u64 = 8 << 20;
@@ -37,25 +38,25 @@ const MAX_PACKAGE_RESPONSE_SIZE: u64 = 4 << 20;
 /// yet.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RegistryPackageMeta {
-    pub(crate) id: PackageId,
+    pub id: PackageId,
     /// The plugin protocol versions, unparsed.
-    pub(crate) protocols: Vec<String>,
+    pub protocols: Vec<String>,
     /// The name to look up in SHA256SUMS.
-    pub(crate) filename: String,
+    pub filename: String,
     /// The URL of the archive.
-    pub(crate) download_url: Url,
+    pub download_url: Url,
     /// The URL of SHA256SUMS.
     pub shasums_url: Url,
     /// The URL of the detached signature of SHA256SUMS.
     pub signature_url: Url,
     /// The digest that the registry announces for the archive.
-    pub(crate) digest: Sha256Digest,
+    pub digest: Sha256Digest,
     /// The keys that may have signed SHA256SUMS, in order.
-    pub(crate) signing_keys: Vec<SigningKey>,
+    pub signing_keys: Vec<SigningKey>,
     /// OpenTofu's hashes and sizes for all platforms; empty if not reported.
-    pub(crate) packages: BTreeMap<Platform, ReportedPackage>,
+    pub packages: BTreeMap<Platform, ReportedPackage>,
     /// Whether the release came from `provender publish`.
-    pub(crate) is_own_release: bool,
+    pub is_own_release: bool,
 }
 
 /// A client for the origin registries of providers.
@@ -131,7 +132,7 @@ impl ProviderRegistryClient {
     }
 
     /// When a version was published; `None` if the registry does not report it.
-    pub(crate) async fn published_at(
+    pub async fn published_at(
         &self,
         addr: &ProviderAddr,
         version: &Version,

@@ -1,8 +1,11 @@
 //! The error of provider registries and network mirrors, and hints for all registries.
 
-use crate::address::Hostname;
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::{
+    Classification, Classify, Diagnostic, ExitCode, Hint, hint,
+};
+
 use crate::credentials::{Credentials, token_variable_name};
-use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode, Hint, hint};
 
 /// Why a provider registry or network mirror gave no usable response.
 #[derive(Debug, thiserror::Error)]

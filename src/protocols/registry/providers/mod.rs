@@ -6,13 +6,11 @@ mod error;
 mod plugin_protocol;
 mod response;
 
-pub use client::ProviderRegistryClient;
-pub(crate) use client::RegistryPackageMeta;
+pub use client::{ProviderRegistryClient, RegistryPackageMeta};
 pub use error::ProviderRegistryError;
 pub(crate) use error::{protocol_violation, token_hint};
-pub(crate) use plugin_protocol::is_supported as is_supported_protocol;
-pub(crate) use response::{
-    AvailableVersion, GpgPublicKey, ListedPlatform, ListedVersion, ReportedPackage, SigningKeys,
-    VersionsResponse,
+pub use plugin_protocol::is_supported as is_supported_protocol;
+pub use response::{
+    AvailableVersion, AvailableVersions, GpgPublicKey, ListedPlatform, ListedVersion,
+    PackageResponse, ReportedPackage, SigningKeys, VersionsResponse,
 };
-pub use response::{AvailableVersions, PackageResponse};

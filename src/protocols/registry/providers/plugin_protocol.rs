@@ -1,14 +1,15 @@
 //! The plugin protocol versions that `terraform` and `tofu` can run (facts/providers 2.10.1).
 
+use provender_foundation::version::{Prereleases, Version, VersionConstraints};
+
 use crate::registry::providers::response::AvailableVersion;
-use crate::version::{Prereleases, Version, VersionConstraints};
 
 /// The supported versions, in the form that messages show.
 pub(crate) const SUPPORTED_PROTOCOLS: &str = ">= 5.0.0, < 7.0.0";
 
 /// Whether a package with these `protocols` can be used. An empty list is accepted; otherwise at
 /// least one entry must be supported. The error is the first entry that is not a version.
-pub(crate) fn is_supported(protocols: &[String]) -> Result<bool, String> {
+pub fn is_supported(protocols: &[String]) -> Result<bool, String> {
     let supported: VersionConstraints = SUPPORTED_PROTOCOLS.parse().expect("a valid constraint");
 
     let mut usable = protocols.is_empty();

@@ -12,12 +12,13 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::address::{PackageId, Platform};
-use crate::hash::{PackageHash, Sha256Digest};
-use crate::json;
-use crate::json::JsonError;
+use provender_foundation::address::{PackageId, Platform};
+use provender_foundation::hash::{PackageHash, Sha256Digest};
+use provender_foundation::json;
+use provender_foundation::json::JsonError;
+use provender_foundation::version::Version;
+
 use crate::signature::SigningKey;
-use crate::version::Version;
 
 /// The maximum number of warnings and invalid versions that are kept.
 const MAX_REPORTED: usize = 5;
@@ -25,33 +26,33 @@ const MAX_REPORTED: usize = 5;
 /// The response to `NAMESPACE/TYPE/versions`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct VersionsResponse {
+pub struct VersionsResponse {
     #[serde(deserialize_with = "json::null_as_default")]
-    pub(crate) versions: Vec<ListedVersion>,
+    pub versions: Vec<ListedVersion>,
     /// Messages from the registry to the user.
     #[serde(deserialize_with = "json::null_as_default", skip_serializing_if = "Vec::is_empty")]
-    pub(crate) warnings: Vec<String>,
+    pub warnings: Vec<String>,
 }
 
 /// An entry of [`VersionsResponse`]. Its strings have not been validated yet.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct ListedVersion {
+pub struct ListedVersion {
     #[serde(deserialize_with = "json::null_as_default")]
-    pub(crate) version: String,
+    pub version: String,
     #[serde(deserialize_with = "json::null_as_default")]
-    pub(crate) protocols: Vec<String>,
+    pub protocols: Vec<String>,
     #[serde(deserialize_with = "json::null_as_default")]
-    pub(crate) platforms: Vec<ListedPlatform>,
+    pub platforms: Vec<ListedPlatform>,
     /// When OpenTofu's registry found the release. The tools do not read it.
     #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
-    pub(crate) discovered: Option<Timestamp>,
+    pub discovered: Option<Timestamp>,
 }
 
 /// A platform of a [`ListedVersion`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct ListedPlatform {
+pub struct ListedPlatform {
     #[serde(deserialize_with = "json::null_as_default")]
     pub(crate) os: String,
     #[serde(deserialize_with = "json::null_as_default")]
@@ -70,11 +71,11 @@ pub struct AvailableVersion {
     /// Occurs only once in its list.
     pub version: Version,
     /// Plugin protocol versions as written, e.g. `5.0`. Empty if not listed.
-    pub(crate) protocols: Vec<String>,
+    pub protocols: Vec<String>,
     /// The listed platforms. Empty if not listed. Informative, because the tools do not read them.
     pub platforms: Vec<Platform>,
     /// When OpenTofu's registry found the release (facts/serving 5.2).
-    pub(crate) discovered: Option<Timestamp>,
+    pub discovered: Option<Timestamp>,
 }
 
 /// The versions of a provider that a registry or mirror offers.
@@ -83,19 +84,19 @@ pub struct AvailableVersions {
     /// The versions in ascending order, without duplicates.
     pub versions: Vec<AvailableVersion>,
     /// The first few versions that cannot be parsed, as received.
-    pub(crate) unparsable: Vec<String>,
+    pub unparsable: Vec<String>,
     /// The total number of versions that cannot be parsed.
-    pub(crate) unparsable_count: usize,
+    pub unparsable_count: usize,
     /// The first few warnings from the registry to the user.
-    pub(crate) warnings: Vec<String>,
+    pub warnings: Vec<String>,
     /// The total number of warnings.
-    pub(crate) warning_count: usize,
+    pub warning_count: usize,
     /// The local directories that were used instead of the registry, formatted for messages.
-    pub(crate) shadowed_by: Vec<String>,
+    pub shadowed_by: Vec<String>,
     /// The mirror that lists these versions, formatted for messages; `None` if a registry does.
-    pub(crate) mirror: Option<String>,
+    pub mirror: Option<String>,
     /// The versions that a mirror does not offer, and why. The text completes "version 1.2.3 is".
-    pub(crate) unlisted: BTreeMap<Version, String>,
+    pub unlisted: BTreeMap<Version, String>,
 }
 
 /// The versions of a list of packages.
@@ -154,7 +155,7 @@ impl AvailableVersions {
     }
 
     /// The entry for exactly this version, if it is listed.
-    pub(crate) fn get(&self, version: &Version) -> Option<&AvailableVersion> {
+    pub fn get(&self, version: &Version) -> Option<&AvailableVersion> {
         let index = self.versions.binary_search_by(|entry| entry.version.cmp(version));
         self.versions.get(index.ok()?)
     }
@@ -170,12 +171,12 @@ impl AvailableVersions {
 /// The hashes and size that OpenTofu's registry reports for one platform (facts/providers 2.12).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct ReportedPackage {
+pub struct ReportedPackage {
     #[serde(deserialize_with = "json::null_as_default")]
-    pub(crate) hashes: Vec<PackageHash>,
+    pub hashes: Vec<PackageHash>,
     /// The size of the archive in bytes as reported. Values below 1 are refused when it is checked.
     #[serde(rename = "package_size", deserialize_with = "json::null_as_default")]
-    pub(crate) size: i64,
+    pub size: i64,
 }
 
 /// The response to `NAMESPACE/TYPE/VERSION/download/OS/ARCH`.
@@ -184,60 +185,60 @@ pub(crate) struct ReportedPackage {
 pub struct PackageResponse {
     /// Plugin protocol versions as written. If empty, they are not checked.
     #[serde(deserialize_with = "json::null_as_default")]
-    pub(crate) protocols: Vec<String>,
+    pub protocols: Vec<String>,
     /// The operating system according to the registry.
     #[serde(deserialize_with = "json::null_as_default")]
-    pub(crate) os: String,
+    pub os: String,
     /// The architecture according to the registry.
     #[serde(deserialize_with = "json::null_as_default")]
-    pub(crate) arch: String,
+    pub arch: String,
     /// The name to look up in SHA256SUMS.
     #[serde(deserialize_with = "json::null_as_default")]
-    pub(crate) filename: String,
+    pub filename: String,
     /// The URL of the archive, which may be relative.
     #[serde(deserialize_with = "json::null_as_default")]
-    pub(crate) download_url: String,
+    pub download_url: String,
     /// The URL of SHA256SUMS, which may be relative.
     #[serde(deserialize_with = "json::null_as_default")]
-    pub(crate) shasums_url: String,
+    pub shasums_url: String,
     /// The URL of the detached signature, which may be relative.
     #[serde(deserialize_with = "json::null_as_default")]
-    pub(crate) shasums_signature_url: String,
+    pub shasums_signature_url: String,
     /// The archive's SHA-256 digest as written. It is checked later, in the order of
     /// facts/providers 2.10.
     #[serde(deserialize_with = "json::null_as_default")]
-    pub(crate) shasum: String,
+    pub shasum: String,
     /// The keys that may have signed SHA256SUMS, in order.
     #[serde(deserialize_with = "json::null_as_default")]
-    pub(crate) signing_keys: SigningKeys,
+    pub signing_keys: SigningKeys,
     /// OpenTofu's hashes and sizes for all platforms. Empty if not reported.
     #[serde(
         deserialize_with = "json::null_as_default",
         skip_serializing_if = "BTreeMap::is_empty"
     )]
-    pub(crate) packages: BTreeMap<Platform, ReportedPackage>,
+    pub packages: BTreeMap<Platform, ReportedPackage>,
     /// Our addition: whether the release came from `provender publish`.
     #[serde(rename = "provender_published", skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) own_release: bool,
+    pub own_release: bool,
 }
 
 /// The `signing_keys` of a [`PackageResponse`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct SigningKeys {
+pub struct SigningKeys {
     #[serde(deserialize_with = "json::null_as_default")]
-    pub(crate) gpg_public_keys: Vec<GpgPublicKey>,
+    pub gpg_public_keys: Vec<GpgPublicKey>,
 }
 
 /// An entry of [`SigningKeys`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct GpgPublicKey {
+pub struct GpgPublicKey {
     /// Written, but never read: the id is computed from the key (facts/providers 2.10.7).
     #[serde(skip_deserializing)]
-    pub(crate) key_id: String,
+    pub key_id: String,
     #[serde(deserialize_with = "json::null_as_default")]
-    pub(crate) ascii_armor: String,
+    pub ascii_armor: String,
 }
 
 impl From<SigningKeys> for Vec<SigningKey> {

@@ -5,15 +5,16 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use crate::diagnostic::{Diagnostic, with_causes};
-use crate::fs::run_blocking;
-use crate::hash::Sha256Digest;
-use crate::mirror::PackageFile;
-use crate::server::page::module::Unavailable;
-use crate::server::page::module::contents::ModuleContents;
-use crate::server::page::module::sections::Documentation;
-use crate::server::pull_through::SharedTasks;
-use crate::server::state::ServerState;
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::fs::run_blocking;
+use provender_foundation::hash::Sha256Digest;
+use provender_mirror::PackageFile;
+
+use crate::page::module::Unavailable;
+use crate::page::module::contents::ModuleContents;
+use crate::page::module::sections::Documentation;
+use crate::pull_through::SharedTasks;
+use crate::state::ServerState;
 
 const MAX_ENTRIES: usize = 64;
 const MAX_CACHED_BYTES: usize = 16 << 20;
@@ -34,7 +35,7 @@ struct Key {
 
 /// Caches only successful reads, so a repaired package shows at once.
 #[derive(Debug)]
-pub(in crate::server) struct DocumentationCache {
+pub(crate) struct DocumentationCache {
     /// The most recently used comes first.
     entries: Mutex<VecDeque<(Key, Arc<Documentation>)>>,
     reads: SharedTasks<Key, Outcome>,

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use crate::archive::{ZipEntry, ZipReader};
-use crate::configuration::{ModuleInterface, is_configuration_file};
-use crate::diagnostic::{Diagnostic, ExitCode};
+use provender_configuration::{ModuleInterface, is_configuration_file};
+use provender_foundation::archive::{ZipEntry, ZipReader};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 
 const MAX_README_BYTES: u64 = 1 << 20;
 

@@ -13,11 +13,12 @@ use std::sync::Arc;
 
 use maud::{Markup, html};
 
-pub(in crate::server) use cache::DocumentationCache;
+pub(crate) use cache::DocumentationCache;
 
-use crate::mirror::modules::stored_package;
-use crate::mirror::{Catalog, CatalogId, Entry};
-use crate::server::state::ServerState;
+use provender_mirror::modules::stored_package;
+use provender_mirror::{Catalog, CatalogId, Entry};
+
+use crate::state::ServerState;
 
 /// Why a stored package has no documentation.
 #[derive(Debug, Clone, Copy)]

@@ -6,11 +6,12 @@ use std::collections::BTreeSet;
 
 use maud::{Markup, html};
 
-use crate::configuration::{DeclaredValue, ModuleInterface};
-use crate::server::page::module::contents::{ModuleContents, Readme};
-use crate::server::page::module::markdown;
-use crate::server::page::query::query_link;
-use crate::server::page::widgets::prose;
+use provender_configuration::{DeclaredValue, ModuleInterface};
+
+use crate::page::module::contents::{ModuleContents, Readme};
+use crate::page::module::markdown;
+use crate::page::query::query_link;
+use crate::page::widgets::prose;
 
 /// The limit for the HTML of one section. Each response has a copy.
 const MAX_SECTION_BYTES: usize = 2 << 20;

@@ -13,12 +13,12 @@ use ring::hmac;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::address::Hostname;
-use crate::secret::Secret;
+use provender_foundation::address::Hostname;
+use provender_foundation::secret::Secret;
 
 /// The only use for which a token is accepted.
 #[derive(Debug, Clone, Copy)]
-pub(in crate::server) enum Purpose<'a> {
+pub(crate) enum Purpose<'a> {
     /// The `state` that the issuer returns to the callback.
     State,
     /// The authorization code that a tool redeems.
@@ -54,21 +54,21 @@ pub(super) struct Payload<T> {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::server) enum JwtError {
+pub(crate) enum JwtError {
     Expired,
     /// The text is not a token of this server, or has another purpose.
     Invalid,
 }
 
 /// The keys that are derived from the signing secret.
-pub(in crate::server) struct Keys {
+pub(crate) struct Keys {
     secret: hmac::Key,
     encoding: EncodingKey,
     decoding: DecodingKey,
 }
 
 impl Keys {
-    pub(in crate::server) fn new(signing_secret: &[u8]) -> Self {
+    pub(crate) fn new(signing_secret: &[u8]) -> Self {
         hs256::install();
 
         // The labels have spaces, so no line of the token file derives the same key.
@@ -83,7 +83,7 @@ impl Keys {
     }
 
     /// The key that signs the URLs of this user's downloads.
-    pub(in crate::server) fn url_key(&self, user: &str) -> hmac::Key {
+    pub(crate) fn url_key(&self, user: &str) -> hmac::Key {
         let key = hmac::sign(&self.secret, format!("URLs of {user}").as_bytes());
         hmac::Key::new(hmac::HMAC_SHA256, key.as_ref())
     }

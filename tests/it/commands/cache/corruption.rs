@@ -40,7 +40,7 @@ fn assert_installs_original(fixture: &Fixture) {
 
 fn assert_is_original(fixture: &Fixture, dir: &str) {
     let root = fixture.installed_in(dir, "1.0.0", "");
-    let h1 = provender::archive::hash_directory(&root).unwrap();
+    let h1 = provender_foundation::archive::hash_directory(&root).unwrap();
     let published = fixture.registry.h1("acme/net", "1.0.0", LINUX);
     assert_eq!(h1.to_string(), published, "{:?}", tree::tree(&root));
 }

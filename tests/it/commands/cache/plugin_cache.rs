@@ -94,7 +94,7 @@ fn assert_linked(fixture: &Fixture, root: &str) {
 fn assert_entry_is_complete(fixture: &Fixture) {
     let files = ["LICENSE.txt", "PLATFORM", EXECUTABLE];
     assert_eq!(tree::names(&entry(fixture)), files);
-    let h1 = provender::archive::hash_directory(&entry(fixture)).unwrap();
+    let h1 = provender_foundation::archive::hash_directory(&entry(fixture)).unwrap();
     assert_eq!(h1.to_string(), fixture.registry.h1("acme/net", "1.0.0", LINUX));
 
     let temporary = |name: &String| name.contains(".provender-");

@@ -7,7 +7,7 @@ use std::io::{BufRead, BufReader, Read};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
-use provender::fs::{FcntlLock, RootedPath};
+use provender_foundation::fs::{FcntlLock, RootedPath};
 
 use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::support::tree;

@@ -1,7 +1,7 @@
 //! `-h` and `--help` of every command.
 
 use clap::{Command, CommandFactory as _};
-use provender::cli::{Cli, visible_subcommands};
+use provender_cli::{Cli, visible_subcommands};
 
 use crate::commands::fixture::Fixture;
 

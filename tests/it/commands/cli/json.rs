@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use provender::cli::sections;
+use provender_cli::sections;
 use serde_json::{Value, json};
 
 use crate::commands::fixture::{Fixture, LINUX};

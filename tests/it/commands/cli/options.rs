@@ -2,7 +2,7 @@
 
 use clap::error::ErrorKind;
 use clap::{Command, CommandFactory as _, Parser as _};
-use provender::cli::Cli;
+use provender_cli::Cli;
 
 use crate::commands::fixture::Fixture;
 

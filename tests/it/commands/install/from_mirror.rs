@@ -255,7 +255,8 @@ fn provider_that_was_replaced_along_with_its_digest_is_refused() {
     fs::write(only_file(&fixture.mirrored("net"), ".zip"), &archive).unwrap();
     change(&catalog(&fixture), |catalog| {
         let package = &mut catalog["entries"][0]["contents"]["provider"]["packages"][LINUX];
-        package["sha256"] = provender::hash::Sha256Digest::compute(&archive).to_string().into();
+        package["sha256"] =
+            provender_foundation::hash::Sha256Digest::compute(&archive).to_string().into();
         package["size"] = archive.len().into();
     });
 

@@ -7,7 +7,7 @@ use http_body_util::Empty;
 use hyper::server::conn::http2;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioExecutor, TokioIo};
-use provender::http::{Client, ClientOptions, DocumentRequest, Method, RequestBody};
+use provender_protocols::http::{Client, ClientOptions, DocumentRequest, Method, RequestBody};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 

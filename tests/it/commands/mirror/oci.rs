@@ -108,7 +108,7 @@ fn docker_registry_is_listed_verified_and_read_like_a_directory() {
 
 #[test]
 fn tofu_installs_the_allowed_version_from_docker_registry() {
-    let platform = provender::address::Platform::current().to_string();
+    let platform = provender_foundation::address::Platform::current().to_string();
     let net = ProviderSpec::new("acme/net").platforms([&platform]);
     let mut fixture =
         Fixture::with_providers([net.version("1.0.0").payload_size(18 << 20).version("1.1.0")]);

@@ -630,7 +630,9 @@ pub(super) fn verify(fixture: &Fixture, more: &[&str]) -> Outcome {
 fn plant_program(fixture: &Fixture, dir: &str) -> String {
     let path = format!("{dir}/{HOST}/acme/net/1.0.0/{LINUX}/{EXECUTABLE}");
     let program = fixture.cx.write(&path, "evil");
-    let h1 = provender::archive::hash_directory(program.parent().unwrap()).unwrap().to_string();
+    let h1 = provender_foundation::archive::hash_directory(program.parent().unwrap())
+        .unwrap()
+        .to_string();
 
     let text = fixture.cx.read(LOCK);
     let (start, rest) = text.split_once("hashes = [\n").unwrap();
@@ -745,7 +747,7 @@ fn with_warm_cache(link_mode: &str) -> Fixture {
 
 #[track_caller]
 fn assert_is_published(fixture: &Fixture, dir: &std::path::Path) {
-    let h1 = provender::archive::hash_directory(dir).unwrap();
+    let h1 = provender_foundation::archive::hash_directory(dir).unwrap();
     let published = fixture.registry.h1("acme/net", "1.0.0", LINUX);
     assert_eq!(h1.to_string(), published, "{:?}", tree::tree(dir));
 }

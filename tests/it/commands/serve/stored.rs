@@ -5,7 +5,7 @@ use std::io::Cursor;
 use std::path::Path;
 
 use insta::assert_snapshot;
-use provender::hash::Sha256Digest;
+use provender_foundation::hash::Sha256Digest;
 use serde_json::Value;
 use url::Url;
 

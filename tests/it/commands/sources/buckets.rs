@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use provender::hash::PackageHash;
+use provender_foundation::hash::PackageHash;
 
 use crate::commands::fixture::{Fixture, HOST, module};
 use crate::commands::lock::modules::locked_value;

@@ -2,12 +2,12 @@
 
 use std::fs;
 
-use provender::address::Tool;
-use provender::configuration::{ModuleKind, read_state_providers, scan_module};
-use provender::credentials::Credentials;
-use provender::fs::ReadRoot;
-use provender::hcl::v1;
-use provender::settings::{CliConfig, Environment, environment};
+use provender_configuration::{ModuleKind, read_state_providers, scan_module};
+use provender_foundation::address::Tool;
+use provender_foundation::fs::ReadRoot;
+use provender_foundation::hcl::v1;
+use provender_foundation::settings::{CliConfig, Environment, environment};
+use provender_protocols::credentials::Credentials;
 use tempfile::TempDir;
 
 use super::errors::ok_or_render;

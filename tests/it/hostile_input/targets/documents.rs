@@ -3,17 +3,17 @@
 use std::collections::BTreeSet;
 use std::fmt::Debug;
 
-use provender::address::{Hostname, Tool};
-use provender::json::JsonError;
-use provender::lockfile::{Locks, parse_header_tool};
-use provender::mirror::transfer::Receipt;
-use provender::mirror::{Catalog, MirrorPath, Overwrite, index};
-use provender::registry::{
+use provender_configuration::lockfile::{Locks, parse_header_tool};
+use provender_foundation::address::{Hostname, Tool};
+use provender_foundation::json::JsonError;
+use provender_foundation::settings::ProjectFile;
+use provender_foundation::version::Version;
+use provender_mirror::transfer::Receipt;
+use provender_mirror::{Catalog, MirrorPath, Overwrite, index};
+use provender_protocols::registry::{
     AvailableVersions, MirrorIndex, PackageResponse, ServiceId, Services, VersionDocument,
 };
-use provender::settings::ProjectFile;
-use provender::signature::Shasums;
-use provender::version::Version;
+use provender_protocols::signature::Shasums;
 use url::Url;
 
 use super::errors::ok_or_render;
@@ -147,7 +147,7 @@ pub(super) fn shasums(input: &[u8]) {
     let digest = ok_or_render(document.file_digest(PACKAGE));
     let hashes = document.package_hashes();
 
-    let listed = digest.map(provender::hash::PackageHash::zh);
+    let listed = digest.map(provender_foundation::hash::PackageHash::zh);
     if let (Some(hashes), Some(listed)) = (hashes, listed) {
         assert!(hashes.contains(&listed));
     }

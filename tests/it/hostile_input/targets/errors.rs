@@ -1,6 +1,6 @@
 //! Untrusted input also controls the text of errors, so the targets render every error.
 
-use provender::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
 
 /// Returns the value, or renders the error with its causes and hints and returns `None`.
 pub(super) fn ok_or_render<T, E: Into<Diagnostic>>(outcome: Result<T, E>) -> Option<T> {

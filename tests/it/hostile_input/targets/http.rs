@@ -5,9 +5,9 @@ use std::io;
 use std::sync::{Mutex, OnceLock};
 use std::time::Duration;
 
-use provender::fs::{RootedPath, TempFile};
-use provender::hash::Sha256Digest;
-use provender::http::{
+use provender_foundation::fs::{RootedPath, TempFile};
+use provender_foundation::hash::Sha256Digest;
+use provender_protocols::http::{
     Client, ClientOptions, DocumentRequest, DownloadRequest, NoProgress, OverflowPolicy,
     RetryPolicy,
 };

@@ -2,12 +2,12 @@
 
 use std::fs;
 
-use provender::address::{Hostname, Tool};
-use provender::credentials::{Credentials, CredentialsFile};
-use provender::login::{Callback, OAuthState, TokenResponse, oauth};
-use provender::registry::LoginService;
-use provender::secret::Secret;
-use provender::settings::{CliConfig, Environment, environment, read_netrc};
+use provender_foundation::address::{Hostname, Tool};
+use provender_foundation::secret::Secret;
+use provender_foundation::settings::{CliConfig, Environment, environment, read_netrc};
+use provender_protocols::credentials::{Credentials, CredentialsFile};
+use provender_protocols::login::{Callback, OAuthState, TokenResponse, oauth};
+use provender_protocols::registry::LoginService;
 
 use super::errors::ok_or_render;
 

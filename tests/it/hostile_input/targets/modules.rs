@@ -5,15 +5,15 @@ use std::io::Write;
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use provender::address::{ModuleSource, Tool};
-use provender::archive::{
+use provender_configuration::lockfile::ModuleLock;
+use provender_foundation::address::{ModuleSource, Tool};
+use provender_foundation::archive::{
     ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, unpack_module,
 };
-use provender::fs::RootedPath;
-use provender::lockfile::ModuleLock;
-use provender::module::ModulesManifest;
-use provender::registry::{AvailableModuleVersions, ModuleDownloadResponse};
-use provender::version::{ModuleConstraints, ModuleVersion};
+use provender_foundation::fs::RootedPath;
+use provender_foundation::version::{ModuleConstraints, ModuleVersion};
+use provender_packages::module::ModulesManifest;
+use provender_protocols::registry::{AvailableModuleVersions, ModuleDownloadResponse};
 
 use super::errors::ok_or_render;
 

@@ -6,9 +6,9 @@ use std::time::{Duration, SystemTime};
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use provender::archive::{hash_directory, hash_zip, inspect, unpack};
-use provender::fs::RootedPath;
-use provender::signature::{SigningKey, verify_detached};
+use provender_foundation::archive::{hash_directory, hash_zip, inspect, unpack};
+use provender_foundation::fs::RootedPath;
+use provender_protocols::signature::{SigningKey, verify_detached};
 
 use super::corpus::files_ending;
 use super::errors::ok_or_render;

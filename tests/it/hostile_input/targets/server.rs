@@ -12,9 +12,9 @@ use std::{fs, thread};
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use provender::cli::serve_embedded;
-use provender::hash::Sha256Digest;
-use provender::settings::Environment;
+use provender_cli::serve_embedded;
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::settings::Environment;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use tempfile::TempDir;

@@ -2,9 +2,9 @@
 
 use std::fs;
 
-use provender::address::Tool;
-use provender::configuration::{ModuleWalk, RootModule, ToolChoice, UnitEnvironment};
-use provender::settings::Environment;
+use provender_configuration::{ModuleWalk, RootModule, ToolChoice, UnitEnvironment};
+use provender_foundation::address::Tool;
+use provender_foundation::settings::Environment;
 
 use super::errors::ok_or_render;
 

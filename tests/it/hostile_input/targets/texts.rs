@@ -5,14 +5,16 @@ use std::fmt::Display;
 use std::path::Path;
 use std::str::FromStr;
 
-use provender::address::{Hostname, Platform, ProviderAddr, ProviderRequest, ProviderSource, Tool};
-use provender::credentials::{Credentials, token_variable_name};
-use provender::diagnostic::Classify;
-use provender::fs::SafePath;
-use provender::hash::{PackageHash, Sha256Digest};
-use provender::secret::RedactedUrl;
-use provender::settings::{CliConfig, Environment};
-use provender::version::{Prereleases, Version, VersionConstraints};
+use provender_foundation::address::{
+    Hostname, Platform, ProviderAddr, ProviderRequest, ProviderSource, Tool,
+};
+use provender_foundation::diagnostic::Classify;
+use provender_foundation::fs::SafePath;
+use provender_foundation::hash::{PackageHash, Sha256Digest};
+use provender_foundation::secret::RedactedUrl;
+use provender_foundation::settings::{CliConfig, Environment};
+use provender_foundation::version::{Prereleases, Version, VersionConstraints};
+use provender_protocols::credentials::{Credentials, token_variable_name};
 use url::Url;
 
 use super::errors::ok_or_render;

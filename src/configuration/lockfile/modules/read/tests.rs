@@ -1,6 +1,7 @@
 //! Tests of reading: contents, locations and attacks.
 
-use crate::diagnostic::Classify;
+use provender_foundation::diagnostic::Classify;
+
 use crate::lockfile::modules::read::*;
 
 const HASH: &str = "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=";

@@ -1,6 +1,7 @@
 //! Tests of reading: locations, attacks and messages.
 
-use crate::diagnostic::Classify;
+use provender_foundation::diagnostic::Classify;
+
 use crate::lockfile::providers::read::*;
 
 fn parse_error(text: &str) -> HclFileError {

@@ -6,7 +6,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use provender::archive::hash_directory;
+use provender_foundation::archive::hash_directory;
 
 use crate::commands::fixture::{Fixture, LINUX};
 use crate::commands::security::accepts_or_refuses;

@@ -1,0 +1,27 @@
+//! What all other crates build on: values, errors, files and the user's settings. Nothing here uses
+//! the network.
+//!
+//! | folder | holds |
+//! |---|---|
+//! | [`address`], [`hash`], [`version`] | values that are always valid: addresses, module sources, platforms, digests, constraints |
+//! | [`diagnostic`] | errors, hints and exit codes |
+//! | [`secret`] | tokens, and masking them in messages |
+//! | [`hcl`], [`json`] | the two syntaxes, without Terraform's meaning |
+//! | [`fs`] | atomic writes, file locks, paths that follow no symlink |
+//! | [`archive`] | unpacking zip and tar, and computing `h1:` hashes |
+//! | [`process`] | child processes |
+//! | [`settings`] | the environment, the CLI configuration (`.terraformrc`), `provender.hcl` |
+
+#![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests are exempt"))]
+
+pub mod address;
+pub mod archive;
+pub mod diagnostic;
+pub mod fs;
+pub mod hash;
+pub mod hcl;
+pub mod json;
+pub mod process;
+pub mod secret;
+pub mod settings;
+pub mod version;

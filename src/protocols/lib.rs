@@ -1,0 +1,24 @@
+//! The clients of other systems, and the checks of their signatures. They know nothing of root
+//! modules, caches or mirrors.
+//!
+//! | folder | holds |
+//! |---|---|
+//! | [`http`] | the client: TLS, proxies, retries, resuming, which host gets a token |
+//! | [`registry`] | service discovery, `providers.v1`, `modules.v1`, the network mirror protocol |
+//! | [`signature`] | OpenPGP signatures of SHA256SUMS; the file of known keys |
+//! | [`credentials`] | finding and storing tokens: variables, the file, helpers, the keyring |
+//! | [`login`] | `login`, `logout` and `auth`: OAuth with PKCE, the callback server |
+//! | [`oci`] | OCI registries, with Docker's logins |
+//! | [`bucket`] | S3, GCS and Azure |
+//! | [`git`] | the only code that starts `git` |
+
+#![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests are exempt"))]
+
+pub mod bucket;
+pub mod credentials;
+pub mod git;
+pub mod http;
+pub mod login;
+pub mod oci;
+pub mod registry;
+pub mod signature;
