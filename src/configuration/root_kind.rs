@@ -29,6 +29,7 @@ impl RootModule {
         self
     }
 
+    /// Whether Terragrunt runs this root module.
     pub fn is_unit(&self) -> bool {
         matches!(self.kind, RootKind::Unit(_))
     }

@@ -26,6 +26,7 @@ pub struct ChunkReader {
 }
 
 impl ChunkReader {
+    /// `range` is in bytes from the start of the file.
     pub fn new(file: File, range: Range<u64>) -> Self {
         Self { file: Arc::new(file), unread: range, returned: VecDeque::new() }
     }

@@ -17,7 +17,7 @@ pub(crate) fn copy_hashed(from: &Path, to: &File) -> Result<(Sha256Digest, u64),
     hash_package(from, to).map_err(DiskError::wrap("copy", from))
 }
 
-/// Like [`copy_hashed`], on the blocking pool.
+/// Like `copy_hashed`, on the blocking pool.
 pub async fn copy_hashed_to(from: &Path, to: &TempFile) -> Result<(Sha256Digest, u64), DiskError> {
     let target = to.file().try_clone().map_err(DiskError::wrap("write", to.path()))?;
     let from = from.to_owned();

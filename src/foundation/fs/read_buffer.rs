@@ -24,6 +24,7 @@ impl ReadBuffer {
     /// fit the processor's cache.
     pub const DEFAULT_SIZE: usize = 64 << 10;
 
+    /// Allocates `size` zeroed bytes, aligned to a memory page if possible.
     pub fn new(size: usize) -> Self {
         let bytes = vec![0; size + PAGE_SIZE];
         // If the address cannot be determined, the buffer is not aligned, which is only slower.

@@ -11,7 +11,7 @@ use crate::fs::error::{DiskError, WalkLimitError};
 /// How many directories one walk keeps open. Many walks run at once.
 const MAX_OPEN: usize = 8;
 
-/// The limits of a [`walk`]. Exceeding one is an error for which [`DiskError::is_over_limit`]
+/// The limits of a [`walk`]. Exceeding one is an error for which `DiskError::is_over_limit`
 /// holds.
 #[derive(Debug, Clone, Copy)]
 pub struct WalkLimits {
@@ -31,7 +31,7 @@ impl Default for WalkLimits {
 /// Iterates over everything below the directory `root`, sorted by name, with each directory before
 /// its contents. `root` may be a symlink; symlinks below it are listed and never followed.
 ///
-/// The walk continues after an error, unless it has exceeded [`WalkLimits::entries`].
+/// The walk continues after an error, unless it has exceeded `WalkLimits::entries`.
 pub fn walk(root: &Path, limits: WalkLimits) -> DirWalk {
     DirWalk::new(root, limits, WalkDir::sort_by_file_name)
 }

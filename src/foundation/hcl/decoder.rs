@@ -71,11 +71,13 @@ pub struct HclMessage {
 }
 
 impl HclMessage {
+    /// Replaces all earlier hints.
     #[must_use]
     pub fn with_hint(self, hint: impl Into<Hint>) -> Self {
         Self { hints: vec![hint.into()], ..self }
     }
 
+    /// Keeps the error's hints, and includes its causes in the message.
     pub fn from_error(error: &impl Classify) -> Self {
         Self { hints: error.hints(), ..with_causes(error).into() }
     }
@@ -149,6 +151,8 @@ pub struct HclDecoder {
 }
 
 impl HclDecoder {
+    /// Records a problem at the byte `offset` of the source. Problems beyond `MAX_PROBLEMS` are
+    /// dropped.
     pub fn add(&mut self, offset: usize, message: impl Into<HclMessage>) {
         if self.problems.len() < MAX_PROBLEMS {
             let position = self.source.position(offset);

@@ -70,6 +70,7 @@ impl Number {
         Self::quotient(product, 1 << DECIMALS, self.0 < 0 || other.0 < 0)
     }
 
+    /// Returns `None` if `other` is zero or the quotient is not exact.
     pub fn checked_div(self, other: Self) -> Option<Self> {
         let dividend = self.to_binary()?.checked_mul(1 << DECIMALS)?;
         Self::quotient(dividend, other.to_binary()?, other.0 < 0)
@@ -85,6 +86,8 @@ impl Number {
         Self::from_binary(dividend / divisor)
     }
 
+    /// The remainder has the sign of `self`. Returns `None` if `other` is zero or the tools may
+    /// round.
     pub fn checked_rem(self, other: Self) -> Option<Self> {
         let dividend = self.to_binary()?;
         // The tools multiply the quotient back, which must be exact too.
@@ -96,6 +99,7 @@ impl Number {
         Self::from_binary(dividend.checked_rem(other.to_binary()?)?)
     }
 
+    /// Returns `None` for zero, because the tools would print `-0`.
     pub fn checked_neg(self) -> Option<Self> {
         (self.0 != 0).then_some(Self(-self.0))
     }
@@ -136,6 +140,7 @@ impl Number {
         (self.0 % ONE == 0).then_some(self.0 / ONE)
     }
 
+    /// Returns `None` if the magnitude is above 10²⁵.
     pub fn from_integer(integer: i128) -> Option<Self> {
         let number = integer.checked_mul(ONE)?;
         (number.unsigned_abs() <= MAX_MAGNITUDE).then_some(Self(number))

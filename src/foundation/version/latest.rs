@@ -32,7 +32,9 @@ pub struct VersionQuota {
 }
 
 impl LatestVersions {
+    /// Every version, without a limit.
     pub const ALL: Self = Self { count: NonZeroUsize::MAX, per: VersionGrouping::All };
+    /// Only the newest version.
     pub const ONE: Self = Self { count: NonZeroUsize::MIN, per: VersionGrouping::All };
 
     /// The newest `count` versions of all.
@@ -40,7 +42,7 @@ impl LatestVersions {
         Self { count, per: VersionGrouping::All }
     }
 
-    /// An empty counter. Pass versions to [`VersionQuota::try_take`] from the newest to the oldest.
+    /// An empty counter. Pass versions to `VersionQuota::try_take` from the newest to the oldest.
     pub fn quota(self) -> VersionQuota {
         VersionQuota { latest: self, taken: BTreeMap::new() }
     }

@@ -31,6 +31,7 @@ pub struct ModuleVersion {
 }
 
 impl ModuleVersion {
+    /// The release `MAJOR.MINOR.PATCH`, without a prerelease or build metadata.
     pub fn from_numbers(numbers: [u64; MIN_SEGMENTS]) -> Self {
         let numbers = numbers.to_vec();
         Self { numbers, segment_count: MIN_SEGMENTS, pre: String::new(), meta: String::new() }

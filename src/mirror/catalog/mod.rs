@@ -44,7 +44,7 @@ const FORMAT: u32 = 1;
 pub struct Catalog {
     /// Decides where the catalog is stored, and which kind of entries it may have.
     pub id: CatalogId,
-    /// The keys that have signed a provider, by [`PinnedKey::digest`].
+    /// The keys that have signed a provider, by `PinnedKey::digest`.
     pub keys: BTreeMap<Sha256Digest, Arc<PinnedKey>>,
     /// Whether the registry's host is known to offer further services, such as `tfe.v2`.
     pub host_has_other_services: bool,

@@ -62,7 +62,7 @@ impl RepositoryCopy {
         Ok(copy)
     }
 
-    /// Like [`Self::open`], but updates the copy in `slot` if there is one.
+    /// Like `Self::open`, but updates the copy in `slot` if there is one.
     pub async fn open_in<'s>(
         slot: &'s mut Option<Self>,
         git: &GitClient,
@@ -136,7 +136,7 @@ impl RepositoryCopy {
         self.repository.look_up(&GitSource { depth: None, ..source.clone() }).await
     }
 
-    /// Like [`Self::look_up`]; `None` if the copy lacks the ref or its locked commit.
+    /// Like `Self::look_up`; `None` if the copy lacks the ref or its locked commit.
     pub async fn find_commit(&self, source: &GitSource) -> Result<Option<CommitId>, GitError> {
         Ok(match self.look_up(source).await? {
             CommitLookup::Found(commit) => Some(commit),

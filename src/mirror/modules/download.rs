@@ -176,7 +176,7 @@ fn resolve_prefix(
 }
 
 /// The module's directory in the archive that a version will get, without downloading it. See
-/// [`resolve_prefix`].
+/// `resolve_prefix`.
 pub async fn release_subdir(
     origins: &ModuleResolver,
     addr: &ModuleAddr,

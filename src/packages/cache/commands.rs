@@ -32,6 +32,7 @@ pub struct CacheTotals {
     pub modules: Vec<CachedModuleRow>,
 }
 
+/// A cached module package in the output of the `cache` commands.
 #[derive(Debug, Serialize)]
 pub struct CachedModuleRow {
     source: String,
@@ -78,6 +79,7 @@ pub struct CacheGcReport {
 }
 
 impl CacheDir {
+    /// Lists the cached providers and modules with their sizes. Blocks.
     pub fn list(&self) -> Result<CacheListing, Diagnostic> {
         let contents = match &self.packages {
             Some(packages) => packages.contents()?,
@@ -102,6 +104,7 @@ impl CacheDir {
         })
     }
 
+    /// Deletes the entries that `request` selects, or only reports them in a dry run.
     pub async fn collect_garbage(
         &self,
         request: CacheGcRequest,

@@ -9,6 +9,7 @@ use provender_foundation::settings::{Checkout, Environment, default_cache_dir, e
 use crate::cache::{LinkMode, PackageCache, trim_cache};
 use crate::context::options::RunOptions;
 
+/// The location and settings of a run's package cache, which is opened when it is first needed.
 #[derive(Clone)]
 pub struct RunCache {
     /// `None` with `--no-cache`, or without a home directory.

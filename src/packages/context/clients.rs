@@ -110,6 +110,7 @@ impl RunContext<'_> {
         }
     }
 
+    /// Builds a resolver with an empty version cache. When offline, it has no HTTP or OCI client.
     pub fn module_resolver(
         &self,
         sources: &PackageSources,
@@ -133,6 +134,8 @@ impl RunContext<'_> {
         }
     }
 
+    /// Chooses where packages come from: the command line, then a configured mirror, then the
+    /// default of `purpose`. An invalid mirror setting is an error only if it would be used.
     pub fn source_kind(&self, purpose: Purpose<'_>) -> Result<SourceKind, Diagnostic> {
         let configured = self.settings.configured_mirror(&self.project);
         let configured = configured.map(|mirror| mirror.map(|setting| setting.value));

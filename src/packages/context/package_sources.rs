@@ -184,6 +184,7 @@ impl PackageSources {
         Box::new(OriginSource::new(registry, rules))
     }
 
+    /// A source for the network mirror at `url`. When offline, all its queries fail.
     pub fn network_mirror(&self, url: Url, trust: HashTrust) -> Box<dyn PackageSource> {
         if self.network_mode == NetworkMode::Offline {
             return Box::new(OfflineSource::for_network_mirror());
@@ -194,6 +195,7 @@ impl PackageSources {
         Box::new(NetworkMirrorSource::new(client, trust))
     }
 
+    /// A source for the OCI repositories that `template` names. When offline, all its queries fail.
     pub fn oci_mirror(&self, template: &RepositoryTemplate) -> Box<dyn PackageSource> {
         if self.network_mode == NetworkMode::Offline {
             return Box::new(OfflineSource::for_network_mirror());

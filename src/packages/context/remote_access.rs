@@ -58,6 +58,7 @@ impl RemoteAccess {
         OciClient::new(http.clone(), self.retry(), Arc::clone(logins))
     }
 
+    /// The retry policy for package downloads, as the environment sets it.
     pub fn retry(&self) -> RetryPolicy {
         RetryPolicy::new(RetrySettings::from_environment(&self.environment).package_retries)
     }

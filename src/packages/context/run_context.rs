@@ -191,6 +191,7 @@ impl<'e> RunContext<'e> {
         Ok(request)
     }
 
+    /// Warns if the tool was neither chosen nor detected, and `host` is its default registry.
     pub fn warn_if_tool_is_assumed(&self, host: &Hostname) {
         if let Some(text) = self.tool_choice().default_tool_note(host) {
             tracing::warn!("{text}");

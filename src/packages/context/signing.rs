@@ -54,6 +54,7 @@ impl RunContext<'_> {
         Some(cache.with_signature_rules(self.shared.revocations.clone(), self.enforcement()))
     }
 
+    /// Strict only if `OPENTOFU_ENFORCE_GPG_VALIDATION` is exactly `true`.
     pub fn enforcement(&self) -> GpgEnforcement {
         let variable = environment::OPENTOFU_ENFORCE_GPG_VALIDATION;
         match self.environment.get(variable) {

@@ -34,6 +34,7 @@ pub struct ModulesDir {
 }
 
 impl ModulesDir {
+    /// The directory `modules` in the root module's data directory. Creates nothing.
     pub fn for_root(root: &RootModule) -> Self {
         let dir = root.data_dir.join("modules");
         let name = dir.unchecked().strip_prefix(&root.dir).unwrap_or(dir.unchecked());

@@ -86,6 +86,8 @@ struct RefsKey {
 pub struct RefsCache(SingleFlightCache<RefsKey, Result<Arc<Refs>, Diagnostic>>);
 
 impl RefsCache {
+    /// The branches and tags of a module's repository, from the resolver's mirror if it has one and
+    /// the repository is not local. Errors are cached too.
     pub async fn get(
         &self,
         resolver: &ModuleResolver,

@@ -92,6 +92,7 @@ impl VerifiedPackage {
         &self.package.path
     }
 
+    /// The SHA-256 digest of the whole zip file.
     pub fn digest(&self) -> Sha256Digest {
         self.package.digest
     }

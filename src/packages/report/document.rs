@@ -25,6 +25,7 @@ pub struct SummaryDocument {
 }
 
 impl SummaryDocument {
+    /// Merges the summaries into one document, in the given order.
     pub fn new(summaries: &[&Summary]) -> Self {
         let mut packages = Vec::new();
         for summary in summaries {
@@ -41,6 +42,7 @@ impl SummaryDocument {
         document
     }
 
+    /// Computes the totals from the rows. The document has no policy decisions.
     pub fn from_rows(packages: Vec<PackageRow>) -> Self {
         Self { totals: Totals::new(&packages), packages, policy: Vec::new() }
     }
@@ -58,6 +60,7 @@ impl Serialize for Action {
     }
 }
 
+/// The counts and the size in the JSON form of a summary.
 #[derive(Debug, Serialize)]
 pub struct Totals {
     /// The number of packages for each action that occurs.

@@ -233,10 +233,12 @@ impl FindingSubject {
         self.version.as_ref().map(ToString::to_string).or(module_version)
     }
 
+    /// A provider as a whole, without a version or platform.
     pub fn provider(addr: &ProviderAddr) -> Self {
         Self { addr: Some(addr.clone()), ..Self::default() }
     }
 
+    /// One version of a provider, without a platform.
     pub fn version(addr: &ProviderAddr, version: &Version) -> Self {
         Self { version: Some(version.clone()), ..Self::provider(addr) }
     }
@@ -269,11 +271,13 @@ impl Finding {
         Self { path: Some(path.to_owned()), ..self }
     }
 
+    /// Sets the value that was found, such as a hash.
     #[must_use]
     pub fn actual(self, actual: &(impl ToString + ?Sized)) -> Self {
         Self { actual: Some(actual.to_string()), ..self }
     }
 
+    /// Sets the value that should have been found.
     #[must_use]
     pub fn expected(self, expected: &(impl ToString + ?Sized)) -> Self {
         Self { expected: Some(expected.to_string()), ..self }

@@ -41,6 +41,7 @@ impl ModuleOutcome {
         }
     }
 
+    /// The outcome of a module call, with its source redacted.
     pub fn for_call(
         call: &UnresolvedCall,
         version: Option<&ModuleVersion>,
@@ -49,10 +50,12 @@ impl ModuleOutcome {
         Self::new(&*call.key, call.source.redacted(), version, action)
     }
 
+    /// The outcome of an entry in the module lock.
     pub fn for_entry(key: &str, entry: &LockedModule, action: Action) -> Self {
         Self::new(key, &entry.source, entry.version.as_ref(), action)
     }
 
+    /// Attaches the error, and changes the action to `Failed`.
     #[must_use]
     pub fn failed(self, error: Diagnostic) -> Self {
         Self { action: Action::Failed, error: Some(error), ..self }

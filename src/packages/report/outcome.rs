@@ -55,6 +55,7 @@ impl PackageOutcome {
         Self::from_error(id, error)
     }
 
+    /// A failed outcome. It counts as refused if the error is a verification failure.
     pub fn from_error(id: PackageId, error: Diagnostic) -> Self {
         let is_refused = error.exit_code() == ExitCode::Verification;
         Self { error: Some(error), is_refused, ..Self::new(id, Action::Failed, None, None) }
@@ -124,10 +125,12 @@ impl Summary {
         absent.map(error).collect()
     }
 
+    /// Sorts the provider packages by id. Modules keep their order.
     pub fn sort(&mut self) {
         self.packages.sort_by(|a, b| a.id.cmp(&b.id));
     }
 
+    /// The number of provider packages with this action. Modules do not count.
     pub fn count(&self, action: Action) -> usize {
         self.packages.iter().filter(|outcome| outcome.action == action).count()
     }

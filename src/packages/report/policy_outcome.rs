@@ -11,6 +11,7 @@ pub struct PolicyOutcome {
     pub version: String,
 }
 
+/// What the rules of a project file decided for a version in a mirror.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum PolicyDecision {
     Denied,

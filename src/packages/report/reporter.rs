@@ -30,6 +30,7 @@ pub enum Warnings {
 }
 
 impl Warnings {
+    /// Logs `text` as a warning, unless warnings are hidden.
     pub fn log(self, text: &str) {
         match self {
             Self::Show => tracing::warn!("{text}"),

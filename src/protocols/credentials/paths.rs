@@ -17,6 +17,7 @@ pub struct CredentialsPaths {
 }
 
 impl CredentialsPaths {
+    /// Finds the paths that `tool` uses. Helper directories inside the `checkout` are left out.
     pub fn new(tool: Tool, environment: &Environment, checkout: &Checkout) -> Self {
         let home = home_dir(environment);
 

@@ -18,6 +18,8 @@ const TLS_TRUST_KEYS: [&str; 4] = ["sslbackend", "sslcainfo", "sslcapath", "sslv
 /// A key in lower case except for its middle part, and the value.
 pub(super) type ConfigEntry = (String, Secret);
 
+/// The user's git settings, as `git config --list` prints them. Values are secrets, because they
+/// may contain passwords.
 #[derive(Debug, Default)]
 pub struct GitUserConfig {
     /// All settings that apply in the user's working directory.

@@ -246,7 +246,7 @@ impl AccessRules {
         }
     }
 
-    /// Like [`Self::access`]. Naming a server does not grant the user's cloud credentials to every
+    /// Like `Self::access`. Naming a server does not grant the user's cloud credentials to every
     /// bucket on it.
     pub fn access_to_bucket(&self, specified_by: SpecifiedBy, url: &Url) -> AccessLevel {
         let max_access = match self.purpose {

@@ -281,6 +281,7 @@ impl Client {
         if self.uses_netrc { &self.inner.options.netrc_credentials } else { &[] }
     }
 
+    /// The time for the head of a response is the connect timeout plus the stall timeout.
     pub fn timeouts(&self) -> AttemptTimeouts {
         let stall = self.inner.options.stall_timeout;
         AttemptTimeouts {

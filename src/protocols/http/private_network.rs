@@ -68,6 +68,8 @@ const fn v6([first, second]: [u16; 2], prefix: u8) -> Ipv6Net {
     Ipv6Net::new_assert(Ipv6Addr::new(first, second, 0, 0, 0, 0, 0, 0), prefix)
 }
 
+/// Whether `address` is in a range that is not public, or in this machine's subnet (/24 for IPv4,
+/// /64 for IPv6). Sends no packets.
 pub fn is_private_ip(address: &IpAddr) -> bool {
     let address = unwrap_embedded_ipv4(*address);
     let is_special = match address {

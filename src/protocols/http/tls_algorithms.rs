@@ -25,6 +25,7 @@ const P521_LEN: usize = 66;
 /// The lengths in bits of the RSA keys that only Go accepts.
 const SHORT_RSA: std::ops::Range<usize> = 1024..2048;
 
+/// The algorithms of `ring`, plus those that the tools also accept, such as P-521.
 pub fn crypto_provider() -> CryptoProvider {
     let mut provider = rustls::crypto::ring::default_provider();
     provider.signature_verification_algorithms = ALGORITHMS;

@@ -100,6 +100,7 @@ impl OciClient {
         Ok(self.http.download(&request, target, &NoProgress).await?)
     }
 
+    /// Sends a `HEAD` request for the blob. Any status other than 200 or 404 is an error.
     pub async fn has_blob(
         &self,
         repository: &OciRepository,

@@ -118,6 +118,7 @@ impl KnownSigners {
         }
     }
 
+    /// Forgets all signers of a provider.
     pub fn remove(&mut self, addr: &ProviderAddr) {
         self.providers.remove(addr);
     }

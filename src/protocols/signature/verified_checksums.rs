@@ -66,6 +66,7 @@ impl RevokedKeys {
         self.lock().extend(fingerprints);
     }
 
+    /// A copy of the set, which does not show later revocations.
     pub fn fingerprints(&self) -> BTreeSet<String> {
         self.lock().clone()
     }

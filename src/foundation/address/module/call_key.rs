@@ -64,6 +64,7 @@ impl CallKey {
         Self(UNIT_SOURCE.to_owned())
     }
 
+    /// Whether this is the key of a Terragrunt unit's source, not of a `module` block.
     pub fn is_unit_source(&self) -> bool {
         self.0 == UNIT_SOURCE
     }

@@ -35,10 +35,12 @@ impl PackageDir {
         split(source).subdir.parse()
     }
 
+    /// Whether this is the package itself, not a subdirectory.
     pub fn is_root(&self) -> bool {
         self.0 == "."
     }
 
+    /// Whether the path contains one of the `WILDCARDS`.
     pub fn is_pattern(&self) -> bool {
         self.0.contains(Self::WILDCARDS)
     }

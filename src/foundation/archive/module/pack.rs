@@ -60,6 +60,7 @@ impl PackedFiles {
         Ok(Self(collector.files))
     }
 
+    /// The paths in the archive, sorted, with `/` as the separator.
     pub fn names(&self) -> Vec<String> {
         self.0.keys().cloned().collect()
     }

@@ -38,6 +38,7 @@ pub struct Value {
     pub(crate) position: Position,
 }
 
+/// The type and content of a value in HCL 1 or its JSON form.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ValueKind {
     /// `null`, which only exists in JSON.

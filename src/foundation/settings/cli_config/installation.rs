@@ -94,6 +94,7 @@ impl InstallationMethod {
 }
 
 impl MatchReason<'_> {
+    /// Whether the method's `include` and `exclude` patterns let it serve the provider.
     pub fn is_served(self) -> bool {
         match self {
             Self::NoPatterns | Self::Included(_) | Self::NotExcluded => true,

@@ -15,6 +15,7 @@ pub struct OciSettings {
     pub defaults: Option<OciDefaults>,
 }
 
+/// An `oci_credentials` block of the CLI configuration (facts/providers 10.9).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OciCredentials {
     pub auth: OciAuthMethod,
@@ -36,6 +37,8 @@ pub enum OciAuthMethod {
     Helper(String),
 }
 
+/// The `oci_default_credentials` block, which says where to look for credentials that no
+/// `oci_credentials` block has (facts/providers 10.9).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OciDefaults {
     /// The files of Docker and similar programs to read. `None` for those at the default paths.

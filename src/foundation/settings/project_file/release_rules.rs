@@ -37,6 +37,7 @@ pub struct Rule {
     pub(crate) line: usize,
 }
 
+/// Whether a rule allows or denies the releases that it matches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RuleAction {
     /// Overrides earlier `deny` blocks and all age rules of its own file.

@@ -62,6 +62,7 @@ pub enum FetchedModule {
 }
 
 impl FetchedModule {
+    /// The commit or archive digest, or `PackageIdentity::Directory` for a local directory.
     pub fn identity(&self) -> PackageIdentity {
         match self {
             Self::Files(identity) => identity.clone(),

@@ -376,6 +376,8 @@ fn verify_and_unpack(
     Ok(())
 }
 
+/// Fails with `ExitCode::Verification` if the file does not have the `expected` checksum. Reads
+/// nothing if there is none. Blocks.
 pub fn verify_checksum(
     path: &Path,
     expected: Option<&ModuleChecksum>,

@@ -26,6 +26,7 @@ impl ServiceId {
     /// The provider registry protocol (facts/providers 2).
     pub const PROVIDERS_V1: Self = Self("providers.v1");
 
+    /// The module registry protocol (facts/modules 2).
     pub const MODULES_V1: Self = Self("modules.v1");
 
     /// A service with the given key in discovery documents, which is matched literally.
