@@ -11,7 +11,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::run_cpu_bound;
 
 use crate::trust::{TrustPolicy, check_consistency};
-use crate::{Catalog, Entry, EntryId, IndexCheck, Mirror, PackageFile, Snapshot};
+use crate::{Catalog, Entry, EntryId, EntryOrigin, IndexCheck, Mirror, PackageFile, Snapshot};
 
 impl Mirror {
     /// Evicts an entry, if `may_evict` agrees with its latest state. Returns the deleted files.
@@ -66,7 +66,7 @@ impl Mirror {
     ) -> Result<(), Diagnostic> {
         self.refresh(snapshot).await?;
 
-        let entry = snapshot.catalog.get(id).filter(|entry| entry.pulled);
+        let entry = snapshot.catalog.get(id).filter(|entry| entry.origin == EntryOrigin::Pulled);
         let files = entry.map(|entry| entry.files(&snapshot.catalog.id)).unwrap_or_default();
         for file in files {
             if self.locate(&file).await?.is_some() {

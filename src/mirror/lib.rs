@@ -45,7 +45,7 @@ mod update;
 pub mod verify;
 
 pub use add::{AddRequest, add};
-pub use catalog::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
+pub use catalog::{Catalog, CatalogId, Contents, Entry, EntryId, EntryOrigin, Status};
 pub use destination::Destination;
 pub use layout::{MirrorPath, PackageFile};
 pub use list::{ListRequest, list};

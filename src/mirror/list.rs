@@ -130,7 +130,7 @@ impl ListedEntry {
             name: catalog.name(),
             version: entry.id().version(),
             status: entry.status.clone(),
-            published: entry.published,
+            published: entry.is_published(),
             size: files.iter().map(|file| file.size).fold(0, u64::saturating_add),
             platforms: files.into_iter().filter_map(|file| file.platform).collect(),
             verdict: release

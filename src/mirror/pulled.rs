@@ -7,7 +7,7 @@ use jiff::Timestamp;
 
 use provender_foundation::diagnostic::Diagnostic;
 
-use crate::{Catalog, Entry, EntryId, PackageFile};
+use crate::{Catalog, Entry, EntryId, EntryOrigin, PackageFile};
 
 /// Decides whether a pulled package may be stored.
 pub trait Quota: fmt::Debug + Send + Sync {
@@ -15,21 +15,21 @@ pub trait Quota: fmt::Debug + Send + Sync {
     fn reserve<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<(), Diagnostic>>;
 }
 
-/// Sets [`Entry::pulled`] after a pull has changed the `earlier` catalog. Marks the entries that got
+/// Sets [`EntryOrigin::Pulled`] after a pull has changed the `earlier` catalog. Marks the entries that got
 /// their first package, are listed again, or were already marked in `earlier`.
 pub(super) fn mark_pulled(catalog: &mut Catalog, earlier: &Catalog, now: Timestamp) {
     let has_packages = |entry: &Entry| !entry.files(&earlier.id).is_empty();
     let unmarked = catalog.entries().filter(|entry| {
-        !entry.pulled && !entry.published && entry.status.is_listed() && has_packages(entry)
+        entry.origin == EntryOrigin::Added && entry.status.is_listed() && has_packages(entry)
     });
     let unmarked: Vec<EntryId> = unmarked.map(Entry::id).collect();
 
     for id in unmarked {
-        let was_added = earlier
-            .get(&id)
-            .is_some_and(|old| !old.pulled && !old.status.is_pruned() && has_packages(old));
+        let was_added = earlier.get(&id).is_some_and(|old| {
+            old.origin != EntryOrigin::Pulled && !old.status.is_pruned() && has_packages(old)
+        });
         if !was_added && let Some(entry) = catalog.get_mut(&id) {
-            entry.pulled = true;
+            entry.origin = EntryOrigin::Pulled;
             entry.used.get_or_insert(now);
         }
     }

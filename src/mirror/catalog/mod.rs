@@ -8,6 +8,7 @@ mod evicted;
 mod id;
 mod merge;
 mod module;
+mod origin;
 mod provider;
 mod published;
 mod status;
@@ -24,6 +25,7 @@ use serde::{Deserialize, Serialize};
 pub use id::{CatalogId, EntryId};
 pub(crate) use module::Bundle;
 pub use module::{Archive, KEPT_TAG_PREFIX, ModulePackage, ModuleRelease, Repository};
+pub use origin::EntryOrigin;
 pub(crate) use provider::base64_bytes;
 pub use provider::{Checksums, PinnedKey, ProviderPackage, ProviderRelease};
 pub use status::Status;
@@ -73,12 +75,8 @@ pub struct Entry {
     /// When a client of a server last used it. Servers write it with a delay.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub used: Option<Timestamp>,
-    /// Whether a server has pulled it, and nobody has added or imported it.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub pulled: bool,
-    /// Whether it came from `publish`. It may be the only copy, so it stays and never changes.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub published: bool,
+    #[serde(default, skip_serializing_if = "EntryOrigin::is_added")]
+    pub origin: EntryOrigin,
     #[serde(default, skip_serializing_if = "UpstreamChanges::is_empty")]
     pub upstream: UpstreamChanges,
     /// Must be of the same kind as the catalog.
@@ -295,14 +293,16 @@ impl Catalog {
     }
 
     /// Records a request for an entry, if it exists. A pruned entry is listed again, and a pulled
-    /// one counts as added.
+    /// or adopted one counts as added.
     pub(crate) fn request(&mut self, id: &EntryId, day: Date, required_by: &BTreeSet<String>) {
         self.record_day(id, day, required_by);
 
-        if self.get(id).is_some_and(|entry| entry.pulled)
+        let is_unclaimed =
+            |entry: &Entry| matches!(entry.origin, EntryOrigin::Adopted | EntryOrigin::Pulled);
+        if self.get(id).is_some_and(is_unclaimed)
             && let Some(entry) = self.get_mut(id)
         {
-            entry.pulled = false;
+            entry.origin = EntryOrigin::Added;
         }
     }
 
@@ -348,7 +348,7 @@ impl Catalog {
             earlier.entries.get(id).is_none_or(|old| {
                 !Arc::ptr_eq(old, entry)
                     && (old.status != entry.status
-                        || old.published != entry.published
+                        || old.is_published() != entry.is_published()
                         || old.contents != entry.contents)
             })
         };
@@ -383,11 +383,14 @@ impl Entry {
             requested: None,
             required_by: BTreeSet::new(),
             used: None,
-            pulled: false,
-            published: false,
+            origin: EntryOrigin::Added,
             upstream: UpstreamChanges::default(),
             contents,
         }
+    }
+
+    pub fn is_published(&self) -> bool {
+        self.origin == EntryOrigin::Published
     }
 
     pub fn id(&self) -> EntryId {

@@ -5,11 +5,11 @@
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 
-use crate::Overwrite;
 use crate::catalog::{
     Catalog, Contents, Entry, EntryId, ProviderRelease, Reservation, ReservationState,
     UpstreamChanges,
 };
+use crate::{EntryOrigin, Overwrite};
 
 impl Catalog {
     /// Whether any version was ever published.
@@ -18,7 +18,7 @@ impl Catalog {
     }
 
     pub fn is_published(&self, id: &EntryId) -> bool {
-        self.get(id).is_some_and(|entry| entry.published)
+        self.get(id).is_some_and(Entry::is_published)
     }
 
     pub(crate) fn is_deleted(&self, id: &EntryId) -> bool {
@@ -32,13 +32,13 @@ impl Catalog {
 
     /// The contents of a version that is published, pending or deleted.
     pub(crate) fn immutable_entry(&self, id: &EntryId) -> Option<&Entry> {
-        let published = self.get(id).filter(|entry| entry.published);
+        let published = self.get(id).filter(|entry| entry.is_published());
         published.or_else(|| self.reserved.get(id).map(|reserved| &reserved.entry))
     }
 
     fn immutable_entries(&self) -> impl Iterator<Item = &Entry> {
         let reserved = self.reserved.values().map(|reserved| &reserved.entry);
-        self.entries().filter(|entry| entry.published).chain(reserved)
+        self.entries().filter(|entry| entry.is_published()).chain(reserved)
     }
 
     /// Reserves the version of `entry`, so that it cannot be published with other content. The caller
@@ -66,8 +66,7 @@ impl Catalog {
     pub(crate) fn mark_published(&mut self, id: &EntryId) {
         let Some(entry) = self.get_mut(id) else { return };
 
-        entry.published = true;
-        entry.pulled = false;
+        entry.origin = EntryOrigin::Published;
         entry.upstream = UpstreamChanges::default();
         self.reserved.remove(id);
     }

@@ -63,7 +63,7 @@ impl Retention<'_> {
     }
 
     fn step(&self, entry: &Entry, is_required: bool) -> Step {
-        if entry.published {
+        if entry.is_published() {
             return Step::Keep;
         }
 

@@ -170,7 +170,7 @@ impl Inventory {
             let files = entry.files(&catalog.id).into_iter().filter(&exists);
             let stored = StoredEntry {
                 status: StatusKind::new(entry),
-                published: entry.published,
+                published: entry.is_published(),
                 requested: entry.requested,
                 metadata: is_published.then(|| metadata_digest(&entry.contents)),
                 packages: files.map(|file| (file.platform, file.sha256)).collect(),
@@ -202,7 +202,7 @@ impl Inventory {
         let is_requested = entry.requested > stored.requested;
         match (StatusKind::new(entry), stored.status) {
             (Listed, Denied) => Difference::Denied,
-            (Listed, _) if entry.published && !stored.published => Difference::News,
+            (Listed, _) if entry.is_published() && !stored.published => Difference::News,
             (Denied, Denied | ImportedDenial) if stored.metadata.is_none() => Difference::News,
             (Denied, Denied | ImportedDenial) | (ImportedDenial | HeldBack | Pruned, _) => {
                 Difference::None

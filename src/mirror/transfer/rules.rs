@@ -84,7 +84,7 @@ pub(super) fn add_entry(
         return Ok(());
     }
 
-    let is_published = entry.published && catalog.id.may_have_own_releases();
+    let is_published = entry.is_published() && catalog.id.may_have_own_releases();
     let stored = catalog.get(&id);
     let last_request = stored.and_then(|stored| stored.requested);
     match (&entry.status, stored.map(|stored| &stored.status)) {

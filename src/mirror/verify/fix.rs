@@ -33,7 +33,7 @@ impl Repair {
             self.missing.iter().chain(&self.damaged).map(|file| &file.entry).collect();
         let entries = broken.into_iter().filter_map(|id| catalog.get(id));
 
-        let errors = entries.filter(|entry| entry.published).map(|entry| {
+        let errors = entries.filter(|entry| entry.is_published()).map(|entry| {
             ExitCode::Verification
                 .error(format!(
                     "{} is published, so no registry has a copy",

@@ -5,7 +5,7 @@ use std::fmt;
 
 use jiff::Timestamp;
 
-use provender_mirror::{Entry, Status};
+use provender_mirror::{Entry, EntryOrigin, Status};
 use provender_packages::report::format_bytes;
 
 /// Why an entry must stay.
@@ -76,9 +76,9 @@ pub(super) fn select_evictions(
 impl Protection {
     /// The reason that follows from the catalog alone.
     pub(super) fn from_entry(entry: &Entry) -> Option<Self> {
-        if entry.published {
+        if entry.is_published() {
             Some(Self::Published)
-        } else if !entry.pulled {
+        } else if entry.origin != EntryOrigin::Pulled {
             Some(Self::Added)
         } else if matches!(entry.status, Status::Denied { .. }) {
             Some(Self::Denied)
@@ -176,7 +176,7 @@ mod tests {
     fn entries_that_cannot_be_pulled_again_are_protected() {
         let entry = |change: fn(&mut Entry)| {
             let contents = Contents::Repository(Repository::default());
-            let mut entry = Entry { pulled: true, ..Entry::new(contents) };
+            let mut entry = Entry { origin: EntryOrigin::Pulled, ..Entry::new(contents) };
             change(&mut entry);
             entry
         };
@@ -184,8 +184,8 @@ mod tests {
         for (entry, expected) in [
             (entry(|_| {}), None),
             (entry(|entry| entry.status = Status::Pruned { at: Timestamp::MIN }), None),
-            (entry(|entry| entry.published = true), Some(Protection::Published)),
-            (entry(|entry| entry.pulled = false), Some(Added)),
+            (entry(|entry| entry.origin = EntryOrigin::Published), Some(Protection::Published)),
+            (entry(|entry| entry.origin = EntryOrigin::Added), Some(Added)),
             (entry(|entry| entry.status = Status::Denied { reason: None }), Some(Denied)),
             (entry(|entry| entry.upstream.withdrawn = Some(Timestamp::MIN)), Some(ChangedUpstream)),
             (
