@@ -105,17 +105,17 @@ fn warn_about_differences(differences: &[(&RootContext<'_>, String)]) {
 
 impl Inventory {
     fn new(name: Option<String>, resolved: &ResolvedRoot, diff: &LockDiff) -> Self {
-        let is_complete = resolved.required.unread.is_empty();
+        let is_complete = resolved.required().unread.is_empty();
 
-        let mut addrs: Vec<_> = resolved.providers.keys().collect();
+        let mut addrs: Vec<_> = resolved.providers().map(|(addr, _)| addr).collect();
         if !is_complete {
-            addrs.extend(resolved.locks.on_disk.providers.keys());
+            addrs.extend(resolved.locks().on_disk.providers.keys());
         }
 
         let providers = (addrs.into_iter())
             .filter_map(|addr| Some((addr.clone(), UsedProvider::new(addr, resolved)?)))
             .collect();
-        let modules = diff.apply_to_modules(resolved.locks.modules.as_ref());
+        let modules = diff.apply_to_modules(resolved.locks().modules.as_ref());
         Self { name, providers, modules, is_complete }
     }
 }
@@ -123,9 +123,10 @@ impl Inventory {
 impl UsedProvider {
     /// `None` if it is neither locked nor selected.
     fn new(addr: &ProviderAddr, resolved: &ResolvedRoot) -> Option<Self> {
-        let lock = resolved.locks.usable.providers.get(addr);
-        let version = resolved.provider_version(addr).or(resolved.locks.provider_version(addr))?;
-        let dependents = resolved.required.graph.dependents(addr);
+        let lock = resolved.locks().usable.providers.get(addr);
+        let version =
+            resolved.provider_version(addr).or(resolved.locks().provider_version(addr))?;
+        let dependents = resolved.required().graph.dependents(addr);
 
         Some(Self {
             version: version.clone(),

@@ -29,13 +29,13 @@ pub use exec::{
 };
 pub use explain::{ExplainReport, HostReport, explain_provider};
 pub use install::{
-    InstallOptions, InstallReport, InstallRequest, UnusedLocks, install, install_addresses,
-    install_roots,
+    InstallOptions, InstallReport, InstallRequest, install, install_addresses, install_roots,
 };
 pub use inventory::{Inventory, InventoryReport, UsedProvider, inventory};
 pub use list::{ListReport, ListedDirectory, ListedPackage, list};
 pub use lock::{LockDifference, LockOptions, LockReport, LockRules, LockSelection, lock};
 pub use outdated::{OutdatedOptions, OutdatedReport, outdated};
+pub use resolve::UnusedEntries;
 pub(crate) use roots::discover_root_modules;
 pub use roots::{
     Completeness, DependencyScope, RootContext, RootRequirements, RootsSummary, SearchMode,

@@ -130,12 +130,12 @@ impl RootPlan<'_> {
     /// The releases in a resolution of the upgraded root module.
     pub(crate) fn releases_in(&self, resolved: &ResolvedRoot) -> ResolvedReleases {
         let mut releases = ResolvedReleases::new();
-        for addr in resolved.required.requirements.keys() {
+        for addr in resolved.required().requirements.keys() {
             let key = (DependencyId::Provider(addr.clone()), Package::Provider(addr.clone()));
             releases.insert(key, resolved.provider_version(addr).map(Release::from_provider));
         }
 
-        for (key, called) in &resolved.calls {
+        for (key, called) in resolved.calls() {
             let id = DependencyId::Call(key.clone());
             let chosen = self.choices.get(&id).and_then(|choice| choice.release.as_ref());
             let package = Package::from_source(&called.call.source);

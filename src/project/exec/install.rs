@@ -18,7 +18,7 @@ use crate::exec::rollback::{LockFileState, Rollback};
 use crate::exec::tool_call::{ToolCall, ToolCommand};
 use crate::exec::working_dir::WorkingDir;
 use crate::{
-    DependencyScope, InstallRequest, RootContext, UnusedLocks, install_roots, read_locks,
+    DependencyScope, InstallRequest, RootContext, UnusedEntries, install_roots, read_locks,
     root_requirements,
 };
 
@@ -228,7 +228,7 @@ impl<'a> CallInstaller<'a> {
             roots: vec![RootContext::new(&clients, self.root.clone())],
             platform: Platform::current(),
             lock_mode: pass.lock_mode,
-            unused_locks: UnusedLocks::Keep,
+            unused_entries: UnusedEntries::Ignore,
             link_mode: context.cache.link_mode,
             jobs: context.settings.jobs,
             scope: pass.scope,

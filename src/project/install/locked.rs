@@ -5,7 +5,6 @@ use provender_foundation::diagnostic::{CommandLine, Diagnostic, ExitCode, Hint, 
 use provender_packages::module::module_lock_differs;
 use provender_packages::report::{Reporter, Summary};
 
-use crate::install::request::UnusedLocks;
 use crate::resolve::{LockDiff, ProviderChange, ResolvedRoot, UnusedEntries};
 use crate::roots::RootContext;
 
@@ -15,13 +14,9 @@ pub(super) fn ensure_locks_current(
     root: &RootContext<'_>,
     resolved: &ResolvedRoot,
     modules: &Summary,
-    unused: UnusedLocks,
+    unused: UnusedEntries,
     reporter: &dyn Reporter,
 ) -> Result<(), Diagnostic> {
-    let unused = match unused {
-        UnusedLocks::Remove => UnusedEntries::RemoveIfSafe,
-        UnusedLocks::Keep => UnusedEntries::Ignore,
-    };
     let mut diff = LockDiff::new(resolved, unused);
     diff.providers.retain(|(addr, _)| !root.dev_overrides.contains_key(addr));
 
@@ -47,7 +42,7 @@ fn lock_hint(diff: &LockDiff, resolved: &ResolvedRoot) -> Hint {
     let mut rejected = Vec::new();
     for (addr, change) in &diff.providers {
         if matches!(change, ProviderChange::Rejected { .. }) {
-            rejected.push(addr.for_display(resolved.tool));
+            rejected.push(addr.for_display(resolved.tool()));
         }
     }
 

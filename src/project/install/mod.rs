@@ -17,7 +17,7 @@ mod run;
 mod units;
 
 pub use addresses::install_addresses;
-pub use request::{InstallRequest, UnusedLocks};
+pub use request::InstallRequest;
 pub(crate) use roots::ensure_separate_data_dirs;
 pub use roots::install_roots;
 pub use run::{InstallOptions, InstallReport, install};

@@ -6,6 +6,7 @@ use provender_foundation::address::Platform;
 use provender_packages::cache::LinkMode;
 use provender_packages::provider::LockMode;
 
+use crate::resolve::UnusedEntries;
 use crate::roots::{DependencyScope, RootContext};
 
 /// The root modules to install, and the options for all of them.
@@ -18,7 +19,7 @@ pub struct InstallRequest<'s> {
     /// How strictly each lock file applies.
     pub lock_mode: LockMode,
     /// Whether providers that nothing requires stay in the lock file.
-    pub unused_locks: UnusedLocks,
+    pub unused_entries: UnusedEntries,
     /// How providers share their files, where the lock file allows it.
     pub link_mode: LinkMode,
     /// How many packages are processed at once.
@@ -27,13 +28,4 @@ pub struct InstallRequest<'s> {
     pub scope: DependencyScope,
     /// Directory for the packages of Terragrunt units on their way to the cache.
     pub temp_dir: PathBuf,
-}
-
-/// What happens to the lock of a provider that nothing seems to require.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum UnusedLocks {
-    /// Its block is deleted from the lock file.
-    Remove,
-    /// The tool runs next and decides. It may read another state, as with `-backend-config`.
-    Keep,
 }

@@ -21,10 +21,10 @@ use provender_packages::report::{Action, PackageOutcome, Reporter, Summary, Warn
 use crate::install::installer::{InstallJob, InstalledProvider, ProviderInstaller};
 use crate::install::locked::ensure_locks_current;
 use crate::install::plugin_cache::link_if_usable;
-use crate::install::request::{InstallRequest, UnusedLocks};
+use crate::install::request::InstallRequest;
 use crate::install::units::ProviderCacher;
 use crate::lock::HashedPackage;
-use crate::resolve::{ResolvedRoot, RootLocks};
+use crate::resolve::{ProviderConstraints, ResolvedRoot, RootLocks, Selection, UnusedEntries};
 use crate::roots::{
     DependencyScope, RootContext, RootOptions, RootRequirements, RootState, hashes_after_install,
     hashes_after_link, root_requirements, write_if_changed,
@@ -36,6 +36,8 @@ pub(crate) const VERB: &str = "install";
 /// A root module whose packages are being installed.
 pub(crate) struct RootInstall<'a> {
     pub(crate) state: RootState<'a>,
+    /// The providers to install.
+    pub(crate) constraints: ProviderConstraints,
     lock_mode: LockMode,
     link_mode: LinkMode,
     /// Whether all packages are installed, and the lock file is written if it had to be.
@@ -69,16 +71,14 @@ impl<'a> RootInstall<'a> {
             }
         };
 
-        let resolved = ResolvedRoot::new(root, request.scope, locks, required);
+        root.register(&required, &locks.usable);
+        let resolved = ResolvedRoot::new(module, request.scope, locks, required, [].into());
         if request.lock_mode == LockMode::Locked {
-            ensure_locks_current(root, &resolved, &results, request.unused_locks, reporter)?;
+            ensure_locks_current(root, &resolved, &results, request.unused_entries, reporter)?;
         }
 
-        let options = RootOptions { verb: VERB, reporter };
-        let mut state = RootState::new(root, options, resolved, results);
-
         let only_for = if request.lock_mode == LockMode::Locked {
-            let locks = state.resolved.locks.on_disk.providers.values();
+            let locks = resolved.locks().on_disk.providers.values();
             Some(Arc::new(locks.flat_map(|lock| lock.hashes.iter().cloned()).collect()))
         } else {
             None
@@ -87,21 +87,32 @@ impl<'a> RootInstall<'a> {
         let providers_dir =
             ProvidersDir::new(module.data_dir.join("providers")).with_hard_links(hard_links);
 
-        require_installed_providers(&mut state, &providers_dir);
-        let overridden = exclude_dev_overrides(&mut state.resolved.required, root);
-        if request.unused_locks == UnusedLocks::Keep {
-            state.resolved.required.is_complete = false;
-        }
-        remove_unused_locks(&state, &overridden);
+        let mut constraints = providers_to_install(&resolved, &results, &providers_dir);
+        let overridden = exclude_dev_overrides(&mut constraints, root);
+        let keeps_unused =
+            request.unused_entries == UnusedEntries::Ignore || !resolved.required().is_complete();
+
+        results.failures.extend(resolved.required().failures.iter().cloned());
+        let state = RootState::new(root, RootOptions { verb: VERB, reporter }, resolved, results);
+
+        // This run writes the entries of the providers that it installs anew.
+        state.retain_locks(|addr| {
+            overridden.contains(addr) || (keeps_unused && !constraints.contains_key(addr))
+        });
 
         Ok(Self {
             state,
+            constraints,
             lock_mode: request.lock_mode,
             link_mode: request.link_mode,
             is_complete: Cell::new(false),
             providers_dir,
             temp_dir: &request.temp_dir,
         })
+    }
+
+    pub(crate) fn with_selection(self, selection: Selection) -> Self {
+        Self { state: self.state.with_selection(selection), ..self }
     }
 
     pub(crate) fn tool(&self) -> Tool {
@@ -276,7 +287,7 @@ impl<'a> RootInstall<'a> {
             return;
         }
 
-        let lock = self.state.resolved.locks.on_disk.providers.get(&id.addr).cloned();
+        let lock = self.state.resolved.locks().on_disk.providers.get(&id.addr).cloned();
         let is_complete = self.is_complete.get();
         let providers_dir = self.providers_dir.clone();
         let id = id.clone();
@@ -339,14 +350,14 @@ impl<'a> RootInstall<'a> {
         }
 
         let is_read_only = self.lock_mode == LockMode::Locked
-            || self.state.resolved.scope == DependencyScope::Modules;
+            || self.state.resolved.scope() == DependencyScope::Modules;
         let write_mode = if is_read_only { WriteMode::DryRun } else { WriteMode::Write };
         let Some(new) = self.state.take_locks(write_mode) else { return };
 
-        let is_outdated = !is_read_only && self.state.resolved.locks.on_disk.is_outdated_by(&new);
+        let is_outdated = !is_read_only && self.state.resolved.locks().on_disk.is_outdated_by(&new);
         let text = is_outdated.then(|| self.state.render(&new));
         let providers_dir = self.providers_dir.clone();
-        let path = self.state.resolved.required.lock_path.clone();
+        let path = self.state.resolved.required().lock_path.clone();
         let write = move || {
             providers_dir.remove_ambiguous_dirs()?;
             text.map(|text| write_if_changed(&path, &text, WriteMode::Write)).transpose()
@@ -362,30 +373,40 @@ impl<'a> RootInstall<'a> {
     }
 }
 
-/// Treats locked providers that may be installed as required, so that they are checked. An unread
-/// state or module could need any of them.
-fn require_installed_providers(state: &mut RootState<'_>, providers_dir: &ProvidersDir) {
-    if state.resolved.required.is_complete || state.resolved.scope == DependencyScope::Modules {
-        return;
+/// The required providers, given the results for the `modules`.
+fn providers_to_install(
+    resolved: &ResolvedRoot,
+    modules: &Summary,
+    providers_dir: &ProvidersDir,
+) -> ProviderConstraints {
+    let locked = &resolved.locks().usable.providers;
+    let mut constraints = resolved.constraints().clone();
+
+    // A missing module may exclude the version that would be locked now, and the next run would
+    // then fail.
+    if modules.modules.iter().any(|module| module.error.is_some()) {
+        constraints.retain(|addr, _| locked.contains_key(addr));
     }
 
-    for (addr, lock) in &state.resolved.locks.usable.providers {
-        if providers_dir.may_contain(addr) {
-            let required = state.resolved.required.requirements.entry(addr.clone());
-            required.or_insert_with(|| lock.constraints.clone());
+    // An unread state or module could need any locked provider, so the installed ones are checked.
+    if !resolved.required().is_complete() {
+        for (addr, lock) in locked.iter().filter(|(addr, _)| providers_dir.may_contain(addr)) {
+            constraints.entry(addr.clone()).or_insert_with(|| lock.constraints.clone());
         }
     }
+
+    constraints
 }
 
 /// Removes providers under development from the requirements (facts/providers 9.6), with a warning
 /// for each.
 fn exclude_dev_overrides(
-    required: &mut RootRequirements,
+    constraints: &mut ProviderConstraints,
     root: &RootContext<'_>,
 ) -> BTreeSet<ProviderAddr> {
     let mut overridden = BTreeSet::new();
     for (addr, dir) in root.dev_overrides {
-        if required.requirements.remove(addr).is_some() {
+        if constraints.remove(addr).is_some() {
             tracing::warn!(
                 "`{addr}` is not installed: `dev_overrides` in the CLI configuration points to `{}`",
                 dir.user_display()
@@ -408,13 +429,4 @@ fn read_installed_requirements(root: &RootModule) -> Result<RootRequirements, Di
     }
 
     Ok(required)
-}
-
-/// Removes the locks that this run replaces or that nothing requires. A lock stays if its provider
-/// is under development, or if an unread module may require it.
-fn remove_unused_locks(state: &RootState<'_>, overridden: &BTreeSet<ProviderAddr>) {
-    let RootRequirements { requirements, is_complete, .. } = &state.resolved.required;
-    state.retain_locks(|addr| {
-        overridden.contains(addr) || !(*is_complete || requirements.contains_key(addr))
-    });
 }

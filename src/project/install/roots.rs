@@ -81,8 +81,8 @@ pub async fn install_roots(
     let dirs: Vec<_> = request.roots.iter().map(|root| root.module.data_dir.clone()).collect();
     run_blocking(move || remove_stale_temps(&dirs)).await;
 
-    let mut installs = prepare_roots(fetcher, request).await;
-    select_versions(&mut installs, request).await;
+    let installs = prepare_roots(fetcher, request).await;
+    let installs = select_versions(installs, request).await;
 
     let readable: Vec<_> = installs.iter().filter_map(|install| install.as_ref().ok()).collect();
     let resolution = needed_packages(&readable, request);
@@ -197,21 +197,25 @@ fn installer_for<'i, 'a: 'i>(
     &installers[index]
 }
 
-async fn select_versions(
-    installs: &mut [Result<RootInstall<'_>, Diagnostic>],
+async fn select_versions<'a>(
+    installs: Vec<Result<RootInstall<'a>, Diagnostic>>,
     request: &InstallRequest<'_>,
-) {
+) -> Vec<Result<RootInstall<'a>, Diagnostic>> {
     let pins = match request.lock_mode {
         LockMode::Upgrade => Pins::none(),
         LockMode::Keep | LockMode::Locked => Pins::default(),
     };
 
-    let selections = installs.iter_mut().flatten().map(|install| ProviderSelection {
+    let readable = installs.iter().flatten().map(|install| ProviderSelection {
         root: install.state.root,
         pins: &pins,
-        resolved: &mut install.state.resolved,
+        resolved: &install.state.resolved,
+        constraints: install.constraints.clone(),
     });
-    select_providers(selections.collect(), request.jobs).await;
+    let mut selections = select_providers(readable.collect(), request.jobs).await.into_iter();
+
+    let mut next = || selections.next().expect("each readable root module has one");
+    installs.into_iter().map(|install| Ok(install?.with_selection(next()))).collect()
 }
 
 /// The selected packages, each with the root modules that need it.

@@ -10,8 +10,9 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::provider::LockMode;
 
-use crate::install::request::{InstallRequest, UnusedLocks};
+use crate::install::request::InstallRequest;
 use crate::install::roots::{ensure_separate_data_dirs, install_roots};
+use crate::resolve::UnusedEntries;
 use crate::roots::{DependencyScope, RootContext, RootModules, RootsSummary, SearchMode};
 
 /// What to install in each root module.
@@ -33,7 +34,7 @@ impl InstallOptions {
             roots,
             platform: self.platform.clone(),
             lock_mode: self.lock_mode,
-            unused_locks: UnusedLocks::Remove,
+            unused_entries: UnusedEntries::RemoveIfSafe,
             link_mode: context.cache.link_mode,
             jobs: context.settings.jobs,
             scope: self.scope,

@@ -23,10 +23,10 @@ pub(super) struct NeededLockFiles<'r> {
 impl<'r> NeededLockFiles<'r> {
     pub(super) fn new(root: &'r RootContext<'r>, resolved: &ResolvedRoot) -> Self {
         let mut names = Vec::new();
-        if !resolved.required.requirements.is_empty() {
+        if !resolved.constraints().is_empty() {
             names.push(LOCK_FILE_NAME);
         }
-        if resolved.calls.values().any(|called| called.call.needs_lock_entry()) {
+        if resolved.calls().values().any(|called| called.call.needs_lock_entry()) {
             names.push(MODULE_LOCK_NAME);
         }
 

@@ -10,6 +10,7 @@
 mod command;
 mod hasher;
 mod ignored;
+mod keep;
 mod modules;
 mod plan;
 mod platforms;
@@ -19,6 +20,7 @@ mod run;
 
 pub use command::{LockDifference, LockReport, LockRules, LockSelection, lock};
 pub(crate) use hasher::{HashedPackage, PackageHasher};
+pub(crate) use keep::Keep;
 pub(crate) use plan::LockPlan;
 pub(crate) use platforms::{LockedPlatforms, likely_platforms};
 pub(crate) use providers::hash_providers;

@@ -3,44 +3,34 @@
 //! If a package is not available, the module lock does not change. The entries of calls that were
 //! not read stay.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use provender_configuration::lockfile::{MODULE_LOCK_NAME, ModuleLock};
+use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{Diagnostic, hint};
 use provender_foundation::fs::run_blocking;
 use provender_packages::module::module_lock_differs;
 use provender_packages::report::{Action, ModuleOutcome, Reporter, Summary, WriteMode};
 
-use crate::resolve::{CallPackage, LockDiff, ModuleChange, ResolvedRoot};
+use crate::resolve::{LockDiff, ModuleChange, ResolvedRoot};
 use crate::roots::{RootState, WriteOutcome, write_if_changed};
-
-/// The outcomes of the calls whose packages are not available.
-pub(super) fn failed_modules(resolved: &ResolvedRoot) -> Vec<ModuleOutcome> {
-    let mut outcomes = Vec::new();
-    for called in resolved.calls.values() {
-        if let CallPackage::Failed { error, .. } = &called.package {
-            let outcome = ModuleOutcome::for_call(&called.call, None, Action::Failed);
-            outcomes.push(outcome.failed(error.clone()));
-        }
-    }
-    outcomes
-}
 
 /// Applies the changes of `diff` to the module lock. Returns the results for the calls that have
 /// not failed.
 pub(super) async fn apply_module_changes(
     state: &RootState<'_>,
     diff: &LockDiff,
+    failed_calls: &BTreeSet<CallKey>,
     write_mode: WriteMode,
 ) -> Summary {
     let resolved = &state.resolved;
-    let old = resolved.locks.modules.as_ref();
+    let old = resolved.locks().modules.as_ref();
     let new = diff.apply_to_modules(old);
 
     note_unknown_sources(resolved, &new, state.options.reporter);
 
     let mut summary = Summary::default();
-    if resolved.package_errors().next().is_none() && (old.is_some() || !new.calls.is_empty()) {
+    if failed_calls.is_empty() && (old.is_some() || !new.calls.is_empty()) {
         match write_module_lock(state, diff, &new, write_mode).await {
             Ok(WriteOutcome::Written) => summary.written_lock_files.push(MODULE_LOCK_NAME),
             Ok(WriteOutcome::Unchanged | WriteOutcome::WouldChange) => {}
@@ -50,8 +40,7 @@ pub(super) async fn apply_module_changes(
 
     let mut outcomes = BTreeMap::new();
     for (key, entry) in &new.calls {
-        let package = resolved.calls.get(key).map(|called| &called.package);
-        if !matches!(package, Some(CallPackage::Failed { .. })) {
+        if !failed_calls.contains(key) {
             outcomes.insert(key, ModuleOutcome::for_entry(key, entry, Action::Kept));
         }
     }
@@ -71,8 +60,8 @@ pub(super) async fn apply_module_changes(
 
 /// Names the calls that stay in `lock` because their sources cannot be computed.
 fn note_unknown_sources(resolved: &ResolvedRoot, lock: &ModuleLock, reporter: &dyn Reporter) {
-    for key in resolved.required.unread.calls.iter().map(String::as_str) {
-        if lock.calls.contains_key(key) && !resolved.calls.contains_key(key) {
+    for key in resolved.required().unread.calls.iter().map(String::as_str) {
+        if lock.calls.contains_key(key) && !resolved.calls().contains_key(key) {
             let text =
                 format!("the locks of module `{key}` and of the modules that it calls are kept");
             let for_all = "the locks of modules whose source cannot be computed are kept";

@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use provender_configuration::lockfile::{LOCK_FILE_NAME, Locks};
-use provender_foundation::address::{Platform, ProviderAddr};
+use provender_foundation::address::{CallKey, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{ExitCode, hint};
 use provender_foundation::fs::run_blocking;
-use provender_packages::report::{Reporter, Summary, WriteMode};
+use provender_packages::report::{Action, ModuleOutcome, Reporter, Summary, WriteMode};
 
-use crate::lock::modules::{apply_module_changes, failed_modules};
-use crate::resolve::{LockDiff, ResolvedRoot, UnusedEntries};
+use crate::lock::keep::Keep;
+use crate::lock::modules::apply_module_changes;
+use crate::resolve::{LockDiff, ProviderConstraints, ResolvedRoot, UnusedEntries};
 use crate::roots::{
     DependencyScope, LOCK_VERB, RootContext, RootOptions, RootState, WriteOutcome, write_if_changed,
 };
@@ -18,6 +19,10 @@ use crate::roots::{
 pub(crate) struct LockPlan<'r> {
     pub(crate) state: RootState<'r>,
     diff: LockDiff,
+    /// The calls whose packages have failed. Unless this is empty, the module lock does not change.
+    failed_calls: BTreeSet<CallKey>,
+    /// Whether the module lock is written or compared.
+    locks_modules: bool,
     /// Whether the dependency lock file is written or compared.
     locks_providers: bool,
 }
@@ -25,51 +30,65 @@ pub(crate) struct LockPlan<'r> {
 impl<'r> LockPlan<'r> {
     pub(crate) fn new(
         root: &'r RootContext<'r>,
-        mut resolved: ResolvedRoot,
+        resolved: ResolvedRoot,
         unused: UnusedEntries,
+        keep: &Keep,
         reporter: &'r dyn Reporter,
     ) -> Self {
         let diff = LockDiff::new(&resolved, unused);
-        let locks_providers = resolved.scope != DependencyScope::Modules;
+        let scope = resolved.scope();
 
-        let removed: BTreeSet<_> = diff.removed_providers().collect();
-        resolved.providers.retain(|addr, _| !removed.contains(addr));
+        let mut modules = Summary::default();
+        let mut failed_calls = BTreeSet::new();
+        for (call, error) in keep.failed_calls(&resolved) {
+            let outcome = ModuleOutcome::for_call(call, None, Action::Failed);
+            modules.modules.push(outcome.failed(error.clone()));
+            failed_calls.insert(call.key.clone());
+        }
+        modules.failures.extend_from_slice(keep.source_errors(&resolved));
 
-        // A state has no constraints, so a provider that only the state needs keeps its locked ones.
-        let required = &mut resolved.required;
-        for (addr, constraints) in &mut required.requirements {
-            if required.state_only.contains(addr)
-                && let Some(lock) = resolved.locks.usable.providers.get(addr)
-                && matches!(resolved.providers.get(addr), Some(Ok(new)) if *new == lock.version)
-            {
-                constraints.clone_from(&lock.constraints);
-            }
+        let removed: BTreeSet<_> = diff.removed_providers().cloned().collect();
+        let mut skipped = removed.clone();
+        if !failed_calls.is_empty() {
+            // The missing module may exclude the version that would be locked now, and the next run
+            // would then fail.
+            skipped.extend(unlocked_providers(&resolved).cloned());
         }
 
-        let modules = Summary { modules: failed_modules(&resolved), ..Summary::default() };
+        let constraints = kept_constraints(&resolved, keep);
         let options = RootOptions { verb: LOCK_VERB, reporter };
-        let state = RootState::new(root, options, resolved, modules);
+        let mut state = RootState::new(root, options, resolved, modules);
+        state.skipped = skipped;
+        state.constraints = constraints;
 
         // An entry that OpenTofu has adopted for a provider that it does not need is not written.
-        let resolved = &state.resolved;
         state.retain_locks(|addr| {
-            let is_kept = resolved.locks.on_disk.providers.contains_key(addr);
-            (is_kept && !removed.contains(addr)) || resolved.providers.contains_key(addr)
+            let is_on_disk = state.resolved.locks().on_disk.providers.contains_key(addr);
+            (is_on_disk && !removed.contains(addr)) || state.providers().any(|(new, _)| new == addr)
         });
 
-        Self { state, diff, locks_providers }
+        Self {
+            state,
+            diff,
+            failed_calls,
+            locks_modules: scope != DependencyScope::Providers,
+            locks_providers: scope != DependencyScope::Modules,
+        }
     }
 
-    /// Leaves the dependency lock file alone.
-    pub(super) fn without_providers(self) -> Self {
-        Self { locks_providers: false, ..self }
+    /// Leaves the module lock alone, and the dependency lock file too if no provider is selected.
+    pub(super) fn only_selected_providers(self) -> Self {
+        let locks_providers = !self.state.resolved.constraints().is_empty();
+        Self { locks_modules: false, locks_providers, ..self }
     }
 
     /// Writes the lock files, or in a dry run records each that would change. A lock
     /// file stays as it is if one of its packages has failed.
     pub(crate) async fn apply(&self, write_mode: WriteMode) {
-        if self.state.resolved.scope != DependencyScope::Providers {
-            self.state.add_modules(apply_module_changes(&self.state, &self.diff, write_mode).await);
+        if self.locks_modules {
+            let applied =
+                apply_module_changes(&self.state, &self.diff, &self.failed_calls, write_mode);
+            self.state.add_modules(applied.await);
         }
 
         if self.locks_providers {
@@ -89,7 +108,7 @@ impl<'r> LockPlan<'r> {
         };
 
         // `init` writes no file if nothing is required. After a failure, an empty one would be wrong.
-        let required = &state.resolved.required;
+        let required = state.resolved.required();
         let needs_nothing = required.unread.is_empty() && required.requirements.is_empty();
         let may_be_absent = write_mode == WriteMode::DryRun || !needs_nothing;
         if new.providers.is_empty() && may_be_absent && !required.lock_path.exists() {
@@ -135,11 +154,11 @@ impl<'r> LockPlan<'r> {
         let resolved = &self.state.resolved;
 
         let mut changes = Vec::new();
-        if !resolved.required.lock_path.exists() {
+        if !resolved.required().lock_path.exists() {
             changes.push("it does not exist".to_owned());
         }
         changes.extend(self.diff.describe_providers());
-        changes.extend(describe_constraints(&resolved.locks.on_disk, new));
+        changes.extend(describe_constraints(&resolved.locks().on_disk, new));
         changes.extend(describe_missing_hashes(&self.state));
 
         if changes.is_empty() {
@@ -147,6 +166,34 @@ impl<'r> LockPlan<'r> {
         }
         changes
     }
+}
+
+/// The providers that get their first entry.
+fn unlocked_providers(resolved: &ResolvedRoot) -> impl Iterator<Item = &ProviderAddr> {
+    let selected = resolved.providers().filter(|(_, version)| version.is_ok());
+    selected.map(|(addr, _)| addr).filter(|addr| resolved.locks().provider_version(addr).is_none())
+}
+
+/// The constraints of new entries that do not come from the configuration alone.
+fn kept_constraints(resolved: &ResolvedRoot, keep: &Keep) -> ProviderConstraints {
+    let required = resolved.required();
+
+    let mut kept = ProviderConstraints::new();
+    for (addr, selected) in resolved.constraints() {
+        // A state has no constraints, so a provider that only the state needs keeps its locked ones.
+        if required.state_only.contains(addr)
+            && let Some(lock) = resolved.locks().usable.providers.get(addr)
+            && resolved.provider_version(addr) == Some(&lock.version)
+        {
+            kept.insert(addr.clone(), lock.constraints.clone());
+        } else if !required.unread.is_empty()
+            && let Some(unread) = keep.constraints.get(addr)
+        {
+            kept.entry(addr.clone()).or_insert_with(|| selected.clone()).add(unread);
+        }
+    }
+
+    kept
 }
 
 /// The entries that keep their version but get other constraints.
@@ -182,7 +229,7 @@ fn describe_missing_hashes(state: &RootState<'_>) -> Vec<String> {
 
     let mut changes = Vec::new();
     for (platform, providers) in missing {
-        if providers.len() == state.resolved.providers.len() {
+        if providers.len() == state.providers().count() {
             changes.push(format!("hashes for `{platform}` are missing"));
         } else {
             let describe = |addr| format!("`{addr}` is missing hashes for `{platform}`");

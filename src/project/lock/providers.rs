@@ -91,7 +91,7 @@ async fn kept_platforms(
     version: &Version,
     locked_platforms: &LockedPlatforms<'_>,
 ) -> BTreeSet<Platform> {
-    match state.resolved.locks.usable.providers.get(addr) {
+    match state.resolved.locks().usable.providers.get(addr) {
         Some(old) if old.version != *version => locked_platforms.find(state.root, addr, old).await,
         Some(_) | None => BTreeSet::new(),
     }

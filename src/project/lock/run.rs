@@ -9,12 +9,14 @@ use provender_packages::provider::ProviderFetcher;
 use provender_packages::report::Reporter;
 
 use crate::lock::ignored::{NeededLockFiles, warn_about_ignored_lock_files};
+use crate::lock::keep::Keep;
 use crate::lock::plan::LockPlan;
 use crate::lock::platforms::LockedPlatforms;
 use crate::lock::providers::hash_providers;
 use crate::lock::request::LockRequest;
 use crate::resolve::{
-    ModuleFiles, ModuleSelector, ResolveOptions, ResolvedRoot, Resolver, UnusedEntries,
+    ModuleFiles, ModuleSelector, ProviderConstraints, ResolveOptions, ResolvedRoot, Resolver,
+    UnusedEntries,
 };
 use crate::roots::{
     DependencyScope, LOCK_VERB, RootContext, RootsSummary, unlocked_unit_error,
@@ -79,28 +81,28 @@ async fn resolve(
 
     let mut results = resolver.resolve_modules(&pinned).await;
     reject_unknown_names(&mut results, request);
-    for resolved in results.iter_mut().flatten() {
-        narrow(resolved, request);
-    }
 
-    resolver.resolve_providers(&pinned, &mut results).await;
-    results
+    let constraints = |_, resolved: &ResolvedRoot| providers_to_lock(resolved, request);
+    resolver.resolve_providers(&pinned, results, &constraints).await
 }
 
-/// Drops the dependencies that `request` leaves alone.
-fn narrow(resolved: &mut ResolvedRoot, request: &LockRequest<'_>) {
+/// Whether `request` locks everything in a root module, and not only the providers that it names.
+fn locks_everything(resolved: &ResolvedRoot, request: &LockRequest<'_>) -> bool {
     // A new version of a module can change what its root module requires of any provider.
-    let is_whole =
-        !request.has_names() || request.only_modules.iter().any(|name| calls(resolved, name));
-    let required = &mut resolved.required;
+    !request.has_names() || request.only_modules.iter().any(|name| calls(resolved, name))
+}
 
-    if !is_whole {
-        resolved.scope = DependencyScope::Providers;
-        required.requirements.retain(|addr, _| request.only_providers.contains(addr));
+fn providers_to_lock(resolved: &ResolvedRoot, request: &LockRequest<'_>) -> ProviderConstraints {
+    let mut constraints = resolved.constraints().clone();
+
+    if !locks_everything(resolved, request) {
+        constraints.retain(|addr, _| request.only_providers.contains(addr));
     } else if request.unused_entries == UnusedEntries::Ignore {
         // The tools' `providers lock` does not read the state.
-        required.requirements.retain(|addr, _| !required.state_only.contains(addr));
+        constraints.retain(|addr, _| !resolved.required().state_only.contains(addr));
     }
+
+    constraints
 }
 
 fn plan<'r>(
@@ -109,14 +111,14 @@ fn plan<'r>(
     request: &LockRequest<'_>,
     reporter: &'r dyn Reporter,
 ) -> LockPlan<'r> {
-    if request.has_names() && resolved.scope == DependencyScope::Providers {
-        let has_named = !resolved.required.requirements.is_empty();
-        let plan = LockPlan::new(root, resolved, UnusedEntries::Ignore, reporter);
-        return if has_named { plan } else { plan.without_providers() };
+    let keep = Keep::default();
+    if !locks_everything(&resolved, request) {
+        let plan = LockPlan::new(root, resolved, UnusedEntries::Ignore, &keep, reporter);
+        return plan.only_selected_providers();
     }
 
     let error = check_unit_is_locked(root, &resolved);
-    let plan = LockPlan::new(root, resolved, request.unused_entries, reporter);
+    let plan = LockPlan::new(root, resolved, request.unused_entries, &keep, reporter);
     if let Some(error) = error {
         plan.state.fail(error);
     }
@@ -126,20 +128,20 @@ fn plan<'r>(
 /// The error for a unit with unread parts whose providers are not all locked. Such a part may
 /// reject the version that would be selected, and `init` would then fail.
 fn check_unit_is_locked(root: &RootContext<'_>, resolved: &ResolvedRoot) -> Option<Diagnostic> {
-    let required = &resolved.required;
+    let required = resolved.required();
     if !root.module.is_unit()
         || required.unread.is_empty()
-        || resolved.scope == DependencyScope::Modules
+        || resolved.scope() == DependencyScope::Modules
         || resolved.errors().next().is_some()
     {
         return None;
     }
 
-    let addrs = required.requirements.keys();
-    let unlocked = addrs.filter(|addr| resolved.locks.provider_version(addr).is_none());
-    let unlocked: Vec<_> = unlocked.map(|addr| addr.for_display(resolved.tool)).collect();
+    let addrs = resolved.constraints().keys();
+    let unlocked = addrs.filter(|addr| resolved.locks().provider_version(addr).is_none());
+    let unlocked: Vec<_> = unlocked.map(|addr| addr.for_display(resolved.tool())).collect();
 
-    let has_locks = required.lock_path.exists() || !required.requirements.is_empty();
+    let has_locks = required.lock_path.exists() || !resolved.constraints().is_empty();
     if has_locks && unlocked.is_empty() {
         return None;
     }
@@ -148,7 +150,7 @@ fn check_unit_is_locked(root: &RootContext<'_>, resolved: &ResolvedRoot) -> Opti
 }
 
 fn calls(resolved: &ResolvedRoot, name: &ModuleSelector) -> bool {
-    resolved.calls.iter().any(|(key, called)| name.matches(key, &called.call.source.redacted()))
+    resolved.calls().iter().any(|(key, called)| name.matches(key, &called.call.source.redacted()))
 }
 
 /// Fails the first root module if none has a provider or module that the user named, since the
@@ -158,13 +160,13 @@ fn reject_unknown_names(
     request: &LockRequest<'_>,
 ) {
     let readable = || results.iter().flatten();
-    if readable().any(|root| root.package_errors().next().is_some()) {
+    if readable().any(|root| root.failed_calls().next().is_some()) {
         // The module that has failed may require the named dependency.
         return;
     }
 
     let provider = (request.only_providers.iter())
-        .find(|addr| !readable().any(|root| root.required.requirements.contains_key(addr)));
+        .find(|addr| !readable().any(|root| root.constraints().contains_key(addr)));
     let module = request.only_modules.iter().find(|name| !readable().any(|root| calls(root, name)));
 
     if let Some(name) = provider.map(ToString::to_string).or(module.map(ToString::to_string))

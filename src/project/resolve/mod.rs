@@ -24,11 +24,14 @@ mod resolver;
 mod root_files;
 mod unused;
 
-pub(crate) use diff::{LockDiff, ModuleChange, ProviderChange, UnusedEntries};
+pub use diff::UnusedEntries;
+pub(crate) use diff::{LockDiff, ModuleChange, ProviderChange};
 pub(crate) use module_selector::ModuleSelector;
 pub(crate) use options::{ModuleFiles, ResolveOptions};
 pub(crate) use pins::{Pins, Unpinned};
 pub(crate) use providers::{ProviderSelection, select_providers};
-pub(crate) use resolved::{CallPackage, ResolvedCall, ResolvedRoot, RootLocks};
+pub(crate) use resolved::{
+    CallPackage, ProviderConstraints, ResolvedCall, ResolvedRoot, RootLocks, Selection,
+};
 pub(crate) use resolver::Resolver;
 pub(crate) use root_files::{RootFiles, RootFilesReader};

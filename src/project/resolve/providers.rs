@@ -18,26 +18,30 @@ use provender_packages::report::provider_span;
 
 use crate::resolve::conflict::explain_conflict;
 use crate::resolve::pins::Pins;
-use crate::resolve::resolved::ResolvedRoot;
+use crate::resolve::resolved::{ProviderConstraints, ResolvedRoot, Selection};
 use crate::roots::{RootContext, SourceId};
 
 /// A root module whose modules have been read, and whose providers are to be selected.
 pub(crate) struct ProviderSelection<'r> {
     pub(crate) root: &'r RootContext<'r>,
     pub(crate) pins: &'r Pins,
-    pub(crate) resolved: &'r mut ResolvedRoot,
+    pub(crate) resolved: &'r ResolvedRoot,
+    /// The providers to select; usually those that `resolved` requires.
+    pub(crate) constraints: ProviderConstraints,
 }
 
-/// Fills in `ResolvedRoot::providers` of each root module, with up to `jobs` requests at once.
+/// Returns the selection of each root module, with up to `jobs` requests at once.
 ///
 /// A provider gets its pinned version, or else its locked one, which needs no request, or else the
 /// newest that the constraints and the release policy allow.
-pub(crate) async fn select_providers(mut roots: Vec<ProviderSelection<'_>>, jobs: usize) {
-    for ProviderSelection { pins, resolved, .. } in &mut roots {
+pub(crate) async fn select_providers(
+    mut roots: Vec<ProviderSelection<'_>>,
+    jobs: usize,
+) -> Vec<Selection> {
+    for ProviderSelection { pins, resolved, constraints, .. } in &mut roots {
         // A provider that only the state needs may be pinned to its locked prerelease. Lift that pin.
-        let required = &mut resolved.required;
-        for (addr, constraints) in &mut required.requirements {
-            if required.state_only.contains(addr) && pins.unpins_provider(addr) {
+        for (addr, constraints) in constraints {
+            if resolved.required.state_only.contains(addr) && pins.unpins_provider(addr) {
                 *constraints = VersionConstraints::default();
             }
         }
@@ -48,9 +52,14 @@ pub(crate) async fn select_providers(mut roots: Vec<ProviderSelection<'_>>, jobs
         .map(|((index, addr), version)| (index, addr.clone(), version))
         .collect();
 
+    let mut selections: Vec<_> = (roots.into_iter())
+        .map(|root| Selection { constraints: root.constraints, ..Selection::default() })
+        .collect();
     for (index, addr, version) in selected {
-        roots[index].resolved.providers.insert(addr, version);
+        selections[index].versions.insert(addr, version);
     }
+
+    selections
 }
 
 impl ProviderSelection<'_> {
@@ -59,7 +68,7 @@ impl ProviderSelection<'_> {
         let rules = &self.root.source.policy().rules;
 
         let mut queries = Vec::new();
-        for (addr, constraints) in &required.requirements {
+        for (addr, constraints) in &self.constraints {
             let previous = self.resolved.locks.provider_version(addr);
 
             // A missing module may have constraints of its own, so locked versions stay then.

@@ -2,30 +2,39 @@
 
 use std::collections::BTreeMap;
 
-use provender_configuration::UnresolvedCall;
 use provender_configuration::lockfile::{LockedModule, Locks, ModuleLock};
+use provender_configuration::{DependencyGraph, RootModule, UnresolvedCall};
 use provender_foundation::address::{CallKey, ProviderAddr, Tool};
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::version::{ModuleVersion, Version};
+use provender_foundation::version::{ModuleVersion, Version, VersionConstraints};
 
 use crate::resolve::unused::OtherUsers;
-use crate::roots::{DependencyScope, RootContext, RootRequirements};
+use crate::roots::{DependencyScope, RootRequirements};
 
 /// What a root module depends on, with the selected versions and the parts that could not be read.
+///
+/// It never changes. A command says beforehand what it wants, with `Pins` and a [`Selection`].
 #[derive(Debug)]
 pub(crate) struct ResolvedRoot {
-    pub(crate) tool: Tool,
-    /// The kinds of dependencies that were resolved.
-    pub(crate) scope: DependencyScope,
-    /// The lock files that the resolution started from.
-    pub(crate) locks: RootLocks,
-    /// The module graph, the constraints on providers, and the unread parts.
-    pub(crate) required: RootRequirements,
-    /// The calls of modules that are not local.
-    pub(crate) calls: BTreeMap<CallKey, ResolvedCall>,
-    /// The version of each required provider, or why it has none. Empty until they are selected.
-    pub(crate) providers: BTreeMap<ProviderAddr, Result<Version, Diagnostic>>,
+    pub(super) tool: Tool,
+    pub(super) scope: DependencyScope,
+    pub(super) locks: RootLocks,
+    pub(super) required: RootRequirements,
+    pub(super) calls: BTreeMap<CallKey, ResolvedCall>,
+    /// `None` if the command selects no providers.
+    pub(super) selection: Option<Selection>,
     pub(super) other_users: OtherUsers,
+}
+
+/// The constraints on each provider.
+pub(crate) type ProviderConstraints = BTreeMap<ProviderAddr, VersionConstraints>;
+
+/// The providers that a command installs or locks in a root module, from `select_providers`.
+#[derive(Debug, Default)]
+pub(crate) struct Selection {
+    pub(super) constraints: ProviderConstraints,
+    /// The version of each, or why it has none.
+    pub(super) versions: BTreeMap<ProviderAddr, Result<Version, Diagnostic>>,
 }
 
 /// Both lock files of a root module.
@@ -63,6 +72,15 @@ pub(crate) enum CallPackage {
     Failed { error: Diagnostic, mismatch: Option<String> },
 }
 
+impl CallPackage {
+    pub(crate) fn error(&self) -> Option<&Diagnostic> {
+        match self {
+            Self::Failed { error, .. } => Some(error),
+            Self::Hashed(_) | Self::Installed | Self::NotCached => None,
+        }
+    }
+}
+
 impl RootLocks {
     /// The locked version of a provider, even if the constraints no longer allow it.
     pub(crate) fn provider_version(&self, addr: &ProviderAddr) -> Option<&Version> {
@@ -76,55 +94,88 @@ impl RootLocks {
 }
 
 impl ResolvedRoot {
-    /// A root module whose modules have been read, and whose providers are not selected yet.
-    ///
-    /// Tells the sources of `root` which hosts only third parties name (promise 6), and which
-    /// releases are locked, since the minimum age does not apply to these. Blocks.
+    /// A root module whose modules have been read. Blocks.
     pub(crate) fn new(
-        root: &RootContext<'_>,
+        root: &RootModule,
         scope: DependencyScope,
         locks: RootLocks,
         mut required: RootRequirements,
+        calls: BTreeMap<CallKey, ResolvedCall>,
     ) -> Self {
-        root.module_resolver.register_third_party_hosts(&required.third_party_hosts);
-        if root.module.is_first_party {
-            for (addr, lock) in &locks.usable.providers {
-                root.source.policy().record_locked(addr, &lock.version, &lock.hashes);
-            }
-        }
-
         if scope == DependencyScope::Modules {
             required.requirements.clear();
-            required.is_complete = false;
         }
 
-        Self {
-            tool: root.module.tool,
-            scope,
-            other_users: OtherUsers::find(&root.module, &required, &locks.on_disk),
-            locks,
-            required,
-            calls: BTreeMap::new(),
-            providers: BTreeMap::new(),
+        let other_users = OtherUsers::find(root, &required, &locks.on_disk);
+        Self { tool: root.tool, scope, locks, required, calls, selection: None, other_users }
+    }
+
+    /// The same root module, with the versions of its providers.
+    pub(crate) fn with_selection(self, selection: Selection) -> Self {
+        Self { selection: Some(selection), ..self }
+    }
+
+    pub(crate) fn tool(&self) -> Tool {
+        self.tool
+    }
+
+    /// The kinds of dependencies that were resolved.
+    pub(crate) fn scope(&self) -> DependencyScope {
+        self.scope
+    }
+
+    /// The lock files that the resolution started from.
+    pub(crate) fn locks(&self) -> &RootLocks {
+        &self.locks
+    }
+
+    /// The module graph, the constraints on providers, and the unread parts.
+    pub(crate) fn required(&self) -> &RootRequirements {
+        &self.required
+    }
+
+    /// The calls of modules that are not local.
+    pub(crate) fn calls(&self) -> &BTreeMap<CallKey, ResolvedCall> {
+        &self.calls
+    }
+
+    pub(crate) fn into_graph(self) -> DependencyGraph {
+        self.required.graph
+    }
+
+    /// The providers that the command works on. Without a selection, all that are required.
+    pub(crate) fn constraints(&self) -> &ProviderConstraints {
+        match &self.selection {
+            Some(selection) => &selection.constraints,
+            None => &self.required.requirements,
         }
+    }
+
+    /// The version of each selected provider, or why it has none.
+    pub(crate) fn providers(
+        &self,
+    ) -> impl Iterator<Item = (&ProviderAddr, &Result<Version, Diagnostic>)> {
+        self.selection.iter().flat_map(|selection| &selection.versions)
     }
 
     /// The selected version of a provider.
     pub(crate) fn provider_version(&self, addr: &ProviderAddr) -> Option<&Version> {
-        self.providers.get(addr)?.as_ref().ok()
+        self.selection.as_ref()?.versions.get(addr)?.as_ref().ok()
     }
 
-    /// The errors of the calls whose packages are not available.
-    pub(crate) fn package_errors(&self) -> impl Iterator<Item = &Diagnostic> {
-        self.calls.values().filter_map(|call| match &call.package {
-            CallPackage::Failed { error, .. } => Some(error),
-            CallPackage::Hashed(_) | CallPackage::Installed | CallPackage::NotCached => None,
-        })
+    /// The calls whose packages have failed, with their errors.
+    pub(crate) fn failed_calls(&self) -> impl Iterator<Item = (&UnresolvedCall, &Diagnostic)> {
+        self.calls.values().filter_map(|called| Some((&called.call, called.package.error()?)))
+    }
+
+    /// The errors of the providers that have no version.
+    pub(crate) fn provider_errors(&self) -> impl Iterator<Item = &Diagnostic> {
+        self.providers().filter_map(|(_, version)| version.as_ref().err())
     }
 
     /// Everything that failed: sources that cannot be computed, packages, and providers.
     pub(crate) fn errors(&self) -> impl Iterator<Item = &Diagnostic> {
-        let providers = self.providers.values().filter_map(|version| version.as_ref().err());
-        self.required.failures.iter().chain(self.package_errors()).chain(providers)
+        let packages = self.failed_calls().map(|(_, error)| error);
+        self.required.failures.iter().chain(packages).chain(self.provider_errors())
     }
 }

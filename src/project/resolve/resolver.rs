@@ -10,7 +10,7 @@ use crate::resolve::modules::ModuleTree;
 use crate::resolve::options::ResolveOptions;
 use crate::resolve::pins::Pins;
 use crate::resolve::providers::{ProviderSelection, select_providers};
-use crate::resolve::resolved::ResolvedRoot;
+use crate::resolve::resolved::{ProviderConstraints, ResolvedRoot};
 use crate::resolve::root_files::{RootFiles, RootFilesReader};
 use crate::roots::{DependencyScope, RootContext, RootRequirements, installed_requirements};
 
@@ -49,9 +49,8 @@ impl<'r> Resolver<'r> {
         &self,
         roots: &[(&RootContext<'_>, &Pins)],
     ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
-        let mut results = self.resolve_modules(roots).await;
-        self.resolve_providers(roots, &mut results).await;
-        results
+        let results = self.resolve_modules(roots).await;
+        self.resolve_providers(roots, results, &|_, resolved| resolved.constraints().clone()).await
     }
 
     /// Like [`Self::resolve`], with everything at its locked version.
@@ -86,16 +85,25 @@ impl<'r> Resolver<'r> {
         results
     }
 
-    /// The second step of [`Self::resolve`]: selects the providers that `results` require.
+    /// The second step of [`Self::resolve`]: selects the providers that `constraints` returns for
+    /// the index of a root module and its result.
     pub(crate) async fn resolve_providers(
         &self,
         roots: &[(&RootContext<'_>, &Pins)],
-        results: &mut [Result<ResolvedRoot, Diagnostic>],
-    ) {
-        let readable = roots.iter().zip(results).filter_map(|((root, pins), result)| {
-            Some(ProviderSelection { root, pins, resolved: result.as_mut().ok()? })
-        });
-        select_providers(readable.collect(), self.options.jobs).await;
+        results: Vec<Result<ResolvedRoot, Diagnostic>>,
+        constraints: &dyn Fn(usize, &ResolvedRoot) -> ProviderConstraints,
+    ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
+        let mut readable = Vec::new();
+        for (index, ((root, pins), result)) in roots.iter().zip(&results).enumerate() {
+            if let Ok(resolved) = result {
+                let constraints = constraints(index, resolved);
+                readable.push(ProviderSelection { root, pins, resolved, constraints });
+            }
+        }
+
+        let mut selections = select_providers(readable, self.options.jobs).await.into_iter();
+        let mut next = || selections.next().expect("each readable root module has one");
+        results.into_iter().map(|result| Ok(result?.with_selection(next()))).collect()
     }
 
     async fn read_root(
@@ -130,10 +138,11 @@ impl<'r> Resolver<'r> {
             && let Err(error) = required.add_state(module, Warnings::Hide)
         {
             tracing::info!("{error}");
-            required.is_complete = false;
+            required.has_unread_state = true;
         }
 
-        Ok(ResolvedRoot { calls, ..ResolvedRoot::new(root, scope, locks, required) })
+        root.register(&required, &locks.usable);
+        Ok(ResolvedRoot::new(module, scope, locks, required, calls))
     }
 
     fn fetcher_for(&self, root: &RootContext<'_>) -> Option<&CachedModuleFetcher<'r>> {

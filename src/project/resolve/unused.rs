@@ -47,7 +47,7 @@ impl OtherUsers {
         if !required.unread.is_empty() {
             return Self::Unknown(KeepReason::UnreadConfiguration);
         }
-        if required.backend.is_some() || !required.is_complete {
+        if required.backend.is_some() || required.has_unread_state {
             return Self::Unknown(KeepReason::UnreadState);
         }
         if locks.providers.keys().all(|addr| required.requirements.contains_key(addr)) {

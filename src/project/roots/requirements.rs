@@ -50,8 +50,8 @@ pub struct RootRequirements {
     pub(crate) backend: Option<StateLocation>,
     /// The parts of the configuration that were not read.
     pub(crate) unread: Unread,
-    /// Whether every module and the state were read; otherwise there may be more requirements.
-    pub(crate) is_complete: bool,
+    /// Whether there is a state that was not read, and may need further providers.
+    pub(crate) has_unread_state: bool,
     /// Module calls whose source or version cannot be evaluated, unless the lock file is used instead.
     pub failures: Vec<Diagnostic>,
     /// The calls of modules that are not installed, if only installed modules were read.
@@ -83,7 +83,6 @@ impl RootRequirements {
             locations: walk.locations(),
             third_party_hosts: walk.third_party_hosts(),
             lock_path: root.dir.join(LOCK_FILE_NAME),
-            is_complete: unread.is_empty(),
             graph,
             backend,
             unread,
@@ -99,7 +98,7 @@ impl RootRequirements {
             required.add_failure(failure, root, warnings)?;
         }
 
-        if root.is_cache_only() && !required.is_complete {
+        if root.is_cache_only() && !required.unread.is_empty() {
             required.reject_unreadable_unit(root)?;
             require_locked_providers(&mut required, root)?;
         }
@@ -155,6 +154,11 @@ impl RootRequirements {
         }
 
         allow_locked_prereleases(self, root)
+    }
+
+    /// Whether every module and the state were read; otherwise there may be more requirements.
+    pub(crate) fn is_complete(&self) -> bool {
+        self.unread.is_empty() && !self.has_unread_state
     }
 
     /// Whether a part that was read requires the provider.
@@ -318,7 +322,7 @@ fn add_state_file(
     warnings: Warnings,
 ) -> Result<(), Diagnostic> {
     let Some(path) = path else {
-        required.is_complete = false;
+        required.has_unread_state = true;
         return Ok(());
     };
 

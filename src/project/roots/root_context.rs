@@ -4,12 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use provender_configuration::RootModule;
+use provender_configuration::lockfile::Locks;
 use provender_foundation::address::{Platform, ProviderAddr};
 use provender_packages::context::Clients;
 use provender_packages::module::ModuleResolver;
 use provender_packages::provider::{PackageSource, PluginCache, ProviderFetcher};
 use provender_protocols::http::Client;
 use provender_protocols::signature::ExpiredKeyPolicy;
+
+use crate::roots::requirements::RootRequirements;
 
 /// Identifies the sources of a root module within a run. Root modules with the same id have the same
 /// tool, sources and release policy, so they can share responses and packages.
@@ -56,6 +59,18 @@ impl<'s> RootContext<'s> {
             plugin_cache: clients.plugin_cache.as_ref(),
             http: &clients.http,
             expired_keys: clients.expired_keys,
+        }
+    }
+
+    /// Tells its sources which hosts only third parties name (promise 6), and which releases are
+    /// locked, since the minimum age does not apply to these.
+    pub(crate) fn register(&self, required: &RootRequirements, locks: &Locks) {
+        self.module_resolver.register_third_party_hosts(&required.third_party_hosts);
+
+        if self.module.is_first_party {
+            for (addr, lock) in &locks.providers {
+                self.source.policy().record_locked(addr, &lock.version, &lock.hashes);
+            }
         }
     }
 

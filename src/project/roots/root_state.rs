@@ -20,7 +20,7 @@ use provender_packages::report::{
     Action, ModuleOutcome, PackageOutcome, Reporter, Summary, WriteMode,
 };
 
-use crate::resolve::ResolvedRoot;
+use crate::resolve::{ProviderConstraints, ResolvedRoot, Selection};
 use crate::roots::lock_file::read_locks_with;
 use crate::roots::root_context::RootContext;
 
@@ -41,6 +41,10 @@ pub(crate) struct RootState<'r> {
     pub(crate) root: &'r RootContext<'r>,
     pub(crate) options: RootOptions<'r>,
     pub(crate) resolved: ResolvedRoot,
+    /// The selected providers that get no packages and no new entry.
+    pub(crate) skipped: BTreeSet<ProviderAddr>,
+    /// The constraints for new entries, where they differ from those of the selection.
+    pub(crate) constraints: ProviderConstraints,
     results: RefCell<RootResults>,
 }
 
@@ -58,34 +62,39 @@ struct RootResults {
 }
 
 impl<'r> RootState<'r> {
-    /// `modules` are the results for its modules so far. If the package of one has failed, only the
-    /// providers that are already locked remain required.
+    /// `modules` are the results for its modules so far.
     pub(crate) fn new(
         root: &'r RootContext<'r>,
         options: RootOptions<'r>,
-        mut resolved: ResolvedRoot,
-        mut modules: Summary,
+        resolved: ResolvedRoot,
+        modules: Summary,
     ) -> Self {
-        modules.failures.extend(resolved.required.failures.iter().cloned());
-
-        // The missing module may exclude the version that would be locked now, and the next run
-        // would then fail.
-        if modules.modules.iter().any(|module| module.error.is_some()) {
-            let locked = &resolved.locks.usable.providers;
-            resolved.required.requirements.retain(|addr, _| locked.contains_key(addr));
-            resolved
-                .providers
-                .retain(|addr, version| locked.contains_key(addr) || version.is_err());
-        }
-
         let results = RootResults {
             summary: label_with_root(modules, options.verb, root.name.as_deref()),
-            locks: resolved.locks.usable.clone(),
+            locks: resolved.locks().usable.clone(),
             pending: 0,
             has_failed: false,
             has_lost_platforms: false,
         };
-        Self { root, options, resolved, results: RefCell::new(results) }
+        Self {
+            root,
+            options,
+            resolved,
+            skipped: BTreeSet::new(),
+            constraints: ProviderConstraints::new(),
+            results: RefCell::new(results),
+        }
+    }
+
+    pub(crate) fn with_selection(self, selection: Selection) -> Self {
+        Self { resolved: self.resolved.with_selection(selection), ..self }
+    }
+
+    /// The selected providers that are not skipped.
+    pub(crate) fn providers(
+        &self,
+    ) -> impl Iterator<Item = (&ProviderAddr, &Result<Version, Diagnostic>)> {
+        self.resolved.providers().filter(|(addr, _)| !self.skipped.contains(addr))
     }
 
     /// Adds further results for its modules.
@@ -102,7 +111,7 @@ impl<'r> RootState<'r> {
     /// The providers that have a version. Records a failure for each of the others.
     pub(crate) fn selected_versions(&self) -> Vec<(&ProviderAddr, &Version)> {
         let mut selected = Vec::new();
-        for (addr, version) in &self.resolved.providers {
+        for (addr, version) in self.providers() {
             match version {
                 Ok(version) => selected.push((addr, version)),
                 Err(error) => self.fail(error.clone()),
@@ -113,7 +122,7 @@ impl<'r> RootState<'r> {
 
     /// The existing lock, if it has the same version.
     pub(crate) fn existing_lock(&self, id: &PackageId) -> Option<&Arc<ProviderLock>> {
-        let lock = self.resolved.locks.usable.providers.get(&id.addr);
+        let lock = self.resolved.locks().usable.providers.get(&id.addr);
         lock.filter(|lock| lock.version == id.version)
     }
 
@@ -123,11 +132,13 @@ impl<'r> RootState<'r> {
 
     /// The new lock of a package with these hashes.
     pub(crate) fn new_lock(&self, id: &PackageId, hashes: Vec<PackageHash>) -> Arc<ProviderLock> {
-        let required = &self.resolved.required;
+        let selected = || self.resolved.constraints().get(&id.addr);
         let constraints = match self.existing_lock(id) {
             _ if self.root.module.kind == RootKind::Stack => None,
-            Some(existing) if required.lacks_constraints() => Some(&existing.constraints),
-            Some(_) | None => required.requirements.get(&id.addr),
+            Some(existing) if self.resolved.required().lacks_constraints() => {
+                Some(&existing.constraints)
+            }
+            Some(_) | None => self.constraints.get(&id.addr).or_else(selected),
         };
 
         let constraints = constraints.cloned().unwrap_or_default();
@@ -168,7 +179,7 @@ impl<'r> RootState<'r> {
     /// Records the result for an expected package, with its new lock.
     pub(crate) fn record(&self, outcome: PackageOutcome, lock: Option<Arc<ProviderLock>>) {
         let previous =
-            self.resolved.locks.usable.providers.get(&outcome.id.addr).map(|lock| &lock.version);
+            self.resolved.locks().usable.providers.get(&outcome.id.addr).map(|lock| &lock.version);
         let previous = previous.filter(|version| **version != outcome.id.version).cloned();
         let outcome = PackageOutcome { previous, root: self.root.name.clone(), ..outcome };
         self.options.reporter.on_finish(&outcome);
@@ -245,8 +256,13 @@ impl<'r> RootState<'r> {
 
         let mut current = current.providers;
         for (addr, lock) in &mut current {
-            let old_hashes =
-                self.resolved.locks.on_disk.providers.get(addr).map_or(&[][..], |old| &old.hashes);
+            let old_hashes = self
+                .resolved
+                .locks()
+                .on_disk
+                .providers
+                .get(addr)
+                .map_or(&[][..], |old| &old.hashes);
             Arc::make_mut(lock).hashes.retain(|hash| !old_hashes.contains(hash));
         }
 
@@ -294,7 +310,7 @@ impl<'r> RootState<'r> {
             lock.hashes.iter().filter(|hash| hash.scheme() == HashScheme::H1).count()
         };
         let has_lost_any = new.providers.iter().any(|(addr, new)| {
-            let old = self.resolved.locks.usable.providers.get(addr);
+            let old = self.resolved.locks().usable.providers.get(addr);
             old.is_some_and(|old| platforms(old) > platforms(new))
         });
 

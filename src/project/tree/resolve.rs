@@ -71,10 +71,10 @@ async fn build_trees(
         };
         failures.extend(resolved.errors().cloned().map(in_root));
 
-        let graph = resolved.required.graph;
-        let versions: ProviderVersions = (resolved.providers.into_iter())
-            .filter_map(|(addr, version)| Some((addr, version.ok()?)))
+        let versions: ProviderVersions = (resolved.providers())
+            .filter_map(|(addr, version)| Some((addr.clone(), version.clone().ok()?)))
             .collect();
+        let graph = resolved.into_graph();
 
         let mut dependencies = match request.target {
             Some(address) => {

@@ -138,13 +138,19 @@ async fn prepare_locks<'r>(
     let mut has_failed = false;
     for (index, result) in planner.resolve_upgraded().await {
         let plan = &planner.roots[index];
+        let keep = plan.keep();
         let errors: Vec<_> = match result {
-            Ok(resolved) if resolved.errors().next().is_none() => {
+            Ok(resolved) if keep.errors(&resolved).is_empty() => {
                 let unused = UnusedEntries::RemoveIfSafe;
-                locks.insert(index, LockPlan::new(plan.root, resolved, unused, fetcher.reporter));
+                let lock = LockPlan::new(plan.root, resolved, unused, &keep, fetcher.reporter);
+                locks.insert(index, lock);
                 continue;
             }
-            Ok(resolved) => resolved.errors().map(|error| plan.in_root(error.clone())).collect(),
+            Ok(resolved) => keep
+                .errors(&resolved)
+                .into_iter()
+                .map(|error| plan.in_root(error.clone()))
+                .collect(),
             Err(error) => vec![plan.in_root(error)],
         };
 

@@ -53,7 +53,7 @@ pub(crate) async fn verify_published_modules(
 /// Adds an outcome for each call that was read, and for each entry that is no longer called.
 fn compare_calls(verified: &mut ModuleVerification, resolved: &ResolvedRoot) {
     let mut outcomes = BTreeMap::new();
-    for (key, called) in &resolved.calls {
+    for (key, called) in resolved.calls() {
         let mut outcome =
             ModuleOutcome::for_call(&called.call, called.version.as_ref(), Action::Failed);
         match &called.package {
@@ -88,11 +88,11 @@ fn compare_calls(verified: &mut ModuleVerification, resolved: &ResolvedRoot) {
 
 /// Fails for the calls that cannot be computed, since their lock entries alone are not trusted.
 fn reject_unread_parts(verified: &mut ModuleVerification, resolved: &ResolvedRoot) {
-    let unread = &resolved.required.unread;
+    let unread = &resolved.required().unread;
     verified.failures.extend(unread.unknown_sources.iter().cloned());
 
-    for key in resolved.locks.modules.iter().flat_map(|lock| lock.calls.keys()) {
-        if !resolved.calls.contains_key(key) && !unread.is_in_unread_call(key) {
+    for key in resolved.locks().modules.iter().flat_map(|lock| lock.calls.keys()) {
+        if !resolved.calls().contains_key(key) && !unread.is_in_unread_call(key) {
             verified.failures.extend(unverifiable_module_error(key, &unread.unit_parts));
         }
     }

@@ -15,7 +15,9 @@ use provender_packages::provider::{
     LockMode, PackageSizes, PackageSource, ProviderFetcher, SeenSigners, SignaturePolicy,
 };
 use provender_packages::report::{SilentReporter, Summary};
-use provender_project::{DependencyScope, InstallRequest, RootContext, UnusedLocks, install_roots};
+use provender_project::{
+    DependencyScope, InstallRequest, RootContext, UnusedEntries, install_roots,
+};
 use provender_protocols::http::{Client, ClientOptions, RetryPolicy};
 use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
 
@@ -138,7 +140,7 @@ pub(super) async fn install_root(
         roots: vec![root],
         platform: platform.parse().expect("a platform"),
         lock_mode: LockMode::Keep,
-        unused_locks: UnusedLocks::Remove,
+        unused_entries: UnusedEntries::RemoveIfSafe,
         link_mode: provender_packages::cache::LinkMode::Auto,
         jobs: 1,
         scope,

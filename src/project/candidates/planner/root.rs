@@ -16,7 +16,8 @@ use crate::candidates::files::Edits;
 use crate::candidates::other_roots::ProtectedFiles;
 use crate::candidates::release::Release;
 use crate::candidates::snapshot::{OwnDeclarations, Snapshot, unread_constraints};
-use crate::resolve::{CallPackage, ResolvedRoot};
+use crate::lock::Keep;
+use crate::resolve::ResolvedRoot;
 use crate::roots::RootContext;
 
 /// The calls that are pinned to a chosen release in a resolution, with the edits that this needs.
@@ -78,10 +79,10 @@ impl<'r> RootPlan<'r> {
 
     /// Keeps what later steps need from the lock file in the first resolution.
     pub(super) fn keep_locks(&mut self, resolved: &ResolvedRoot) {
-        self.provider_locks.clone_from(&resolved.locks.usable.providers);
+        self.provider_locks.clone_from(&resolved.locks().usable.providers);
 
-        if !resolved.required.unread.is_empty() {
-            for addr in resolved.required.requirements.keys() {
+        if !resolved.required().unread.is_empty() {
+            for addr in resolved.required().requirements.keys() {
                 let constraints = unread_constraints(resolved, addr).parse().unwrap_or_default();
                 self.unread_constraints.insert(addr.clone(), constraints);
             }
@@ -170,22 +171,11 @@ impl<'r> RootPlan<'r> {
     }
 
     /// Makes `lock` keep the old entries of the dependencies in [`Self::errors`], and write the rest.
-    pub(super) fn keep_unresolved_parts(&self, resolved: &mut ResolvedRoot) {
-        let chosen = self.provider_versions();
-        resolved.providers.retain(|addr, _| chosen.contains_key(addr));
-        resolved.required.failures.clear();
-
-        for (key, called) in &mut resolved.calls {
-            if self.latest.unread.contains_key(key.as_str()) {
-                called.package = CallPackage::NotCached;
-            }
-        }
-        for (addr, constraints) in &mut resolved.required.requirements {
-            if let Some(unread) = self.unread_constraints.get(addr)
-                && !resolved.required.unread.is_empty()
-            {
-                constraints.add(unread);
-            }
+    pub(crate) fn keep(&self) -> Keep {
+        Keep {
+            calls: self.latest.unread.keys().cloned().collect(),
+            has_reported_sources: true,
+            constraints: self.unread_constraints.clone(),
         }
     }
 

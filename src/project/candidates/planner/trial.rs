@@ -79,15 +79,17 @@ impl<'r> Planner<'r> {
             inputs.push((root, Pins { providers: plan.provider_versions(), ..pins }));
         }
 
-        let mut results = self.resolve_modules(&inputs).await;
+        let results = self.resolve_modules(&inputs).await;
         let pinned: Vec<_> = inputs.iter().map(|(root, pins)| (root, pins)).collect();
-        self.resolver.resolve_providers(&pinned, &mut results).await;
 
-        for (index, result) in indices.iter().zip(&mut results) {
-            if let Ok(resolved) = result {
-                self.roots[*index].keep_unresolved_parts(resolved);
-            }
-        }
+        // The other providers keep their entries.
+        let chosen = |index: usize, resolved: &ResolvedRoot| {
+            let (_, pins) = &inputs[index];
+            let mut constraints = resolved.constraints().clone();
+            constraints.retain(|addr, _| pins.providers.contains_key(addr));
+            constraints
+        };
+        let results = self.resolver.resolve_providers(&pinned, results, &chosen).await;
 
         indices.into_iter().zip(results).collect()
     }

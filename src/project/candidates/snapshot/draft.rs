@@ -55,7 +55,7 @@ pub(crate) struct DraftReader<'r> {
 impl DraftReader<'_> {
     /// The snapshot, and the dependencies that it still lacks. Blocks.
     pub(crate) fn read(&self, own: &mut OwnDeclarations) -> (Snapshot, Vec<Draft>) {
-        let required = &self.resolved.required;
+        let required = self.resolved.required();
         let mut snapshot = Snapshot {
             tool_constraints: tool_constraints(&required.graph),
             unread: required.unread.calls.iter().map(|key| (key.clone(), None)).collect(),
@@ -71,7 +71,7 @@ impl DraftReader<'_> {
         }
 
         for (key, _, written) in required.graph.calls() {
-            let Some(called) = self.resolved.calls.get(key) else { continue };
+            let Some(called) = self.resolved.calls().get(key) else { continue };
             let id = DependencyId::Call(key.clone());
 
             if let CallPackage::Failed { error, .. } = &called.package {
@@ -103,11 +103,12 @@ impl DraftReader<'_> {
     }
 
     fn provider(&self, addr: &ProviderAddr, own: &mut OwnDeclarations) -> Dependency {
-        let required = &self.resolved.required;
+        let required = self.resolved.required();
         let id = DependencyId::Provider(addr.clone());
         let mut dependency = Dependency::new(id, Package::Provider(addr.clone()), self.root.tool);
 
-        dependency.locked = self.resolved.locks.provider_version(addr).map(Release::from_provider);
+        dependency.locked =
+            self.resolved.locks().provider_version(addr).map(Release::from_provider);
         dependency.current.clone_from(&dependency.locked);
         if let Some(key) = required.unread.calls.first()
             && (dependency.locked.is_none() || !lacks_only_locked_packages(self.resolved))
@@ -145,7 +146,7 @@ impl DraftReader<'_> {
         if DependencyGraph::is_downloaded(location) {
             return read();
         }
-        let explanation = self.resolved.required.graph.explain(key, &text, location);
+        let explanation = self.resolved.required().graph.explain(key, &text, location);
         own.constraints.entry((addr.clone(), explanation)).or_insert_with(read).clone()
     }
 
@@ -154,7 +155,7 @@ impl DraftReader<'_> {
         let id = DependencyId::Call(call.key.clone());
         let package = Package::from_source(&call.source);
 
-        let locked = self.resolved.locks.module(&call.key).filter(|entry| {
+        let locked = self.resolved.locks().module(&call.key).filter(|entry| {
             let source = ModuleSource::parse(&entry.source, self.root.tool);
             entry.source == call.source.redacted()
                 || source.is_ok_and(|source| Package::from_source(&source) == package)
@@ -233,7 +234,7 @@ impl DraftReader<'_> {
         location: &Location,
         find: &dyn Fn(&str) -> Option<Range<usize>>,
     ) -> Constraint {
-        let explanation = self.resolved.required.graph.explain(key, text, location);
+        let explanation = self.resolved.required().graph.explain(key, text, location);
         let mut text = text.to_owned();
 
         let access = if DependencyGraph::is_downloaded(location) {
@@ -306,26 +307,26 @@ fn tool_constraints(graph: &DependencyGraph) -> Vec<Constraint> {
 /// Whether some modules are unread now, but were all read when the lock files were written. The
 /// locked provider constraints then include the constraints of these modules.
 fn lacks_only_locked_packages(resolved: &ResolvedRoot) -> bool {
-    let Some(lock) = &resolved.locks.modules else { return false };
+    let Some(lock) = &resolved.locks().modules else { return false };
     let is_locked = |key: &String| {
-        let called = resolved.calls.get(key.as_str());
+        let called = resolved.calls().get(key.as_str());
         called.is_some_and(|called| find_lock_entry(lock, &called.call).is_some())
     };
 
-    let unread = &resolved.required.unread.calls;
+    let unread = &resolved.required().unread.calls;
     !unread.is_empty() && unread.iter().all(is_locked)
 }
 
 /// The terms for `addr` that come from the lock file, and from no module that was read.
 pub(crate) fn unread_constraints(resolved: &ResolvedRoot, addr: &ProviderAddr) -> String {
-    let required = &resolved.required;
+    let required = resolved.required();
     if required.unread.is_empty() && !required.state_only.contains(addr) {
         return String::new();
     }
 
     let all = required.requirements[addr].terms().iter();
     let mut terms: BTreeSet<String> = all.map(ToString::to_string).collect();
-    if let Some(lock) = resolved.locks.usable.providers.get(addr)
+    if let Some(lock) = resolved.locks().usable.providers.get(addr)
         && lacks_only_locked_packages(resolved)
     {
         terms.extend(lock.constraints.terms().iter().map(ToString::to_string));

@@ -19,8 +19,9 @@ pub(crate) use changes::{ModuleChange, ProviderChange};
 
 /// What happens to the lock entry of a provider that the configuration does not require.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum UnusedEntries {
-    /// Keep the entry silently, as the tools' `providers lock` does (facts/providers 5.13).
+pub enum UnusedEntries {
+    /// Keep the entry silently, as the tools' `providers lock` does (facts/providers 5.13). Also if
+    /// the tool runs next and decides, since it may read another state.
     Ignore,
     /// Remove the entry if nothing else can need it. Otherwise keep it and print a note.
     RemoveIfSafe,
@@ -101,7 +102,7 @@ impl LockDiff {
     }
 
     fn compare_required_providers(&mut self, resolved: &ResolvedRoot) {
-        for (addr, constraints) in &resolved.required.requirements {
+        for (addr, constraints) in resolved.constraints() {
             let locked = resolved.locks.on_disk.providers.get(addr);
             let locked = locked.map(|lock| lock.version.clone());
 

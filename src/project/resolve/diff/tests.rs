@@ -7,7 +7,7 @@ use provender_configuration::{GraphCall, GraphModule, UnresolvedCall};
 use provender_foundation::address::{ModuleSource, ProviderAddr, Tool};
 
 use crate::resolve::diff::*;
-use crate::resolve::resolved::{ResolvedCall, RootLocks};
+use crate::resolve::resolved::{ResolvedCall, RootLocks, Selection};
 use crate::resolve::unused::OtherUsers;
 use crate::roots::{DependencyScope, RootRequirements};
 
@@ -26,7 +26,7 @@ fn empty_root() -> ResolvedRoot {
         locks: RootLocks::default(),
         required: RootRequirements::default(),
         calls: BTreeMap::new(),
-        providers: BTreeMap::new(),
+        selection: None,
         other_users: OtherUsers::Workspaces(BTreeMap::new()),
     }
 }
@@ -88,7 +88,10 @@ fn required_provider_is_compared_with_its_entry() {
     for (locked, constraints, selected, expected) in cases {
         let mut root = empty_root();
         root.required.requirements.insert(addr(NET), constraints.parse().unwrap());
-        root.providers.extend(selected.map(|version| (addr(NET), Ok(version.parse().unwrap()))));
+        root.selection = selected.map(|version| Selection {
+            constraints: root.required.requirements.clone(),
+            versions: [(addr(NET), Ok(version.parse().unwrap()))].into(),
+        });
         if let Some(version) = locked {
             lock_provider(&mut root, NET, version);
         }
