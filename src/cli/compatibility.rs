@@ -79,7 +79,8 @@ fn translate_lock(rest: &[OsString]) -> Vec<OsString> {
 
 /// The last argument is the target directory.
 fn translate_mirror(rest: &[OsString]) -> Vec<OsString> {
-    let command = ["mirror", "--root=.", "--providers-only"].map(OsString::from);
+    let command =
+        ["mirror", "--root=.", "--providers-only", "--lock-file=true"].map(OsString::from);
     let (target, options) = match rest.split_last() {
         Some((target, options)) if !arg_to_string(target).starts_with('-') => {
             (Some(target), options)
@@ -104,7 +105,7 @@ fn translate_option(arg: &OsString) -> Option<OsString> {
     let renamed = match (name, value) {
         ("fs-mirror" | "net-mirror", "") => "--mirror".to_owned(),
         ("fs-mirror" | "net-mirror", value) => format!("--mirror={value}"),
-        ("lock-file", "false") => "--latest=1".to_owned(),
+        ("lock-file", "false") => "--lock-file=false".to_owned(),
         ("no-color", _) => "--color=never".to_owned(),
         ("lock-file" | "enable-plugin-cache", _) => return None,
         ("platform" | "var" | "var-file" | "json" | "help", _) => format!("--{option}"),
@@ -175,9 +176,12 @@ mod tests {
             ),
             (
                 "p providers mirror -platform=linux_amd64 -lock-file=false dir",
-                "p mirror --root=. --providers-only --platform=linux_amd64 --latest=1 --to dir",
+                "p mirror --root=. --providers-only --lock-file=true --platform=linux_amd64 --lock-file=false --to dir",
             ),
-            ("p providers mirror -help", "p mirror --root=. --providers-only --help"),
+            (
+                "p providers mirror -help",
+                "p mirror --root=. --providers-only --lock-file=true --help",
+            ),
             ("p providers schema", "p providers schema"),
             ("p install providers lock -platform=x", "p install providers lock -platform=x"),
             ("p install -chdir=a", "p install -chdir=a"),

@@ -1,6 +1,7 @@
 //! `mirror [ADDRESS…]`: adds providers and modules to a mirror.
 
-use std::{mem, slice};
+use std::collections::BTreeSet;
+use std::slice;
 
 use provender_configuration::has_configuration;
 use provender_foundation::address::Tool;
@@ -9,16 +10,20 @@ use provender_foundation::settings::PROJECT_FILE_NAME;
 use provender_foundation::version::Prereleases;
 use provender_packages::context::{Clients, RunContext};
 use provender_packages::provider::{MissingPlatformPolicy, PlatformChoice, VersionLimit};
-use provender_packages::report::Summary;
+use provender_packages::report::{Reporter, Summary};
+use provender_project::{CachedSupplier, ModuleFiles, ModuleReading, Needs, find_needs};
 use provender_protocols::http::SpecifiedBy;
 
 use crate::destination::{PackageSelection, ProviderWriter, reads_registries};
-use crate::modules::{MirrorModulesRequest, mirror_modules};
+use crate::modules::{MirroredModules, ModuleOptions, ModuleRun, OfferedVersions};
 use crate::policy::PolicyRun;
-use crate::providers::{mirrored_platforms, requirements_from_root};
-use crate::targets::{Requirements, TargetGroup};
+use crate::providers::mirrored_platforms;
+use crate::roots::{LockFileRule, RootOptions, VERB};
+use crate::targets::{Requirements, TargetGroup, TargetGroups};
 use crate::update::Update;
-use crate::{Destination, Mirror, MirrorContext, Targets, UpdateMode, UpdateReport};
+use crate::{
+    CatalogId, Destination, EntryId, Mirror, MirrorContext, Targets, UpdateMode, UpdateReport,
+};
 
 const COPY_HINT: &str =
     "to copy a whole mirror, run `provender mirror copy --from SOURCE --to DEST`";
@@ -36,6 +41,7 @@ pub struct AddRequest<'a> {
     pub missing_platform: Option<MissingPlatformPolicy>,
     /// Whether to leave out the modules that root modules call.
     pub providers_only: bool,
+    pub lock_files: LockFileRule,
 }
 
 /// Adds the targets and all that they require. A package that fails does not stop the others, and
@@ -51,15 +57,18 @@ pub async fn add(
         }
         targets.roots = slice::from_ref(&context.dir);
     }
-    targets.note_omitted_modules(context);
+    targets.note_omitted_modules(context, "mirrors");
 
     let mode = request.destination.mode;
     let mirror = request.destination.open(context).await?;
     let default_selection = request.select_packages(context, &mirror).await?;
     let policy = PolicyRun::start(&mirror, context.policy(), mode.write_mode()).await?;
 
+    let TargetGroups { groups, unreadable } = targets.groups(context).await?;
     let mut update = Update::default();
-    for group in targets.groups(context).await? {
+    update.summary.failures.extend(unreadable);
+
+    for group in groups {
         // A nested project file may name other platforms.
         let selection = if group.context.named_platforms().is_some() {
             request.select_packages(&group.context, &mirror).await?
@@ -119,26 +128,16 @@ impl AddRequest<'_> {
     ) -> Result<(), Diagnostic> {
         let context = &group.context;
         let mut required = group.requirements(self.limit)?;
-        self.leave_out_modules(context, &mut required, &mut update.summary.failures)?;
+        reject_modules_from_mirror(context, &required)?;
 
         let writer = ProviderWriter::new(context, self.destination, mirror)?;
-        trust_named_hosts(&writer.clients, &required);
+        let reporter = context.reporter();
 
         // Modules come first, because they require further providers.
-        let request = MirrorModulesRequest {
-            modules: required.modules,
-            roots: required.roots,
-            limit: self.limit,
-            prereleases: self.prereleases,
-            overwrite: self.destination.overwrite,
-            mode: self.destination.mode.write_mode(),
-            jobs: context.settings.jobs,
-            tool: context.tool,
-            temp_dir: context.temp_dir(),
-        };
-        let reporter = context.reporter();
-        let modules = mirror_modules(&writer.clients.modules, mirror, &*reporter, &request).await;
-        required.providers.extend(modules.providers);
+        let modules = self.add_modules(group, &writer.clients, mirror, &*reporter, &mut required);
+        let (summary, entries) = Box::pin(modules).await;
+        update.summary.merge(summary);
+        update.module_entries.extend(entries);
 
         let mut providers = Box::pin(writer.add(&required.providers, selection, &*reporter)).await;
         if !self.all_platforms && context.named_platforms().is_none() {
@@ -146,9 +145,7 @@ impl AddRequest<'_> {
             providers.failures.extend(absent);
         }
 
-        update.summary.merge(Summary { modules: modules.outcomes, ..providers });
-        update.summary.failures.extend(modules.failures);
-        update.module_entries.extend(modules.entries);
+        update.summary.merge(providers);
 
         if self.destination.mode == UpdateMode::Apply
             && let Some(registry) = &writer.clients.modules.registry
@@ -160,33 +157,85 @@ impl AddRequest<'_> {
         Ok(())
     }
 
-    /// With `--from` or `--providers-only`, replaces root modules by the providers that they require.
-    /// Adds the errors that do not stop the rest to `failures`.
-    fn leave_out_modules(
+    /// Stores the modules of a group, and adds the providers that they and its root modules require
+    /// to `required`. Returns the results, and the entries of the modules.
+    async fn add_modules(
         &self,
-        context: &RunContext<'_>,
+        group: &TargetGroup<'_>,
+        clients: &Clients,
+        mirror: &Mirror,
+        reporter: &dyn Reporter,
         required: &mut Requirements,
-        failures: &mut Vec<Diagnostic>,
-    ) -> Result<(), Diagnostic> {
-        let reads_mirror = !reads_registries(context);
+    ) -> (Summary, BTreeSet<(CatalogId, EntryId)>) {
+        let context = &group.context;
+        let options = ModuleOptions {
+            limit: self.limit,
+            prereleases: self.prereleases,
+            overwrite: self.destination.overwrite,
+            mode: self.destination.mode.write_mode(),
+            ..ModuleOptions::new(context.tool, context.settings.jobs, context.temp_dir())
+        };
+        let offered = OfferedVersions::ListedOrPruned;
+        let mut run = ModuleRun::new(&clients.modules, mirror, offered, reporter, &options);
 
-        if reads_mirror && let Some(module) = required.modules.first() {
-            let addr = module.request.addr.for_display(context.tool);
-            return Err(ExitCode::Usage
-                .error(format!("`--from` can select only providers, and `{addr}` is a module"))
-                .hint(format!(
-                    "remove `--from` to get modules from their registries; {COPY_HINT}"
-                )));
+        trust_named_hosts(clients, required);
+        let stores_modules = reads_registries(context) && !self.providers_only;
+        let all_needs = if stores_modules {
+            run.add_roots(&group.roots, VERB).await
+        } else {
+            self.read_needs(group, clients).await
+        };
+
+        let mut summary = Summary::default();
+        let Self { limit, prereleases, lock_files, .. } = *self;
+        let root_options = RootOptions { limit, prereleases, lock_files, stores_modules };
+        for (root, needs) in group.roots.iter().zip(&all_needs) {
+            root_options.add_needs(root, needs, required, &mut summary);
         }
 
-        if reads_mirror || self.providers_only {
-            for root in mem::take(&mut required.roots) {
-                required.providers.extend(requirements_from_root(&root, self.limit, failures)?);
-            }
-        }
+        trust_named_hosts(clients, required);
+        run.add_addresses(&required.modules).await;
 
-        Ok(())
+        let MirroredModules { mut outcomes, failures, providers, entries } = run.finish().await;
+        required.providers.extend(providers);
+        outcomes.append(&mut summary.modules);
+        summary.modules = outcomes;
+        summary.failures.extend(failures);
+        (summary, entries)
     }
+
+    /// The needs of the root modules, for a run that does not store their modules.
+    async fn read_needs(&self, group: &TargetGroup<'_>, clients: &Clients) -> Vec<Needs> {
+        let context = &group.context;
+        let jobs = context.settings.jobs;
+        let cache = context.writable_cache();
+        let supplier =
+            &CachedSupplier::new(&clients.modules, cache.as_ref(), &context.temp_dir(), jobs);
+
+        let files = ModuleFiles::PackagesOrInstalled;
+        let reading = ModuleReading { supplier, files, verb: "read", jobs };
+        let needs = Box::pin(find_needs(&group.roots, reading)).await;
+
+        if !self.providers_only && needs.iter().any(|needs| !needs.modules.is_empty()) {
+            context.note(&format!("note: `--from` takes no modules; {COPY_HINT}"));
+        }
+        needs
+    }
+}
+
+fn reject_modules_from_mirror(
+    context: &RunContext<'_>,
+    required: &Requirements,
+) -> Result<(), Diagnostic> {
+    let Some(module) = required.modules.first() else { return Ok(()) };
+    if reads_registries(context) {
+        return Ok(());
+    }
+
+    let addr = module.request.addr.for_display(context.tool);
+    Err(ExitCode::Usage
+        .error(format!("`--from` can select only providers, and `{addr}` is a module"))
+        .hint(format!("remove `--from` to get modules from their registries; {COPY_HINT}")))
 }
 
 /// Modules may refer to the registries that the user has named, and to the public ones (promise 6).
@@ -197,7 +246,11 @@ fn trust_named_hosts(clients: &Clients, required: &Requirements) {
         .iter()
         .filter(|provider| provider.host_by == SpecifiedBy::User)
         .map(|provider| provider.addr.hostname());
-    let modules = required.modules.iter().map(|module| module.request.addr.hostname());
+    let modules = required
+        .modules
+        .iter()
+        .filter(|module| module.specified_by == SpecifiedBy::User)
+        .map(|module| module.request.addr.hostname());
 
     clients.modules.trust_hosts(providers.chain(modules).chain(public.iter().flatten()));
 }

@@ -37,6 +37,10 @@ impl<'e> MirrorContext<'e> {
 
         Ok(Self { run, mirrors })
     }
+
+    pub(crate) fn mirrors(&self) -> &OpenMirrors {
+        &self.mirrors
+    }
 }
 
 impl<'e> Deref for MirrorContext<'e> {

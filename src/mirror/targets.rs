@@ -4,13 +4,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use provender_configuration::lockfile::MODULE_LOCK_NAME;
-use provender_configuration::{RootModule, RootModulesError, ToolChoice};
+use provender_configuration::{DiscoveredRootModule, RootModulesError, ToolChoice};
 use provender_foundation::address::{ModuleRequest, ProviderRequest};
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::settings::ProjectFile;
-use provender_packages::context::{RunContext, not_a_directory};
+use provender_foundation::settings::LoadedProjectFile;
+use provender_packages::context::RunContext;
 use provender_packages::provider::{ProviderRequirement, VersionLimit};
-use provender_project::{SearchMode, find_root_modules, warn_about_unknown_parts};
+use provender_project::{
+    FoundRoots, NamedRoot, add_root_dirs, find_readable_roots, warn_about_unknown_parts,
+};
 
 use crate::modules::ModuleMirrorRequirement;
 use crate::providers::{LockedHosts, requirements_from_lock_file, requirements_from_requests};
@@ -31,19 +33,25 @@ pub struct Targets<'a> {
 pub(super) struct TargetGroup<'a> {
     pub(crate) context: RunContext<'a>,
     addresses: &'a [String],
-    /// The project file, if it says what to mirror.
-    project: Option<&'a ProjectFile>,
-    roots: Vec<(PathBuf, ToolChoice)>,
+    /// The project files that say what to mirror.
+    projects: Vec<Arc<LoadedProjectFile>>,
+    pub(crate) roots: Vec<NamedRoot>,
     lock_files: &'a [PathBuf],
 }
 
-/// The parsed contents of a [`TargetGroup`].
+/// The targets of a run.
+pub(super) struct TargetGroups<'a> {
+    pub(crate) groups: Vec<TargetGroup<'a>>,
+    /// The error for directories that cannot be read, and may hold further root modules.
+    pub(crate) unreadable: Option<Diagnostic>,
+}
+
+/// The addresses, project files and lock files of a [`TargetGroup`], parsed.
 #[derive(Default)]
 pub(super) struct Requirements {
-    /// The providers that are named directly, not through `modules` or `roots`.
+    /// The providers that are named directly, not through `modules`.
     pub(crate) providers: Vec<ProviderRequirement>,
     pub(crate) modules: Vec<ModuleMirrorRequirement>,
-    pub(crate) roots: Vec<RootModule>,
 }
 
 impl<'a> Targets<'a> {
@@ -55,75 +63,110 @@ impl<'a> Targets<'a> {
         self.is_recursive || !self.roots.is_empty()
     }
 
-    /// Splits the work by tool, because each tool has its own registry. A root module goes to its
-    /// own tool, and to a group of its own if its project files have other rules or platforms.
+    /// Finds the root modules, and splits the work. Fails if a search finds none, unless the project
+    /// file names packages.
     pub(super) async fn groups(
         self,
         context: &'a RunContext<'_>,
-    ) -> Result<Vec<TargetGroup<'a>>, Diagnostic> {
-        let project = if self.is_empty() { context.project.file() } else { None };
-        let mut roots = self.find_roots(context, project).await?;
+    ) -> Result<TargetGroups<'a>, Diagnostic> {
+        let project = if self.is_empty() { context.project.files().last() } else { None };
+        let is_search = self.is_recursive || project.is_some();
 
+        let mut found = FoundRoots { roots: Vec::new(), unreadable: None };
+        if is_search {
+            found = match find_readable_roots(context).await {
+                Err(RootModulesError::NotFound { .. })
+                    if project.is_some_and(|loaded| loaded.file.has_mirror_entries()) =>
+                {
+                    found
+                }
+                result => result?,
+            };
+        }
+        let roots = add_root_dirs(context, found.roots, self.roots)?;
+
+        let has_names = is_search || roots.len() > 1 || !context.settings.roots.is_empty();
+        let projects = Vec::from_iter(project.cloned());
+        let groups = self.split(context, &projects, roots, has_names)?;
+        Ok(TargetGroups { groups, unreadable: found.unreadable })
+    }
+
+    /// What the project in `--chdir` and below describes: its root modules, and the packages in all
+    /// of their project files. Leaves out the root modules in `except` and below.
+    pub(super) async fn project_groups(
+        context: &'a RunContext<'_>,
+        except: Option<&Path>,
+    ) -> Result<TargetGroups<'a>, Diagnostic> {
+        let FoundRoots { mut roots, unreadable } = match find_readable_roots(context).await {
+            Err(RootModulesError::NotFound { .. }) => {
+                FoundRoots { roots: Vec::new(), unreadable: None }
+            }
+            result => result?,
+        };
+        roots.retain(|root| except.is_none_or(|dir| !root.dir.starts_with(dir)));
+
+        let mut groups = Self::default().split(context, context.project.files(), roots, true)?;
+        for group in &mut groups {
+            group.add_nested_projects(context.project.files().len())?;
+        }
+
+        Ok(TargetGroups { groups, unreadable })
+    }
+
+    /// Splits the work by tool, because each tool has its own registry. A root module goes to its
+    /// own tool, and to a group of its own if its project files have other rules or platforms.
+    fn split(
+        self,
+        context: &'a RunContext<'_>,
+        projects: &[Arc<LoadedProjectFile>],
+        mut roots: Vec<DiscoveredRootModule>,
+        has_names: bool,
+    ) -> Result<Vec<TargetGroup<'a>>, Diagnostic> {
         let full_group = |tool| TargetGroup {
             context: context.with_tool(tool),
             addresses: self.addresses,
-            project,
+            projects: projects.to_vec(),
             roots: Vec::new(),
             lock_files: self.lock_files,
         };
 
         let mut groups = vec![full_group(context.tool_choice())];
-        if let Some(second) = context.settings.second_tool.map(ToolChoice::explicit) {
-            groups.push(full_group(second));
+        if let Some(tool) = context.settings.second_tool.map(ToolChoice::explicit) {
+            groups.push(full_group(tool));
 
-            let for_second: Vec<_> = roots.iter().map(|(dir, _)| (dir.clone(), second)).collect();
+            let for_second: Vec<_> =
+                roots.iter().map(|root| DiscoveredRootModule { tool, ..root.clone() }).collect();
             roots.extend(for_second);
         }
 
-        for (dir, tool) in roots {
+        for DiscoveredRootModule { name, dir, tool, .. } in roots {
             let context = context.for_root(&dir, tool)?;
+            let root = NamedRoot {
+                name: has_names.then_some(name),
+                module: context.root_module(dir, tool),
+            };
+
             match groups.iter_mut().find(|group| group.has_settings_of(&context)) {
-                Some(group) => group.roots.push((dir, tool)),
+                Some(group) => group.roots.push(root),
                 None => groups.push(TargetGroup {
                     context,
                     addresses: &[],
-                    project: None,
-                    roots: vec![(dir, tool)],
+                    projects: Vec::new(),
+                    roots: vec![root],
                     lock_files: &[],
                 }),
             }
         }
 
+        warn_about_unknown_parts(
+            groups.iter().flat_map(|group| &group.roots).map(|root| &root.module),
+        );
         Ok(groups)
     }
 
-    async fn find_roots(
-        &self,
-        context: &RunContext<'_>,
-        project: Option<&ProjectFile>,
-    ) -> Result<Vec<(PathBuf, ToolChoice)>, Diagnostic> {
-        let mut roots = Vec::new();
-        if self.is_recursive || project.is_some() {
-            match find_root_modules(context, SearchMode::Lenient).await {
-                Err(RootModulesError::NotFound { .. })
-                    if project.is_some_and(ProjectFile::has_mirror_entries) => {}
-                found => roots.extend(found?.into_iter().map(|root| (root.dir, root.tool))),
-            }
-        }
-
-        for root in self.roots {
-            let dir = context.resolve_path(root);
-            if roots.iter().all(|(known, _)| *known != dir) {
-                let tool = context.settings.tool_for(&dir)?;
-                roots.push((dir, tool));
-            }
-        }
-
-        Ok(roots)
-    }
-
-    /// Tells the user that `--lock` mirrors no modules, if a lock file's directory uses any.
-    pub(super) fn note_omitted_modules(&self, context: &RunContext<'_>) {
+    /// Tells the user that `--lock` covers no modules, if a lock file's directory uses any. `verb`
+    /// is what the command does, such as `mirrors`.
+    pub(super) fn note_omitted_modules(&self, context: &RunContext<'_>, verb: &str) {
         let has_modules = |dir: &Path| {
             let markers = [MODULE_LOCK_NAME, ".terraform/modules/modules.json"];
             markers.iter().any(|marker| context.resolve_path(dir).join(marker).exists())
@@ -131,7 +174,9 @@ impl<'a> Targets<'a> {
 
         let mut dirs = self.lock_files.iter().filter_map(|file| file.parent());
         if !self.has_roots() && dirs.any(has_modules) {
-            context.note("note: `--lock` mirrors no modules; use `--root DIR` for those as well");
+            context.note(&format!(
+                "note: `--lock` {verb} no modules; use `--root DIR` for those as well"
+            ));
         }
     }
 }
@@ -143,6 +188,27 @@ impl TargetGroup<'_> {
             && Arc::ptr_eq(&self.context.policy(), &other.policy())
     }
 
+    /// Whether it has a root module, or a project file that names packages.
+    pub(super) fn describes_mirror(&self) -> bool {
+        !self.roots.is_empty()
+            || self.projects.iter().any(|loaded| loaded.file.has_mirror_entries())
+    }
+
+    /// Adds the project files of its root modules, without the `outer` ones that all have.
+    fn add_nested_projects(&mut self, outer: usize) -> Result<(), Diagnostic> {
+        for root in &self.roots {
+            let project = self.context.settings.project_files.for_dir(&root.module.dir)?;
+
+            for nested in project.files().iter().skip(outer) {
+                if !self.projects.iter().any(|known| Arc::ptr_eq(known, nested)) {
+                    self.projects.push(Arc::clone(nested));
+                }
+            }
+        }
+
+        Ok(())
+    }
+
     /// Parses the addresses and reads the lock files.
     pub(super) fn requirements(&self, limit: VersionLimit) -> Result<Requirements, Diagnostic> {
         let context = &self.context;
@@ -152,24 +218,16 @@ impl TargetGroup<'_> {
         for text in self.addresses {
             if ModuleRequest::looks_like_module(text) {
                 let request = context.parse_module(text)?;
-                required.modules.push(ModuleMirrorRequirement { request, limit });
+                required.modules.push(ModuleMirrorRequirement::new(request, limit));
             } else {
                 providers.push(context.parse_provider(text)?);
             }
         }
         required.providers = requirements_from_requests(providers, limit, None);
 
-        if let Some(project) = self.project {
+        for project in &self.projects {
             required.add_project(project, context, limit);
         }
-
-        for (dir, tool) in &self.roots {
-            if !dir.is_dir() {
-                return Err(not_a_directory(dir));
-            }
-            required.roots.push(context.root_module(dir.clone(), *tool));
-        }
-        warn_about_unknown_parts(&required.roots);
 
         let hosts = match context.settings.second_tool {
             Some(_) => LockedHosts::ToolDefault,
@@ -188,7 +246,7 @@ impl Requirements {
     /// Adds the packages that the project file names. `limit` overrides their own limits.
     fn add_project(
         &mut self,
-        project: &ProjectFile,
+        project: &LoadedProjectFile,
         context: &RunContext<'_>,
         limit: VersionLimit,
     ) {
@@ -197,7 +255,7 @@ impl Requirements {
             VersionLimit::Latest(_) => limit,
         };
 
-        for (addr, block) in project.providers(context.tool) {
+        for (addr, block) in project.file.providers(context.tool) {
             context.warn_if_tool_is_assumed(addr.hostname());
 
             let request =
@@ -205,16 +263,16 @@ impl Requirements {
             self.providers.extend(requirements_from_requests(
                 vec![request],
                 limit_or(block.latest),
-                context.project.path(),
+                Some(&project.path),
             ));
         }
 
-        for (addr, block) in project.modules(context.tool) {
+        for (addr, block) in project.file.modules(context.tool) {
             context.warn_if_tool_is_assumed(addr.hostname());
 
             let request =
                 ModuleRequest { addr: addr.clone(), constraints: Some(block.constraints.clone()) };
-            self.modules.push(ModuleMirrorRequirement { request, limit: limit_or(block.latest) });
+            self.modules.push(ModuleMirrorRequirement::new(request, limit_or(block.latest)));
         }
     }
 }

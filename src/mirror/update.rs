@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use futures_util::TryStreamExt;
 use serde::Serialize;
 
+use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::report::{Action, Summary, WriteMode};
 
@@ -86,24 +87,21 @@ impl Update {
 
     /// Whether a requested package needs no download, but is pruned or in no catalog.
     async fn keeps_unlisted(&self, mirror: &Mirror) -> Result<bool, Diagnostic> {
-        let mut kept = BTreeSet::new();
+        let mut needed = self.module_entries.clone();
         for package in self.summary.packages.iter().filter(|row| row.action == Action::Kept) {
             // A kept package without a verdict is in no catalog.
             if package.verdict.is_none() {
                 return Ok(true);
             }
-            kept.insert((package.id.addr.to_string(), Some(package.id.version.to_string())));
-        }
-        for module in self.summary.modules.iter().filter(|row| row.action == Action::Kept) {
-            kept.insert((module.source.clone(), module.version.clone()));
+
+            let PackageId { addr, version, .. } = package.id.clone();
+            needed.insert((CatalogId::Provider(addr), EntryId::Provider(version)));
         }
 
         let mut catalogs = mirror.read_all().await?;
         while let Some(Snapshot { catalog, .. }) = catalogs.try_next().await? {
             for entry in catalog.entries().filter(|entry| entry.status.is_pruned()) {
-                if kept.contains(&(catalog.name(), entry.id().version()))
-                    || self.module_entries.contains(&(catalog.id.clone(), entry.id()))
-                {
+                if needed.contains(&(catalog.id.clone(), entry.id())) {
                     return Ok(true);
                 }
             }

@@ -46,7 +46,7 @@ pub struct InventoryReport {
 
 /// Resolves the run's root modules, and warns once if their lock files differ from the result.
 pub async fn inventory(context: &RunContext<'_>) -> Result<InventoryReport, Diagnostic> {
-    let found = RootModules::find(context, SearchMode::Lenient, Purpose::Resolve).await?;
+    let found = RootModules::find(context, SearchMode::Strict, Purpose::Resolve).await?;
     let roots = found.with_sources(context);
 
     let reporter = context.reporter();

@@ -35,12 +35,14 @@ pub use inventory::{Inventory, InventoryReport, UsedProvider, inventory};
 pub use list::{ListReport, ListedDirectory, ListedPackage, list};
 pub use lock::{LockDifference, LockOptions, LockReport, LockRules, LockSelection, lock};
 pub use outdated::{OutdatedOptions, OutdatedReport, outdated};
-pub use resolve::UnusedEntries;
+pub use resolve::{
+    CachedSupplier, CallPackage, ModuleFiles, ModuleReading, ModuleSupplier, NamedRoot, Needs,
+    ProviderNeed, ResolvedCall, SuppliedPackage, UnusedEntries, find_needs,
+};
 pub(crate) use roots::discover_root_modules;
 pub use roots::{
-    Completeness, DependencyScope, RootContext, RootRequirements, RootsSummary, SearchMode,
-    SourceId, adopt_terraform_locks, find_root_modules, read_lock_file, read_locks,
-    reject_directories, root_requirements, search_directories, warn_about_unknown_parts,
+    DependencyScope, FoundRoots, RootContext, RootsSummary, SourceId, add_root_dirs,
+    find_readable_roots, read_lock_file, reject_directories, warn_about_unknown_parts,
 };
 pub use tree::{DependencyEdge, RootTree, TreeReport, TreeRequest, tree};
 pub use upgrade::{
@@ -48,7 +50,7 @@ pub use upgrade::{
 };
 pub use verify::{
     LockFileLocation, LockFileSet, PackageLocks, ParsedLockFile, VerifyLocksRequest, VerifyResults,
-    VerifyTarget, comparable_hashes, find_lock_files, finding_kind, format_hashes, hashing_jobs,
-    locks_request, verify,
+    VerifyTarget, comparable_hashes, finding_kind, format_hashes, hashing_jobs, locks_request,
+    named_lock_files, verify,
 };
 pub use versions::{VersionRow, VersionsReport, available_versions};

@@ -48,7 +48,9 @@ pub async fn outdated(
     reject_directories(context, options.addresses)?;
     context.note_configured_mirror();
 
-    let found = RootModules::find(context, SearchMode::Lenient, Purpose::Resolve).await?;
+    let found =
+        RootModules::find(context, SearchMode::strict_if(options.is_check), Purpose::Resolve)
+            .await?;
     let roots = found.with_sources(context);
     let named = options.addresses.iter().map(|address| (address.clone(), Goal::Compatible));
     let request = UpgradeRequest {

@@ -61,16 +61,6 @@ impl ModuleWalk {
         self.unit.as_ref().map_or(&[], |walked| &walked.unit.unknown)
     }
 
-    /// Queues `source` as if the unit named it, if the unit's own source cannot be computed.
-    pub fn assume_unit_source(&mut self, source: &ModuleSource, version: Option<&str>) {
-        let walked = self.unit.clone().filter(|walked| walked.unit.source == UnitSource::Unknown);
-        if let Some(walked) = walked
-            && let Err(problem) = self.queue_source(&walked, source, version)
-        {
-            self.record_failure(&CallKey::unit_source(), &walked.unit.source_location, problem);
-        }
-    }
-
     /// Reads a local source, or queues a remote one.
     pub(super) fn start_unit(&mut self, walked: WalkedUnit) {
         let walked = Arc::new(walked);

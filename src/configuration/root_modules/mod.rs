@@ -100,18 +100,25 @@ pub struct DiscoveredRootModules {
 impl DiscoveredRootModules {
     /// Fails if a directory cannot be read. For checks, which must cover everything.
     pub fn require_complete(mut self) -> Result<Self, Diagnostic> {
+        self.take_unreadable().map_or(Ok(self), Err)
+    }
+
+    /// Removes the directories that cannot be read from `skipped`, and returns their error.
+    pub fn take_unreadable(&mut self) -> Option<Diagnostic> {
         let skipped: Vec<_> = self
             .skipped
             .extract_if(.., |dir| matches!(dir, SkippedDirectory::Unreadable(_)))
             .map(|dir| dir.to_string())
             .collect();
         if skipped.is_empty() {
-            return Ok(self);
+            return None;
         }
 
-        Err(ExitCode::Local
-            .error(format!("some configuration cannot be checked: {}", skipped.join("; ")))
-            .hint("if it has no configuration of yours, skip it with `--exclude GLOB`"))
+        Some(
+            ExitCode::Local
+                .error(format!("some configuration cannot be checked: {}", skipped.join("; ")))
+                .hint("if it has no configuration of yours, skip it with `--exclude GLOB`"),
+        )
     }
 }
 

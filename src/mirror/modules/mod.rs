@@ -1,12 +1,15 @@
 //! Mirrors modules with everything that they call.
 //!
-//! - `run` walks all trees (`tree`) level by level, and handles each package once.
+//! - `run` finds the needs of root modules, and `addresses` walks the trees (`tree`) of other modules.
+//!   Both get their packages from `packages`, which handles each once.
 //! - `writer` adds one registry version, archive or repository, after comparing it with module locks
 //!   (`expected`).
 //! - `download` turns an origin's package into one file, and `reader` unpacks such files.
 
+mod addresses;
 mod download;
 mod expected;
+mod packages;
 mod reader;
 mod request;
 mod run;
@@ -17,6 +20,6 @@ pub(crate) use download::repair_module;
 pub use download::{release_identity, release_subdir};
 pub(crate) use reader::{ModuleReader, unpack_package};
 pub use reader::{archive_id, stored_package};
-pub(crate) use request::{MirrorModulesRequest, ModuleMirrorRequirement};
-pub(crate) use run::{mirror_modules, needed_modules};
+pub(crate) use request::{ModuleMirrorRequirement, ModuleOptions};
+pub(crate) use run::{MirroredModules, ModuleRun, OfferedVersions};
 pub use writer::mirror_release;

@@ -1,22 +1,19 @@
-//! The request for a run.
+//! The modules of a run, and its options.
 
 use std::path::PathBuf;
 
-use provender_configuration::RootModule;
 use provender_foundation::address::{ModuleRequest, Tool};
-use provender_foundation::version::Prereleases;
+use provender_foundation::version::{ModuleVersion, Prereleases};
 use provender_packages::provider::VersionLimit;
 use provender_packages::report::WriteMode;
+use provender_protocols::http::SpecifiedBy;
 
 use crate::Overwrite;
 
-/// The modules to mirror, and how.
+/// How to mirror modules.
 #[derive(Debug, Clone)]
-pub(crate) struct MirrorModulesRequest {
-    pub(crate) modules: Vec<ModuleMirrorRequirement>,
-    /// Root modules, whose calls are followed.
-    pub(crate) roots: Vec<RootModule>,
-    /// How many versions to mirror of each dependency.
+pub(crate) struct ModuleOptions {
+    /// How many versions to mirror of the providers that modules require.
     pub(crate) limit: VersionLimit,
     /// Whether constraints match prereleases.
     pub(crate) prereleases: Prereleases,
@@ -37,14 +34,17 @@ pub(crate) struct ModuleMirrorRequirement {
     pub(crate) request: ModuleRequest,
     /// How many versions to mirror.
     pub(crate) limit: VersionLimit,
+    /// The version that a root module has selected, which is mirrored already.
+    pub(crate) except: Option<ModuleVersion>,
+    /// That root module.
+    pub(crate) required_by: Option<String>,
+    pub(crate) specified_by: SpecifiedBy,
 }
 
-impl MirrorModulesRequest {
-    /// A request without modules, and with the default options.
-    pub(crate) fn empty(tool: Tool, jobs: usize, temp_dir: PathBuf) -> Self {
+impl ModuleOptions {
+    /// The default options.
+    pub(crate) fn new(tool: Tool, jobs: usize, temp_dir: PathBuf) -> Self {
         Self {
-            modules: Vec::new(),
-            roots: Vec::new(),
             limit: VersionLimit::Default,
             prereleases: Prereleases::ExactOnly,
             overwrite: Overwrite::Refuse,
@@ -53,5 +53,12 @@ impl MirrorModulesRequest {
             temp_dir,
             mode: WriteMode::Write,
         }
+    }
+}
+
+impl ModuleMirrorRequirement {
+    /// A module that the user names.
+    pub(crate) fn new(request: ModuleRequest, limit: VersionLimit) -> Self {
+        Self { request, limit, except: None, required_by: None, specified_by: SpecifiedBy::User }
     }
 }

@@ -25,7 +25,7 @@ use crate::git::{RepositoryCopies, RepositoryWriter, source_id};
 use crate::modules::download::{Download, Downloader};
 use crate::modules::expected::ExpectedModule;
 use crate::modules::reader::{archive_id, checksum, stored_package, unpack_checked};
-use crate::modules::request::MirrorModulesRequest;
+use crate::modules::request::ModuleOptions;
 use crate::policy::check_denied;
 use crate::{Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, Snapshot, today};
 
@@ -33,7 +33,7 @@ use crate::{Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, Sna
 pub(crate) struct ModuleWriter<'w> {
     origins: &'w ModuleResolver,
     mirror: &'w Mirror,
-    request: &'w MirrorModulesRequest,
+    options: &'w ModuleOptions,
     pub(super) scratch: ScratchDir,
     snapshots: SingleFlightCache<CatalogId, Snapshot>,
     copies: RepositoryCopies,
@@ -58,17 +58,16 @@ struct CatalogChange {
 }
 
 impl<'w> ModuleWriter<'w> {
-    /// Only the options of `request` apply, not its modules.
     pub(crate) fn new(
         origins: &'w ModuleResolver,
         mirror: &'w Mirror,
-        request: &'w MirrorModulesRequest,
+        options: &'w ModuleOptions,
     ) -> Self {
         Self {
             origins,
             mirror,
-            request,
-            scratch: ScratchDir::new(&request.temp_dir),
+            options,
+            scratch: ScratchDir::new(&options.temp_dir),
             snapshots: SingleFlightCache::default(),
             copies: RepositoryCopies::default(),
             pending: Mutex::default(),
@@ -117,7 +116,7 @@ impl<'w> ModuleWriter<'w> {
         entry: &EntryId,
         expected: &ExpectedModule,
     ) -> Result<Option<StoredPackage>, ModuleInstallError> {
-        let MirrorModulesRequest { overwrite, mode, .. } = *self.request;
+        let ModuleOptions { overwrite, mode, .. } = *self.options;
         let may_fetch = mode == WriteMode::Write;
         let asks_origin =
             overwrite == Overwrite::Replace && may_fetch && !self.origins.is_offline();
@@ -189,7 +188,7 @@ impl<'w> ModuleWriter<'w> {
         module: &SpecifiedModule,
         expected: &ExpectedModule,
     ) -> Result<Option<StoredPackage>, ModuleInstallError> {
-        let MirrorModulesRequest { overwrite, mode, .. } = *self.request;
+        let ModuleOptions { overwrite, mode, .. } = *self.options;
         let getter = &self.origins.getter;
         let writer = RepositoryWriter { git: &getter.git, mirror: self.mirror, overwrite, mode };
 
@@ -270,7 +269,7 @@ impl<'w> ModuleWriter<'w> {
         let pending = mem::take(self.pending.get_mut());
 
         let mut failures = Vec::new();
-        if self.request.mode == WriteMode::Write {
+        if self.options.mode == WriteMode::Write {
             for (id, change) in pending {
                 failures.extend(self.apply(&id, &change).await.err());
             }
@@ -286,7 +285,7 @@ impl<'w> ModuleWriter<'w> {
 
         let update = |catalog: &mut Catalog| {
             for contents in &change.added {
-                catalog.merge(contents.clone(), self.request.overwrite)?;
+                catalog.merge(contents.clone(), self.options.overwrite)?;
             }
             for (entry, required_by) in &change.requests {
                 catalog.request(entry, today, required_by);
@@ -312,9 +311,8 @@ pub async fn mirror_release(
     addr: ModuleAddr,
     version: ModuleVersion,
 ) -> Result<(), Diagnostic> {
-    let request =
-        MirrorModulesRequest::empty(origins.tool(), 1, origins.getter.git.temp_dir.clone());
-    let mut writer = ModuleWriter::new(origins, mirror, &request);
+    let options = ModuleOptions::new(origins.tool(), 1, origins.getter.git.temp_dir.clone());
+    let mut writer = ModuleWriter::new(origins, mirror, &options);
 
     let package = ModulePackage::Release(addr, version);
     let expected = ExpectedModule::default();

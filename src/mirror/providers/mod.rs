@@ -1,6 +1,6 @@
 //! Adds provider packages to a mirror.
 //!
-//! - `requirements` turns addresses, root modules and lock files into the input of the resolution.
+//! - `requirements` turns addresses and lock files into the input of the resolution.
 //! - `run` compares the resolved packages with each catalog, and schedules the rest.
 //! - `package` verifies and stores one package.
 //! - `batch` collects the stored packages of a provider, and adds them to its catalog.
@@ -13,10 +13,11 @@ mod requirements;
 mod run;
 
 pub use batch::find_package;
+pub(crate) use locks::has_all_platforms;
 pub use package::preview_package;
 pub(crate) use requirements::{
     LockedHosts, requirements_from_lock_file, requirements_from_requests,
-    requirements_from_required, requirements_from_root, requirements_without_catalog,
+    requirements_without_catalog,
 };
 pub(crate) use run::mirrored_platforms;
 pub use run::{PresentCheck, ProviderMirror, ProviderOptions};

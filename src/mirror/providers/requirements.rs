@@ -1,23 +1,19 @@
-//! What to mirror: requirements from addresses, root modules and lock files.
+//! What to mirror: requirements from addresses and lock files.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use provender_configuration::RootModule;
 use provender_configuration::lockfile::{ProviderLock, no_lock_file};
 use provender_foundation::address::{PackageId, ProviderAddr, ProviderRequest, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::fs::{WalkLimits, run_blocking, walk};
 use provender_foundation::settings::display_path_in_repository;
-use provender_foundation::version::{Prereleases, VersionConstraints};
+use provender_foundation::version::VersionConstraints;
 use provender_packages::provider::{
     ProviderRequirement, VersionChoice, VersionLimit, find_packages,
 };
-use provender_packages::report::Warnings;
-use provender_project::{
-    RootRequirements, adopt_terraform_locks, read_lock_file, read_locks, root_requirements,
-};
+use provender_project::read_lock_file;
 use provender_protocols::http::SpecifiedBy;
 
 use crate::providers::batch::find_package;
@@ -39,61 +35,6 @@ pub(crate) fn requirements_from_requests(
         host_by: SpecifiedBy::User,
     };
     requests.into_iter().map(requirement).collect()
-}
-
-/// The requirements of a root module, at the locked versions if these match the
-/// constraints and no option asks for more. Other problems are added to `failures`.
-pub(crate) fn requirements_from_root(
-    root: &RootModule,
-    limit: VersionLimit,
-    failures: &mut Vec<Diagnostic>,
-) -> Result<Vec<ProviderRequirement>, Diagnostic> {
-    let mut required = root_requirements(root, Warnings::Show)?;
-    failures.extend(required.missing_module_error(root));
-    failures.append(&mut required.failures);
-
-    requirements_from_required(required, root, limit)
-}
-
-/// Like [`requirements_from_root`], for requirements that are already known.
-pub(crate) fn requirements_from_required(
-    required: RootRequirements,
-    root: &RootModule,
-    limit: VersionLimit,
-) -> Result<Vec<ProviderRequirement>, Diagnostic> {
-    let locks = read_locks(root)?;
-    let locks = adopt_terraform_locks(locks, root.tool, Warnings::Show);
-
-    let by = Some(display_path_in_repository(&root.dir));
-    let mut requirements = Vec::new();
-    for (addr, constraints) in required.requirements {
-        let lock = if root.is_first_party { locks.providers.get(&addr) } else { None };
-        let previous = lock.map(|lock| lock.version.clone());
-
-        let fits = |lock: &&Arc<ProviderLock>| {
-            limit == VersionLimit::Default
-                && constraints.allows(&lock.version, Prereleases::ExactOnly)
-        };
-        let locked = lock.map(|lock| lock.hashes.clone()).unwrap_or_default();
-        let choice = match lock.filter(fits) {
-            Some(lock) => VersionChoice::Exactly(lock.version.clone()),
-            None => limit.choice(),
-        };
-
-        let is_third_party = required.third_party_hosts.contains(addr.hostname());
-        let host_by = if is_third_party { SpecifiedBy::ThirdParty } else { SpecifiedBy::User };
-        requirements.push(ProviderRequirement {
-            addr,
-            constraints,
-            choice,
-            previous,
-            locked,
-            by: by.clone(),
-            host_by,
-        });
-    }
-
-    Ok(requirements)
 }
 
 /// How to read lock entries whose host is one of the two default registries.

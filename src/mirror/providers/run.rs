@@ -185,6 +185,8 @@ impl<'a> Run<'a> {
         }
 
         let mut summary = self.summary.into_inner();
+        summary.failures.extend(self.locked.into_errors());
+
         // A package that the catalog rejected has two outcomes, and the failure is the later one.
         summary.packages.reverse();
         summary.sort();

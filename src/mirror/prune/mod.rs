@@ -102,7 +102,7 @@ pub async fn prune(
     }
 
     let mirror = existing_mirror(context, &location).await?;
-    let needed = Box::pin(Needed::find(context, &mirror, request.keep)).await?;
+    let needed = Box::pin(Needed::find(context, &location, &mirror, request.keep)).await?;
     let retention = Retention {
         providers: needed.providers,
         modules: needed.modules,

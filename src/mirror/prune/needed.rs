@@ -1,17 +1,22 @@
 //! Finds what the project file, root modules and lock files need from a mirror.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use provender_configuration::lockfile::LOCK_FILE_NAME;
-use provender_configuration::{RootModule, RootModulesError};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_packages::context::RunContext;
-use provender_packages::provider::{ProviderRequirement, VersionLimit};
-use provender_project::{Completeness, SearchMode, search_directories};
+use provender_foundation::fs::real_path;
+use provender_foundation::settings::display_path_in_repository;
+use provender_packages::context::{MirrorLocation, RunContext};
+use provender_packages::module::ModuleResolver;
+use provender_packages::provider::{ProviderRequirement, ReleasePolicy, VersionLimit};
+use provender_packages::report::{SilentReporter, WriteMode};
 
-use crate::modules::{MirrorModulesRequest, needed_modules};
-use crate::providers::{LockedHosts, requirements_from_lock_file, requirements_from_root};
+use crate::modules::{ModuleMirrorRequirement, ModuleOptions, ModuleRun, OfferedVersions};
+use crate::roots::unknown_provider_errors;
+use crate::targets::{TargetGroup, TargetGroups};
 use crate::{CatalogId, EntryId, Mirror, Targets};
+
+const VERB: &str = "read";
 
 #[derive(Default)]
 pub(super) struct Needed {
@@ -19,107 +24,132 @@ pub(super) struct Needed {
     pub(crate) modules: BTreeSet<(CatalogId, EntryId)>,
 }
 
+/// What kept a pass over the modules in the mirror from being complete.
+#[derive(Default)]
+struct Gaps {
+    /// Whether the mirror lacks a module. It need not have all.
+    lacks_module: bool,
+    /// Why more may be needed than was found.
+    unknown: Vec<Diagnostic>,
+}
+
 impl Needed {
-    /// What `targets` and the project file need. Fails if a requirement is unknown, because the run
-    /// could remove what it selects.
+    /// What `targets` and the project need. Makes no requests to registries. Fails if any needs are
+    /// unknown, because the run could remove what they select.
     pub(super) async fn find(
         context: &RunContext<'_>,
+        location: &MirrorLocation,
         mirror: &Mirror,
         mut targets: Targets<'_>,
     ) -> Result<Self, Diagnostic> {
         let mut needed = Self::default();
 
-        if describes_mirror(context).await {
-            needed.add_targets(context, mirror, Targets::default()).await?;
+        // The rest of the project uses the same mirror.
+        if let Some(project) = context.project_of_mirror(location)? {
+            let dir = real_path(&context.dir).unwrap_or_else(|_| context.dir.clone());
+            needed.add(mirror, Targets::project_groups(&project, Some(&dir)).await?).await?;
+        }
 
-            // The project file's targets already include all root modules.
-            targets.is_recursive = false;
+        if context.project.file().is_some() {
+            let found = Targets::project_groups(context, None).await?;
+
+            // These include all root modules, so there is no need to search again.
+            targets.is_recursive &= !found.groups.iter().any(TargetGroup::describes_mirror);
+            needed.add(mirror, found).await?;
         }
 
         if !targets.is_empty() {
-            needed.add_targets(context, mirror, targets).await?;
+            needed.add(mirror, targets.groups(context).await?).await?;
         }
 
         Ok(needed)
     }
 
-    async fn add_targets(
-        &mut self,
-        context: &RunContext<'_>,
-        mirror: &Mirror,
-        targets: Targets<'_>,
-    ) -> Result<(), Diagnostic> {
-        for group in targets.groups(context).await? {
-            let context = &group.context;
+    async fn add(&mut self, mirror: &Mirror, targets: TargetGroups<'_>) -> Result<(), Diagnostic> {
+        if let Some(error) = targets.unreadable {
+            return Err(error);
+        }
+
+        for group in &targets.groups {
             let required = group.requirements(VersionLimit::Default)?;
             self.providers.extend(required.providers);
 
-            let jobs = context.settings.jobs;
-            let empty = MirrorModulesRequest::empty(context.tool, jobs, context.temp_dir());
+            let modules = &required.modules;
+            let mut gaps = self.add_modules(group, modules, mirror, OfferedVersions::Listed).await;
+            if gaps.lacks_module {
+                // The files of a pruned version stay if a call matches nothing else.
+                gaps =
+                    self.add_modules(group, modules, mirror, OfferedVersions::ListedOrPruned).await;
+            }
 
-            // The mirror need not have all modules that the project file names.
-            let request = MirrorModulesRequest { modules: required.modules, ..empty.clone() };
-            self.add_modules(context, mirror, request).await?;
-
-            for root in required.roots {
-                let request = MirrorModulesRequest { roots: vec![root.clone()], ..empty.clone() };
-                let completeness = self.add_modules(context, mirror, request).await?;
-                self.add_root(&root, completeness)?;
+            if let Some(error) = gaps.unknown.into_iter().next() {
+                return Err(error);
             }
         }
 
         Ok(())
     }
 
-    /// Adds the modules in the mirror that `request` leads to, and their providers. Fails if the mirror
-    /// has a module that cannot be read.
+    /// Adds the needs of the group's root modules, and what `modules` lead to in the mirror.
     async fn add_modules(
         &mut self,
-        context: &RunContext<'_>,
+        group: &TargetGroup<'_>,
+        modules: &[ModuleMirrorRequirement],
         mirror: &Mirror,
-        request: MirrorModulesRequest,
-    ) -> Result<Completeness, Diagnostic> {
-        let found = needed_modules(mirror, &context.policy().rules, request).await;
-        let mut errors = found.outcomes.into_iter().filter_map(|outcome| outcome.error);
-        if let Some(error) = errors.find(|error| error.exit_code() != ExitCode::NotFound) {
-            return Err(error);
-        }
+        offered: OfferedVersions,
+    ) -> Gaps {
+        let context = &group.context;
+        let origins = offline_resolver(context);
+        let options = ModuleOptions {
+            mode: WriteMode::DryRun,
+            ..ModuleOptions::new(context.tool, context.settings.jobs, context.temp_dir())
+        };
+
+        let mut run = ModuleRun::new(&origins, mirror, offered, &SilentReporter, &options);
+        let all_needs = run.add_roots(&group.roots, VERB).await;
+        run.add_addresses(modules).await;
+        let found = run.finish().await;
 
         self.providers.extend(found.providers);
         self.modules.extend(found.entries);
-        Ok(if found.failures.is_empty() {
-            found.completeness
-        } else {
-            Completeness::ModulesMissing
-        })
-    }
 
-    /// Adds the lock file of a root module. If the mirror lacks some of its modules, the installed
-    /// ones or the lock file must tell their providers.
-    fn add_root(&mut self, root: &RootModule, in_mirror: Completeness) -> Result<(), Diagnostic> {
-        let mut failures = Vec::new();
-        if in_mirror != Completeness::Complete {
-            let installed = requirements_from_root(root, VersionLimit::Default, &mut failures)?;
-            self.providers.extend(installed);
+        let mut gaps = Gaps { lacks_module: !found.failures.is_empty(), ..Gaps::default() };
+        for error in found.outcomes.into_iter().filter_map(|outcome| outcome.error) {
+            gaps.add_module_error(error);
         }
 
-        let lock = root.dir.join(LOCK_FILE_NAME);
-        if !lock.exists() {
-            return failures.into_iter().next().map_or(Ok(()), Err);
+        for (root, needs) in group.roots.iter().zip(all_needs) {
+            let by = display_path_in_repository(&root.module.dir);
+            self.providers.extend(needs.providers.iter().flat_map(|need| need.requirements(&by)));
+
+            for error in needs.modules.iter().filter_map(|module| module.package.error()) {
+                gaps.add_module_error(root.error(VERB, error.clone()));
+            }
+            gaps.unknown.extend(unknown_provider_errors(root, &needs, VERB));
+            gaps.unknown.extend(needs.unknown);
         }
 
-        let locked = requirements_from_lock_file(&lock, root.tool, LockedHosts::AsLocked)?;
-        self.providers.extend(locked);
-        Ok(())
+        gaps
     }
 }
 
-/// Whether there is a project file that names packages or has root modules.
-async fn describes_mirror(context: &RunContext<'_>) -> bool {
-    let Some(file) = context.project.file() else { return false };
-    file.has_mirror_entries()
-        || !matches!(
-            search_directories(context, SearchMode::Lenient).await,
-            Err(RootModulesError::NotFound { .. })
-        )
+impl Gaps {
+    /// A module that the mirror has and that cannot be read may need anything.
+    fn add_module_error(&mut self, error: Diagnostic) {
+        self.lacks_module = true;
+
+        if error.exit_code() != ExitCode::NotFound {
+            self.unknown.push(error);
+        }
+    }
+}
+
+fn offline_resolver(context: &RunContext<'_>) -> ModuleResolver {
+    let mut origins = ModuleResolver::offline(context.tool);
+    origins.getter.git.temp_dir = context.temp_dir();
+
+    // Clients can select what the mirror lists, whatever its age.
+    origins.policy = Arc::new(ReleasePolicy::new(context.policy().rules.without_age_limits()));
+    origins.policy.hide_warnings();
+    origins
 }

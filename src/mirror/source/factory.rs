@@ -8,6 +8,7 @@ use provender_foundation::diagnostic::UserDisplay;
 use provender_packages::context::{
     MirrorLocation, MirrorSourceFactory, NetworkMode, PackageSources, Sources,
 };
+use provender_packages::module::ModuleMirror;
 use provender_packages::provider::{
     AcceptedLayouts, FilesystemMirrorSource, HashTrust, OfflineSource, PackageSource,
 };
@@ -31,6 +32,17 @@ impl MirrorSourceFactory for OpenMirrors {
 
     fn directory(&self, sources: &PackageSources, dir: PathBuf) -> Box<dyn PackageSource> {
         SourceBuilder { mirrors: self, sources }.directory(dir)
+    }
+}
+
+impl OpenMirrors {
+    /// The modules of the mirror at `location`, even if it has no catalogs and so has none.
+    pub(crate) fn modules(
+        &self,
+        sources: &PackageSources,
+        location: &MirrorLocation,
+    ) -> Arc<dyn ModuleMirror> {
+        Arc::new(MirrorModules::new(SourceBuilder { mirrors: self, sources }.reader(location)))
     }
 }
 

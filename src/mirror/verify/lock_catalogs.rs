@@ -1,24 +1,20 @@
 //! Compares lock files with the catalogs of a mirror: a locked hash must be in the publisher's
-//! signed document, and a locked module should be in the mirror.
+//! signed document.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
-use provender_configuration::lockfile::{LockedModule, MODULE_LOCK_NAME, ProviderLock};
-use provender_foundation::address::{ModuleSource, ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
+use provender_configuration::lockfile::ProviderLock;
+use provender_foundation::address::ProviderAddr;
+use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::{HashScheme, PackageHash};
-use provender_packages::module::read_module_lock_in;
 use provender_packages::report::{Finding, FindingKind, FindingSubject};
-use provender_project::{LockFileLocation, LockFileSet, comparable_hashes};
+use provender_project::{LockFileSet, comparable_hashes};
 
 use crate::catalog::{Catalog, CatalogId, Contents, EntryId};
-use crate::git::repository_id;
-use crate::modules::archive_id;
 use crate::store::Mirror;
 use crate::trust::{TrustPolicy, verify_release};
 
-/// Returns the locked hashes that are not published, and warns about missing modules.
+/// Returns the locked hashes that are not published.
 pub(super) async fn compare_with_catalogs(
     mirror: &Mirror,
     trust: &TrustPolicy,
@@ -39,13 +35,6 @@ pub(super) async fn compare_with_catalogs(
             findings.extend(
                 unpublished(addr, lock, &published).into_iter().map(|finding| file.label(finding)),
             );
-        }
-    }
-
-    let ids = mirror.backend().catalog_ids().await?;
-    if ids.iter().any(|id| !matches!(id, CatalogId::Provider(_))) {
-        for file in &files.locks {
-            warn_about_missing_modules(mirror, &file.location).await?;
         }
     }
 
@@ -84,52 +73,4 @@ fn unpublished(
     };
     let hashes = locked.into_iter();
     hashes.filter(|hash| hash.is_well_formed() && !published.contains(hash)).map(finding).collect()
-}
-
-/// Only a warning, because modules may come from elsewhere.
-async fn warn_about_missing_modules(
-    mirror: &Mirror,
-    location: &LockFileLocation,
-) -> Result<(), Diagnostic> {
-    let dir = location.path.parent().unwrap_or(Path::new(""));
-    let Some(lock) = read_module_lock_in(dir, location.read_root.as_ref())? else { return Ok(()) };
-
-    let mut missing = Vec::new();
-    for (key, module) in &lock.calls {
-        let Some((id, entry)) = entry_of(module, location.tool) else { continue };
-        if !mirror
-            .read(&id)
-            .await?
-            .catalog
-            .get(&entry)
-            .is_some_and(|entry| entry.status.is_listed())
-        {
-            missing.push(format!("`{key}`"));
-        }
-    }
-
-    if !missing.is_empty() {
-        tracing::warn!(
-            "the mirror does not have these modules of `{}`: {}; add them with `provender mirror --root DIR`",
-            dir.join(MODULE_LOCK_NAME).user_display(),
-            missing.join(", "),
-        );
-    }
-
-    Ok(())
-}
-
-/// Where a mirror has a locked module; `None` if no mirror can have it.
-fn entry_of(module: &LockedModule, tool: Tool) -> Option<(CatalogId, EntryId)> {
-    if let Some(version) = &module.version {
-        let source = ModuleSource::parse_versioned(&module.source, tool);
-        let Ok(ModuleSource::Registry(source)) = source else { return None };
-        return Some((CatalogId::Module(source.addr), EntryId::Module(version.normalized())));
-    }
-
-    let source = ModuleSource::parse(&module.source, tool);
-    let Ok(ModuleSource::Remote(source)) = source else { return None };
-    let is_git = source.getter().eq_ignore_ascii_case("git");
-    let id = if is_git { repository_id(source.url()) } else { archive_id(source.url()) };
-    Some((id?, EntryId::Source))
 }

@@ -29,13 +29,14 @@ use provender_packages::report::{
     Action, CheckedDetails, Finding, FindingKind, PackageOutcome, VerifyReport, package_span,
 };
 use provender_project::{
-    LockFileSet, PackageLocks, ParsedLockFile, VerifyLocksRequest, VerifyResults,
-    comparable_hashes, finding_kind, format_hashes,
+    LockFileSet, PackageLocks, VerifyLocksRequest, VerifyResults, comparable_hashes, finding_kind,
+    format_hashes,
 };
 use provender_protocols::http::SingleFlightCache;
 use provender_protocols::signature::Verdict;
 
 use crate::catalog::{CatalogId, EntryId};
+use crate::providers::has_all_platforms;
 use crate::trust::TrustPolicy;
 use crate::verify::lock_catalogs::compare_with_catalogs;
 use crate::{Mirror, Snapshot};
@@ -52,12 +53,13 @@ pub(crate) struct LockCheck<'a> {
     pub(crate) temp_dir: PathBuf,
 }
 
-/// Compares lock files with what a mirror serves.
+/// Compares lock files with what a mirror serves. It must also serve the `unlocked` packages.
 pub(crate) async fn verify_mirrored(
     check: &LockCheck<'_>,
     request: &VerifyLocksRequest,
+    files: LockFileSet,
+    unlocked: BTreeSet<PackageId>,
 ) -> VerifyReport {
-    let files = LockFileSet::read(request);
     let run = LockCheckRun {
         source: check.source,
         mirror: check.mirror,
@@ -69,7 +71,11 @@ pub(crate) async fn verify_mirrored(
         results: Mutex::default(),
     };
 
-    let locked = files.locked_packages(&request.platforms);
+    let mut locked = files.locked_packages(&request.platforms);
+    for id in unlocked {
+        locked.entry(id).or_default();
+    }
+
     check.fetcher.reporter.on_plan(locked.len());
     let prepare = |(id, locks)| run.prepare(id, locks);
     let work = |work, slot| run.examine(work, slot);
@@ -153,8 +159,7 @@ impl LockCheckRun<'_> {
             }
         };
 
-        let finding = Finding::new(kind, &id).because(reason);
-        let findings = locks.iter().map(|(lock, _)| lock.label(finding.clone())).collect();
+        let findings = for_each_lock(Finding::new(kind, &id).because(reason), &locks);
         self.record(id, CheckedDetails::default(), findings);
         Prepared::Done(())
     }
@@ -197,10 +202,7 @@ impl LockCheckRun<'_> {
         let mut found = Vec::new();
         let known = match &*examined {
             CheckResult::Invalid(kind, text) => {
-                let wrong = |(lock, _): &(&ParsedLockFile, _)| {
-                    lock.label(Finding::new(*kind, &id).actual(text))
-                };
-                found.extend(work.locks.iter().map(wrong));
+                found = for_each_lock(Finding::new(*kind, &id).actual(text), &work.locks);
                 CheckedDetails::default()
             }
             CheckResult::Hashes(hashes, known) => {
@@ -234,7 +236,7 @@ impl LockCheckRun<'_> {
         lock: &ProviderLock,
         slot: &WorkerSlot,
     ) -> Option<Vec<Platform>> {
-        if has_signed_hashes(lock) {
+        if has_all_platforms(&lock.hashes) {
             return None;
         }
 
@@ -349,6 +351,15 @@ impl LockCheckRun<'_> {
     }
 }
 
+/// A problem of a package, once for each lock file that has it, or once if none has.
+fn for_each_lock(finding: Finding, locks: &PackageLocks<'_>) -> Vec<Finding> {
+    if locks.is_empty() {
+        return vec![finding];
+    }
+
+    locks.iter().map(|(lock, _)| lock.label(finding.clone())).collect()
+}
+
 /// Whether the mirror itself says that it does not have the package.
 fn is_absent(error: &SourceError) -> bool {
     error.is_not_found() && !matches!(error, SourceError::Offline)
@@ -420,13 +431,6 @@ fn compare(id: &PackageId, hashes: &Hashes, lock: &ProviderLock, path: &str) -> 
             finding(FindingKind::Mismatch).expected(&format_hashes(&known))
         }
     })
-}
-
-/// Whether the `zh` hashes come from a signed document. Otherwise each comes with the `h1` hash of
-/// its package.
-fn has_signed_hashes(lock: &ProviderLock) -> bool {
-    let count = |scheme| comparable_hashes(lock, |hash| hash.scheme() == scheme).len();
-    count(HashScheme::Zh) > count(HashScheme::H1)
 }
 
 /// Reports that a platform is not locked, instead of a mismatch. The locked hashes belong to the

@@ -4,6 +4,7 @@
 //! - `run` verifies a mirror by itself, offline. For each `catalog`, that is the plan, the `hashes`
 //!   of the packages and the signatures. `uncataloged` covers the rest of a directory.
 //! - `fix` applies the `repairs` that `run` has collected.
+//! - `roots` requires what root modules need.
 //! - `lock_files` compares lock files with what a mirror serves, and `lock_catalogs` with its
 //!   catalogs.
 
@@ -15,6 +16,7 @@ mod lock_catalogs;
 mod lock_files;
 mod repairs;
 pub(super) mod request;
+mod roots;
 mod run;
 mod uncataloged;
 

@@ -1,22 +1,27 @@
 //! `mirror verify`: checks a mirror, and with `--fix` repairs it and checks it again.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::context::{Clients, MirrorAccess, MirrorLocation, Purpose};
 use provender_packages::provider::{ProviderFetcher, SignaturePolicy};
 use provender_packages::report::{Finding, FixState, Fixability, Reporter, VerifyReport};
-use provender_project::{LockFileLocation, find_lock_files, hashing_jobs, locks_request};
+use provender_project::{
+    DependencyScope, LockFileLocation, LockFileSet, hashing_jobs, locks_request, named_lock_files,
+};
 
+use crate::modules::{ModuleOptions, ModuleRun, OfferedVersions};
 use crate::providers::{PresentCheck, ProviderMirror, ProviderOptions};
+use crate::targets::{TargetGroup, TargetGroups};
 use crate::trust::TrustPolicy;
 use crate::verify::fix::MirrorRepairer;
 use crate::verify::input::VerifyMirrorRequest;
 use crate::verify::lock_files::{LockCheck, verify_mirrored};
 use crate::verify::repairs::Repairs;
+use crate::verify::roots::RootNeeds;
 use crate::verify::run::verify_mirror;
-use crate::{Mirror, MirrorContext, existing_mirror};
+use crate::{Mirror, MirrorContext, Targets, existing_mirror};
 
 #[derive(Debug)]
 pub struct VerifyRequest<'a> {
@@ -31,8 +36,8 @@ pub struct VerifyRequest<'a> {
 pub enum VerifyScope<'a> {
     /// All files, against the catalogs and the signatures.
     Everything { signatures: SignaturePolicy, keys_file: Option<&'a Path> },
-    /// The providers of these lock files, or if there are none, of the run's root modules.
-    Locked(&'a [PathBuf]),
+    /// The providers of lock files, or else the needs of root modules.
+    Needed { targets: Targets<'a>, scope: DependencyScope },
 }
 
 /// Verifies a mirror. One on a web server can only be compared with lock files, and not repaired.
@@ -58,12 +63,27 @@ pub async fn verify(
             let verifier = Verifier::new(context, keys_file, request.fix)?;
             Box::pin(verifier.verify_everything(mirror, signatures)).await
         }
-        VerifyScope::Locked(lock_files) => {
-            let locks = find_lock_files(context, lock_files).await?;
+        VerifyScope::Needed { targets, scope } => {
+            targets.note_omitted_modules(context, "checks");
+
+            let needed = Needed {
+                location: &location,
+                lock_files: named_lock_files(context, targets.lock_files),
+                roots: targets.groups(context).await?,
+                scope,
+            };
             let verifier = Verifier::new(context, None, request.fix)?;
-            Box::pin(verifier.verify_locked(&location, &locks)).await
+            Box::pin(verifier.verify_needed(&needed)).await
         }
     }
+}
+
+/// What the mirror at `location` must have: the providers of `lock_files`, or the needs of `roots`.
+struct Needed<'a> {
+    location: &'a MirrorLocation,
+    lock_files: Vec<LockFileLocation>,
+    roots: TargetGroups<'a>,
+    scope: DependencyScope,
 }
 
 struct Verifier<'a> {
@@ -113,24 +133,30 @@ impl<'a> Verifier<'a> {
         Ok(report)
     }
 
-    async fn verify_locked(
-        &self,
-        location: &MirrorLocation,
-        locks: &[LockFileLocation],
-    ) -> Result<VerifyReport, Diagnostic> {
+    async fn verify_needed(&self, needed: &Needed<'_>) -> Result<VerifyReport, Diagnostic> {
+        let location = needed.location;
         let mirror = if location.has_file_access() {
             Some(existing_mirror(self.context, location).await?)
         } else {
             None
         };
 
-        let mut report = self.compare(location, mirror.as_ref(), locks).await?;
+        let mut report = self.compare(needed, mirror.as_ref()).await?;
         match &mirror {
             None => report.fix_state = FixState::Unavailable,
             Some(mirror) if self.fix && report.is_fixable() => {
-                let failures = Box::pin(self.add_locked_packages(mirror, &report)).await?;
+                // Modules come first, because they may require further providers.
+                let mut failures = Vec::new();
+                let mut missing = &report;
+                let after_modules;
+                if report.remaining().any(|finding| finding.subject.module.is_some()) {
+                    failures = Box::pin(self.add_modules(mirror, &needed.roots)).await?;
+                    after_modules = self.compare(needed, Some(mirror)).await?;
+                    missing = &after_modules;
+                }
+                failures.extend(Box::pin(self.add_locked_packages(mirror, missing)).await?);
 
-                report = self.compare(location, Some(mirror), locks).await?.after_fix(&report);
+                report = self.compare(needed, Some(mirror)).await?.after_fix(&report);
                 report.summary.failures.extend(failures);
             }
             Some(_) => {}
@@ -140,16 +166,26 @@ impl<'a> Verifier<'a> {
         Ok(report)
     }
 
-    /// Compares lock files with the mirror at `location`. `mirror` is `None` for a web server.
+    /// Compares what is needed with the mirror. `mirror` is `None` for a web server.
     async fn compare(
         &self,
-        location: &MirrorLocation,
+        needed: &Needed<'_>,
         mirror: Option<&Mirror>,
-        locks: &[LockFileLocation],
     ) -> Result<VerifyReport, Diagnostic> {
         let context = self.context;
+        let location = needed.location;
+        let roots =
+            Box::pin(RootNeeds::find(context, location, &needed.roots, needed.scope)).await?;
+
+        let mut locks = needed.lock_files.clone();
+        locks.extend(roots.locks.iter().map(|lock| lock.location.clone()));
         let jobs = if mirror.is_some() { hashing_jobs(context) } else { context.settings.jobs };
-        let request = locks_request(context, locks, jobs)?;
+        let request = locks_request(context, &locks, jobs)?;
+        let files = if needed.lock_files.is_empty() {
+            LockFileSet::new(roots.locks)
+        } else {
+            LockFileSet::read(&request)
+        };
 
         let clients = context.clients(Purpose::VerifyMirror(location))?;
         let check = LockCheck {
@@ -159,7 +195,36 @@ impl<'a> Verifier<'a> {
             trust: &self.trust,
             temp_dir: context.temp_dir(),
         };
-        Ok(verify_mirrored(&check, &request).await)
+
+        let mut report = verify_mirrored(&check, &request, files, roots.unlocked).await;
+        report.findings.extend(roots.findings);
+        report.summary.merge(roots.summary);
+        Ok(report)
+    }
+
+    /// Adds the modules that root modules need. Returns the errors of those that failed.
+    async fn add_modules(
+        &self,
+        mirror: &Mirror,
+        targets: &TargetGroups<'_>,
+    ) -> Result<Vec<Diagnostic>, Diagnostic> {
+        let mut failures = Vec::new();
+        for TargetGroup { context, roots, .. } in &targets.groups {
+            let origins = context.clients(Purpose::Repair { keys: None })?.modules;
+            let options =
+                ModuleOptions::new(context.tool, context.settings.jobs, context.temp_dir());
+
+            let offered = OfferedVersions::ListedOrPruned;
+            let mut run = ModuleRun::new(&origins, mirror, offered, &*self.reporter, &options);
+            for (root, needs) in roots.iter().zip(run.add_roots(roots, "mirror").await) {
+                let errors = needs.modules.iter().filter_map(|module| module.package.error());
+                failures.extend(errors.map(|error| root.error("mirror", error.clone())));
+            }
+
+            failures.extend(run.finish().await.failures);
+        }
+
+        Ok(failures)
     }
 
     /// Returns the errors of the repairs that failed. A catalog may name any origin, so these are

@@ -66,14 +66,7 @@ impl RunContext<'_> {
 
     /// Fails if `--from` names the mirror that the command adds to.
     pub fn reject_as_source(&self, destination: &MirrorLocation) -> Result<(), Diagnostic> {
-        let is_same = match (self.settings.source_mirror(), destination) {
-            (Some(MirrorLocation::Dir(source)), MirrorLocation::Dir(dir)) => {
-                is_same_dir(source, dir)
-            }
-            (source, _) => source == Some(destination),
-        };
-
-        if is_same {
+        if self.settings.source_mirror().is_some_and(|source| is_same_mirror(source, destination)) {
             return Err(ExitCode::Usage
                 .error(format!("`{destination}` is both the source and the destination"))
                 .hint(
@@ -82,6 +75,17 @@ impl RunContext<'_> {
         }
 
         Ok(())
+    }
+
+    /// The context of the whole project, if a project file above `--chdir` names this mirror.
+    pub fn project_of_mirror(&self, location: &MirrorLocation) -> Result<Option<Self>, Diagnostic> {
+        let Some((text, file)) = self.project.mirror() else { return Ok(None) };
+        let top = file.parent().unwrap_or(file);
+
+        let is_above = self.settings.project_files.is_in_checkout() && !is_same_dir(top, &self.dir);
+        let is_named =
+            MirrorLocation::parse(text, top).is_ok_and(|named| is_same_mirror(&named, location));
+        (is_above && is_named).then(|| self.for_search_in(top)).transpose()
     }
 
     /// Like [`Self::mirror_location`], but fails if nothing names a mirror. `option` is the
@@ -158,6 +162,13 @@ pub fn resolve_mirror(base: &Path, text: &str) -> String {
     match MirrorLocation::parse(text, base) {
         Ok(MirrorLocation::Dir(dir)) => dir.display().to_string(),
         Ok(_) | Err(_) => text.to_owned(),
+    }
+}
+
+fn is_same_mirror(one: &MirrorLocation, other: &MirrorLocation) -> bool {
+    match (one, other) {
+        (MirrorLocation::Dir(one), MirrorLocation::Dir(other)) => is_same_dir(one, other),
+        (_, _) => one == other,
     }
 }
 

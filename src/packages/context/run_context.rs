@@ -148,6 +148,15 @@ impl<'e> RunContext<'e> {
         Self { dir: dir.to_owned(), ..self.clone() }
     }
 
+    /// The context of a recursive run in `dir`. Fails if one of its project files is invalid.
+    pub(super) fn for_search_in(&self, dir: &Path) -> Result<Self, Diagnostic> {
+        let project = self.settings.project_files.for_dir(dir)?;
+        let settings = self.settings.for_search_in(dir, &project, self.environment);
+        let context = self.with_tool(settings.tool_for(dir)?);
+
+        Ok(Self { project, settings: Arc::new(settings), dir: dir.to_owned(), ..context })
+    }
+
     /// The root module in `dir`, with the variables of this run.
     pub fn root_module(&self, dir: PathBuf, tool: ToolChoice) -> RootModule {
         let mut root = RootModule::new(dir, self.environment, tool);

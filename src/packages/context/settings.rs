@@ -7,7 +7,7 @@ use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use provender_configuration::{ToolChoice, UnitEnvironment, VariableArg};
+use provender_configuration::{ChosenBy, ToolChoice, UnitEnvironment, VariableArg};
 use provender_foundation::address::{DirPattern, Platform, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt, UserDisplay};
 use provender_foundation::settings::{
@@ -84,6 +84,7 @@ impl SourceOption {
 }
 
 /// The settings of a run. They never change.
+#[derive(Clone)]
 pub struct Settings {
     pub working_dir: PathBuf,
     pub checkout: Checkout,
@@ -192,6 +193,30 @@ impl Settings {
         })
     }
 
+    /// The settings of a recursive run in `dir` that has these variables and options, but does not
+    /// select root modules with them. `project` has the project files of `dir`.
+    pub(super) fn for_search_in(
+        &self,
+        dir: &Path,
+        project: &ProjectSettings,
+        environment: &Environment,
+    ) -> Self {
+        let is_named = self.default_tool.chosen_by == ChosenBy::User;
+
+        Self {
+            default_tool: if is_named {
+                self.default_tool
+            } else {
+                unnamed_tool(environment, project)
+            },
+            is_recursive: true,
+            roots: Vec::new(),
+            excluded: project.excluded(dir),
+            has_exclude_option: false,
+            ..self.clone()
+        }
+    }
+
     /// Whether `--recursive` or `--root` selects the root modules, so that reports name them.
     pub fn has_many_roots(&self) -> bool {
         self.is_recursive || !self.roots.is_empty()
@@ -266,10 +291,15 @@ fn default_tool(
         return tool.context("invalid value in the environment variable `PROVENDER_TOOL`");
     }
 
-    Ok(match project.tool() {
+    Ok(unnamed_tool(environment, project))
+}
+
+/// The tool if neither an option nor a variable names one.
+fn unnamed_tool(environment: &Environment, project: &ProjectSettings) -> ToolChoice {
+    match project.tool() {
         Some((tool, file)) => ToolChoice::from_project_file(tool, file),
         None => ToolChoice::detect_on_machine(environment, home_dir(environment).as_deref()),
-    })
+    }
 }
 
 fn is_recursive(options: &RunOptions<'_>, project: &ProjectSettings) -> Result<bool, Diagnostic> {

@@ -2,8 +2,10 @@
 
 use provender_configuration::UnresolvedCall;
 use provender_configuration::lockfile::LockedModule;
+use provender_foundation::address::{ModuleSource, split_query};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::ModuleVersion;
+use provender_protocols::git::parse_pinned_commit;
 
 use crate::report::action::Action;
 
@@ -22,6 +24,8 @@ pub struct ModuleOutcome {
     pub error: Option<Diagnostic>,
     /// Only if the run has several root modules.
     pub root: Option<String>,
+    /// Whether its call names a full commit id.
+    pub is_pinned: bool,
 }
 
 impl ModuleOutcome {
@@ -38,6 +42,7 @@ impl ModuleOutcome {
             action,
             error: None,
             root: None,
+            is_pinned: false,
         }
     }
 
@@ -47,7 +52,8 @@ impl ModuleOutcome {
         version: Option<&ModuleVersion>,
         action: Action,
     ) -> Self {
-        Self::new(&*call.key, call.source.redacted(), version, action)
+        let is_pinned = names_commit(&call.source);
+        Self { is_pinned, ..Self::new(&*call.key, call.source.redacted(), version, action) }
     }
 
     /// The outcome of an entry in the module lock.
@@ -60,4 +66,12 @@ impl ModuleOutcome {
     pub fn failed(self, error: Diagnostic) -> Self {
         Self { action: Action::Failed, error: Some(error), ..self }
     }
+}
+
+fn names_commit(source: &ModuleSource) -> bool {
+    let ModuleSource::Remote(module) = source else { return false };
+    let (_, query) = split_query(module.url());
+
+    url::form_urlencoded::parse(query.as_bytes())
+        .any(|(name, value)| name == "ref" && parse_pinned_commit(&value).is_some())
 }

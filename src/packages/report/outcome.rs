@@ -1,6 +1,6 @@
 //! The results of a run: for each package, and for the run as a whole.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
@@ -84,21 +84,48 @@ pub struct Summary {
     pub differences: Vec<Diagnostic>,
 }
 
+/// Adds the `new` rows whose keys `rows` lacks. A failure replaces a success. Returns the errors of
+/// the rows that have failed twice, for different reasons.
+fn merge_rows<R, K: Ord>(
+    rows: &mut Vec<R>,
+    new: Vec<R>,
+    key: impl Fn(&R) -> K,
+    error: impl Fn(&R) -> Option<&Diagnostic>,
+) -> Vec<Diagnostic> {
+    let mut indices = BTreeMap::<K, usize>::new();
+    indices.extend(rows.iter().map(&key).zip(0..));
+
+    let mut errors = Vec::new();
+    for row in new {
+        let Some(&index) = indices.get(&key(&row)) else {
+            rows.push(row);
+            continue;
+        };
+
+        match (error(&rows[index]), error(&row)) {
+            (None, Some(_)) => rows[index] = row,
+            (Some(first), Some(second)) if first != second => errors.push(second.clone()),
+            (_, _) => {}
+        }
+    }
+
+    errors
+}
+
 impl Summary {
-    /// Adds the results for another tool. Packages and modules that both tools need appear only
-    /// once.
+    /// Adds the results for another tool or group. A package or module that both have appears once,
+    /// and counts as failed if it has failed in either.
     pub fn merge(&mut self, other: Self) {
-        let seen: BTreeSet<_> = self.packages.iter().map(|package| package.id.clone()).collect();
-        let packages = other.packages.into_iter();
-        self.packages.extend(packages.filter(|package| !seen.contains(&package.id)));
+        let id = |package: &PackageOutcome| package.id.clone();
+        let errors = merge_rows(&mut self.packages, other.packages, id, |row| row.error.as_ref());
+        self.failures.extend(errors);
         self.sort();
 
         let name = |module: &ModuleOutcome| {
             (module.key.clone(), module.source.clone(), module.version.clone())
         };
-        let seen: BTreeSet<_> = self.modules.iter().map(name).collect();
-        let modules = other.modules.into_iter();
-        self.modules.extend(modules.filter(|module| !seen.contains(&name(module))));
+        let errors = merge_rows(&mut self.modules, other.modules, name, |row| row.error.as_ref());
+        self.failures.extend(errors);
 
         self.policy.extend(other.policy);
         self.failures.extend(other.failures);

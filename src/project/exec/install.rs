@@ -17,10 +17,8 @@ use crate::exec::restrictions::Restriction;
 use crate::exec::rollback::{LockFileState, Rollback};
 use crate::exec::tool_call::{ToolCall, ToolCommand};
 use crate::exec::working_dir::WorkingDir;
-use crate::{
-    DependencyScope, InstallRequest, RootContext, UnusedEntries, install_roots, read_locks,
-    root_requirements,
-};
+use crate::roots::{read_locks, root_requirements};
+use crate::{DependencyScope, InstallRequest, RootContext, UnusedEntries, install_roots};
 
 /// What a shim does after the installation.
 pub enum NextStep {

@@ -4,7 +4,6 @@ use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::context::RunContext;
 use provender_packages::report::ModuleOutcome;
-use provender_protocols::git::parse_pinned_commit;
 
 /// A rule for downloads that the tools do not apply.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -34,11 +33,7 @@ impl Restriction {
 
     /// The restriction of a module that has failed, if its source names a full commit id.
     pub(super) fn from_outcome(module: &ModuleOutcome) -> Option<Self> {
-        let (_, query) = module.source.split_once('?')?;
-        let is_pinned = url::form_urlencoded::parse(query.as_bytes())
-            .any(|(name, value)| name == "ref" && parse_pinned_commit(&value).is_some());
-
-        (is_pinned && module.error.is_some()).then_some(Self::PinnedCommit)
+        (module.is_pinned && module.error.is_some()).then_some(Self::PinnedCommit)
     }
 
     /// The error that explains why the tool was not started. It follows the installation's errors.

@@ -5,9 +5,10 @@
 //! | `resolver` | [`Resolver`]: from a root module and its [`Pins`] to a [`ResolvedRoot`] |
 //! | `options` | [`ResolveOptions`]: what differs between commands |
 //! | `root_files` | reads configurations and lock files ahead, on all cores |
-//! | `modules` | the first step: follows the module calls |
+//! | `modules` | the first step: follows the module calls; `supplier` has their packages |
 //! | `providers` | the second step: selects a version of each provider; `conflict` explains failures |
 //! | `diff` | the pure comparison of a [`ResolvedRoot`] with its lock files |
+//! | `needs` | [`Needs`]: the packages of a root module, for a mirror |
 //! | `unused` | what may still need a provider that the configuration no longer requires |
 //!
 //! Nothing here writes to the checkout.
@@ -16,22 +17,27 @@ mod conflict;
 mod diff;
 mod module_selector;
 mod modules;
+mod needs;
 mod options;
 mod pins;
 mod providers;
 mod resolved;
 mod resolver;
 mod root_files;
+mod supplier;
 mod unused;
 
 pub use diff::UnusedEntries;
 pub(crate) use diff::{LockDiff, ModuleChange, ProviderChange};
 pub(crate) use module_selector::ModuleSelector;
-pub(crate) use options::{ModuleFiles, ResolveOptions};
+pub use modules::ModuleReading;
+pub use needs::{NamedRoot, Needs, ProviderNeed, find_needs};
+pub use options::ModuleFiles;
+pub(crate) use options::ResolveOptions;
 pub(crate) use pins::{Pins, Unpinned};
 pub(crate) use providers::{ProviderSelection, select_providers};
-pub(crate) use resolved::{
-    CallPackage, ProviderConstraints, ResolvedCall, ResolvedRoot, RootLocks, Selection,
-};
+pub use resolved::{CallPackage, ResolvedCall};
+pub(crate) use resolved::{ProviderConstraints, ResolvedRoot, RootLocks, Selection};
 pub(crate) use resolver::Resolver;
 pub(crate) use root_files::{RootFiles, RootFilesReader};
+pub use supplier::{CachedSupplier, ModuleSupplier, SuppliedPackage};

@@ -11,26 +11,40 @@ use provender_configuration::lockfile::LockedModule;
 use provender_configuration::{ModuleWalk, RootModule, UnresolvedCall};
 use provender_foundation::address::{CallKey, ModuleSource};
 use provender_foundation::archive::ModuleHashes;
+use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
-    CachedModuleFetcher, DownloadedModule, FetchedModulePackage, ModuleInstallError, ModuleJob,
-    ModuleRecord, ModuleVisitor, ModulesDir, ModulesManifest, ResolvedModuleJob, ScratchDir,
-    check_directory, check_downloaded, fetch_each, find_lock_entry, pins_package, visit_modules,
+    DownloadedModule, FetchedModulePackage, ModuleInstallError, ModuleJob, ModuleRecord,
+    ModuleVisitor, ModulesDir, ModulesManifest, ResolvedModuleJob, check_directory,
+    check_downloaded, find_lock_entry, pins_package, visit_modules,
 };
+use provender_packages::report::Warnings;
 use provender_protocols::git::CommitScope;
 
-use crate::resolve::options::{ModuleFiles, ResolveOptions};
+use crate::resolve::options::ModuleFiles;
 use crate::resolve::pins::Pins;
-use crate::resolve::resolved::{CallPackage, ResolvedCall, RootLocks};
+use crate::resolve::resolved::{CallPackage, ResolvedCall, ResolvedRoot, RootLocks};
+use crate::resolve::supplier::ModuleSupplier;
+use crate::roots::{DependencyScope, RootRequirements};
+
+/// How module calls are followed.
+#[derive(Clone, Copy)]
+pub struct ModuleReading<'r> {
+    pub supplier: &'r dyn ModuleSupplier,
+    pub files: ModuleFiles,
+    /// The verb in "cannot VERB module `KEY`".
+    pub verb: &'static str,
+    /// How many packages are in progress at once.
+    pub jobs: usize,
+}
 
 /// The module tree of one root module while it is being read.
 pub(super) struct ModuleTree<'t> {
+    root: &'t RootModule,
     pins: &'t Pins,
-    locks: &'t RootLocks,
-    fetcher: &'t CachedModuleFetcher<'t>,
-    scratch: &'t ScratchDir,
-    options: ResolveOptions<'t>,
+    locks: RootLocks,
+    reading: ModuleReading<'t>,
     modules_dir: ModulesDir,
     manifest: ModulesManifest,
     walk: ModuleWalk,
@@ -42,23 +56,55 @@ pub(super) struct HashedModule {
     /// The directory of the module, as the walk expects it.
     dir: String,
     package: PathBuf,
-    entry: LockedModule,
+    pub(super) entry: LockedModule,
+}
+
+/// The module of a call; `None` if the supplier has no package for it.
+pub(super) type ModuleResult = Result<Option<HashedModule>, ModuleInstallError>;
+
+impl ModuleReading<'_> {
+    /// Reads all modules of `trees` that are available. The trees advance level by level together.
+    pub(super) async fn follow_calls(self, trees: &mut [Result<ModuleTree<'_>, Diagnostic>]) {
+        self.visit(&mut ModuleTrees { trees, reading: self }).await;
+    }
+
+    pub(super) async fn visit(self, visitor: &mut impl ModuleVisitor) {
+        let supplier = self.supplier;
+        visit_modules(visitor, supplier.resolver(), supplier.offline_versions(), self.jobs).await;
+    }
+
+    /// Obtains the package that all `calls` need. It has to match the lock entry of each.
+    pub(super) async fn fetch<'l>(
+        self,
+        calls: Vec<ResolvedModuleJob>,
+        old_entry: impl Fn(&ModuleJob) -> Option<&'l LockedModule>,
+    ) -> Vec<(ModuleJob, ModuleResult)> {
+        let mut results = Vec::new();
+        for (job, supplied) in self.supplier.supply(calls).await {
+            let result = match supplied {
+                Ok(Some(package)) => hash_module(&job, package, old_entry(&job)).await.map(Some),
+                Ok(None) => Ok(None),
+                Err(error) => Err(error),
+            };
+            results.push((job, result));
+        }
+
+        results
+    }
 }
 
 impl<'t> ModuleTree<'t> {
     /// Continues a `walk` that has started from `root`.
     pub(super) fn new(
-        root: &RootModule,
+        root: &'t RootModule,
         walk: ModuleWalk,
         pins: &'t Pins,
-        locks: &'t RootLocks,
-        fetcher: &'t CachedModuleFetcher<'t>,
-        scratch: &'t ScratchDir,
-        options: ResolveOptions<'t>,
+        locks: RootLocks,
+        reading: ModuleReading<'t>,
     ) -> Self {
         let modules_dir = ModulesDir::for_root(root);
         let mut manifest = ModulesManifest::default();
-        if options.files != ModuleFiles::Published {
+        if reading.files != ModuleFiles::Published {
             match modules_dir.read_manifest(root.tool) {
                 Ok(read) => manifest = read,
                 Err(error) => tracing::info!("ignoring the installed modules: {error}"),
@@ -66,17 +112,19 @@ impl<'t> ModuleTree<'t> {
         }
 
         let calls = BTreeMap::new();
-        Self { pins, locks, fetcher, scratch, options, modules_dir, manifest, walk, calls }
+        Self { root, pins, locks, reading, modules_dir, manifest, walk, calls }
     }
 
-    /// Reads all modules that are available. Returns the walk and the calls that are not local.
-    pub(super) async fn follow_calls(mut self) -> (ModuleWalk, BTreeMap<CallKey, ResolvedCall>) {
-        let fetcher = self.fetcher;
-        let jobs = self.options.jobs;
-        visit_modules(&mut self, fetcher.resolver(), fetcher.offline_versions(), jobs).await;
+    /// The root module, after its calls have been followed. Fails if a module is invalid. Blocks.
+    pub(super) fn finish(mut self, scope: DependencyScope) -> Result<ResolvedRoot, Diagnostic> {
+        self.reading.supplier.scratch().redact_paths(&mut self.walk);
 
-        self.scratch.redact_paths(&mut self.walk);
-        (self.walk, self.calls)
+        let mut required = RootRequirements::from_walk(self.walk, self.root, Warnings::Show)?;
+        if scope != DependencyScope::Modules {
+            required.add_state_if_readable(self.root);
+        }
+
+        Ok(ResolvedRoot::new(self.root, scope, self.locks, required, self.calls))
     }
 
     /// The job that fetches the package of a call; `None` if its installed files are read instead.
@@ -97,7 +145,7 @@ impl<'t> ModuleTree<'t> {
 
         if locked.is_some() {
             let mut job = ModuleJob::new(call, locked.cloned());
-            if self.options.files == ModuleFiles::Published {
+            if self.reading.files == ModuleFiles::Published {
                 job.commit_scope = CommitScope::Branch;
             }
             return Some(job);
@@ -106,11 +154,11 @@ impl<'t> ModuleTree<'t> {
         let Some(record) = self.usable_record(&call).cloned() else {
             return Some(ModuleJob::new(call, None));
         };
-        if self.options.files != ModuleFiles::PackagesOrInstalled {
+        if self.reading.files != ModuleFiles::PackagesOrInstalled {
             return Some(ModuleJob { preferred: record.version, ..ModuleJob::new(call, None) });
         }
 
-        self.fetcher.resolver().register_call_host(&call);
+        self.reading.supplier.resolver().register_call_host(&call);
         let package = self.modules_dir.own_package(&call.key, &record.dir);
         self.walk.resolve_call(&call.key, package, record.dir, record.version.clone());
         self.add_call(call, record.version, CallPackage::Installed);
@@ -121,7 +169,7 @@ impl<'t> ModuleTree<'t> {
     fn usable_record(&self, call: &UnresolvedCall) -> Option<&ModuleRecord> {
         let record = self.modules_dir.installed_record(&self.manifest, call)?;
 
-        let rules = &self.fetcher.resolver().policy.rules;
+        let rules = &self.reading.supplier.resolver().policy.rules;
         if let (ModuleSource::Registry(module), Some(version)) = (&call.source, &record.version)
             && rules.check_module(&module.addr, version).is_err()
         {
@@ -149,117 +197,39 @@ impl<'t> ModuleTree<'t> {
         self.calls.insert(call.key.clone(), ResolvedCall { call, version, installed, package });
     }
 
-    /// Obtains the package of a call. If the call is locked, it has to be the locked one.
-    async fn fetch_module(
-        &self,
-        resolved: &ResolvedModuleJob,
-    ) -> Result<HashedModule, ModuleInstallError> {
-        let FetchedModulePackage { downloaded, subdir } =
-            self.fetcher.fetch(resolved, self.scratch).await?;
-        let hashes = downloaded.hash().await?;
-
-        let job = &resolved.job;
-        let mut locked = job.locked.clone();
-        if let Some(locked) = &mut locked {
-            // An entry without a commit or an archive is compared by its hash, and gains them.
-            if job.locked_package().is_none() {
-                locked.identity = downloaded.identity.clone();
-            }
-            check_downloaded(&downloaded, hashes, locked)?;
-        }
-
-        let directory = subdir.locate(&downloaded.root_dir).await?;
-        let dir = fs::to_slash_string(&directory.to_path(&downloaded.root_dir));
-
-        let entry = if let Some(locked) = locked {
-            check_directory(&locked, &directory)?;
-            locked
-        } else {
-            let new = LockedModule {
-                source: job.call.source.redacted(),
-                version: job.version.clone(),
-                identity: downloaded.identity.clone(),
-                hash: hashes.for_package(&downloaded.identity).clone(),
-                directory,
-            };
-            self.equivalent_entry(&job.call, &new, &downloaded, hashes).cloned().unwrap_or(new)
-        };
-
-        Ok(HashedModule { dir, package: downloaded.root_dir.clone(), entry })
-    }
-
-    /// The old entry of a call, if it accepts the package that was selected again. A mirror repacks
-    /// modules, and the lock should keep the digest of the publisher's archive.
-    fn equivalent_entry(
-        &self,
-        call: &UnresolvedCall,
-        new: &LockedModule,
-        downloaded: &DownloadedModule,
-        hashes: &ModuleHashes,
-    ) -> Option<&LockedModule> {
-        self.locks.module(&call.key).filter(|old| {
-            pins_package(old, &call.source)
-                && old.source == new.source
-                && old.version == new.version
-                && old.directory == new.directory
-                && check_downloaded(downloaded, hashes, old).is_ok()
-        })
-    }
-
     /// The state of a call whose package could not be fetched.
     fn missing_package(&self, job: &ModuleJob, error: ModuleInstallError) -> CallPackage {
         let call = &job.call;
 
-        if error.is_offline()
-            && job.locked.is_some()
-            && self.options.files != ModuleFiles::Published
-        {
+        let uses_cache =
+            matches!(self.reading.files, ModuleFiles::Packages | ModuleFiles::PackagesOrInstalled);
+        if error.is_offline() && job.locked.is_some() && uses_cache {
             tracing::warn!(
                 "module `{}` from `{}` is not in the package cache, so the locks of what it requires are kept unchecked ({})",
                 call.key,
                 call.source.redacted(),
                 call.location
             );
-            return CallPackage::NotCached;
+            return CallPackage::Unread;
         }
 
         let mismatch = error.mismatch().map(ToString::to_string);
-        let error = self.fetcher.resolver().call_error(self.options.verb, call, error);
+        let error = self.reading.supplier.resolver().call_error(self.reading.verb, call, error);
         CallPackage::Failed { error, mismatch }
     }
-}
 
-impl ModuleVisitor for ModuleTree<'_> {
-    type Module = HashedModule;
-    type Error = ModuleInstallError;
-
-    async fn next_calls(&mut self) -> Option<Vec<ModuleJob>> {
-        let calls = self.walk.advance();
-        if calls.is_empty() {
-            return None;
-        }
-
-        Some(calls.into_iter().filter_map(|call| self.plan_call(call)).collect())
-    }
-
-    async fn fetch(
-        &self,
-        calls: Vec<ResolvedModuleJob>,
-    ) -> Vec<(ModuleJob, Result<HashedModule, ModuleInstallError>)> {
-        fetch_each(calls, self.options.jobs, async |call| self.fetch_module(call).await).await
-    }
-
-    async fn record(
-        &mut self,
-        mut job: ModuleJob,
-        result: Result<HashedModule, ModuleInstallError>,
-    ) {
-        job.call.location.file = self.scratch.display_path(&job.call.location.file).into();
+    fn record(&mut self, mut job: ModuleJob, result: ModuleResult) {
+        let scratch = self.reading.supplier.scratch();
+        job.call.location.file = scratch.display_path(&job.call.location.file).into();
 
         let package = match result {
-            Ok(HashedModule { dir, package, entry }) => {
+            Ok(Some(HashedModule { dir, package, entry })) => {
                 self.walk.resolve_call(&job.call.key, Some(package), dir, entry.version.clone());
                 CallPackage::Hashed(entry)
+            }
+            Ok(None) => {
+                self.walk.skip_call(&job.call.key);
+                CallPackage::Unread
             }
             Err(error) => {
                 self.walk.skip_call(&job.call.key);
@@ -269,4 +239,97 @@ impl ModuleVisitor for ModuleTree<'_> {
 
         self.add_call(job.call, job.version, package);
     }
+}
+
+/// Trees whose calls are followed together. `ModuleJob::tree_index` is an index into them.
+struct ModuleTrees<'v, 't> {
+    trees: &'v mut [Result<ModuleTree<'t>, Diagnostic>],
+    reading: ModuleReading<'v>,
+}
+
+impl ModuleVisitor for ModuleTrees<'_, '_> {
+    type Module = Option<HashedModule>;
+    type Error = ModuleInstallError;
+
+    async fn next_calls(&mut self) -> Option<Vec<ModuleJob>> {
+        let mut jobs = Vec::new();
+        let mut has_calls = false;
+        for (tree_index, tree) in self.trees.iter_mut().enumerate() {
+            let Ok(tree) = tree else { continue };
+
+            for call in tree.walk.advance() {
+                has_calls = true;
+                jobs.extend(tree.plan_call(call).map(|job| ModuleJob { tree_index, ..job }));
+            }
+        }
+
+        has_calls.then_some(jobs)
+    }
+
+    async fn fetch(&self, calls: Vec<ResolvedModuleJob>) -> Vec<(ModuleJob, ModuleResult)> {
+        let old_entry =
+            |job: &ModuleJob| self.trees[job.tree_index].as_ref().ok()?.locks.module(&job.call.key);
+        self.reading.fetch(calls, old_entry).await
+    }
+
+    async fn record(&mut self, job: ModuleJob, result: ModuleResult) {
+        if let Ok(tree) = &mut self.trees[job.tree_index] {
+            tree.record(job, result);
+        }
+    }
+}
+
+/// Hashes the package of a call. If the call is locked, it has to be the locked one. `old` is the
+/// entry under its key, even if that no longer matches the call.
+async fn hash_module(
+    job: &ModuleJob,
+    FetchedModulePackage { downloaded, subdir }: FetchedModulePackage,
+    old: Option<&LockedModule>,
+) -> Result<HashedModule, ModuleInstallError> {
+    let hashes = downloaded.hash().await?;
+
+    let mut locked = job.locked.clone();
+    if let Some(locked) = &mut locked {
+        // An entry without a commit or an archive is compared by its hash, and gains them.
+        if job.locked_package().is_none() {
+            locked.identity = downloaded.identity.clone();
+        }
+        check_downloaded(&downloaded, hashes, locked)?;
+    }
+
+    let directory = subdir.locate(&downloaded.root_dir).await?;
+    let dir = fs::to_slash_string(&directory.to_path(&downloaded.root_dir));
+
+    let entry = if let Some(locked) = locked {
+        check_directory(&locked, &directory)?;
+        locked
+    } else {
+        let new = LockedModule {
+            source: job.call.source.redacted(),
+            version: job.version.clone(),
+            identity: downloaded.identity.clone(),
+            hash: hashes.for_package(&downloaded.identity).clone(),
+            directory,
+        };
+        let old = old.filter(|old| is_equivalent(old, &job.call, &new, &downloaded, hashes));
+        old.cloned().unwrap_or(new)
+    };
+
+    Ok(HashedModule { dir, package: downloaded.root_dir.clone(), entry })
+}
+
+/// Whether the `old` entry of a call accepts the package that was selected again. A mirror repacks
+/// modules, and the lock should keep the digest of the publisher's archive.
+fn is_equivalent(
+    old: &LockedModule,
+    call: &UnresolvedCall,
+    new: &LockedModule,
+    downloaded: &DownloadedModule,
+    hashes: &ModuleHashes,
+) -> bool {
+    pins_package(old, &call.source)
+        && old.source == new.source
+        && old.version == new.version
+        && old.directory == new.directory
+        && check_downloaded(downloaded, hashes, old).is_ok()
 }

@@ -25,7 +25,7 @@ pub(crate) struct ResolveOptions<'r> {
 
 /// Where the files of modules are read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ModuleFiles {
+pub enum ModuleFiles {
     /// In their packages, so that every call gets an entry for the module lock.
     Packages,
     /// The same, but a call without a lock entry is read where it is installed, which needs no
@@ -34,4 +34,6 @@ pub(crate) enum ModuleFiles {
     /// In their packages, without looking at anything that is installed (promise 3). A locked
     /// package that is not available is a failure, even offline.
     Published,
+    /// In the packages of a mirror. One that is not available is a failure, even offline.
+    Mirrored,
 }

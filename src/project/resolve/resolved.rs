@@ -50,33 +50,34 @@ pub(crate) struct RootLocks {
 
 /// A call of a module that is not local.
 #[derive(Debug)]
-pub(crate) struct ResolvedCall {
-    pub(crate) call: UnresolvedCall,
+pub struct ResolvedCall {
+    pub call: UnresolvedCall,
     /// The selected version of a registry module.
-    pub(crate) version: Option<ModuleVersion>,
+    pub version: Option<ModuleVersion>,
     /// The version that is installed from the same source, even if the call no longer allows it.
     pub(crate) installed: Option<ModuleVersion>,
-    pub(crate) package: CallPackage,
+    pub package: CallPackage,
 }
 
 /// What is known about the package of a call.
 #[derive(Debug)]
-pub(crate) enum CallPackage {
+pub enum CallPackage {
     /// It was read and hashed. Holds the entry for the module lock.
     Hashed(LockedModule),
     /// Its installed files were read. They do not say which commit or archive they come from.
     Installed,
-    /// It is locked, but the run is offline and the cache does not have it.
-    NotCached,
+    /// It was not read, which is no error of this call: it is locked and not cached in an offline
+    /// run, or the supplier has none.
+    Unread,
     /// It is not available. `mismatch` says how it differs from the locked one, if that is why.
     Failed { error: Diagnostic, mismatch: Option<String> },
 }
 
 impl CallPackage {
-    pub(crate) fn error(&self) -> Option<&Diagnostic> {
+    pub fn error(&self) -> Option<&Diagnostic> {
         match self {
             Self::Failed { error, .. } => Some(error),
-            Self::Hashed(_) | Self::Installed | Self::NotCached => None,
+            Self::Hashed(_) | Self::Installed | Self::Unread => None,
         }
     }
 }

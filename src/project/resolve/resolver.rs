@@ -1,40 +1,41 @@
 //! Resolves the root modules of a run.
 
+use std::slice;
+
 use provender_configuration::ParsedPackages;
 use provender_configuration::lockfile::NonCanonicalConstraints;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_packages::module::{CachedModuleFetcher, ScratchDir};
 use provender_packages::report::Warnings;
 
-use crate::resolve::modules::ModuleTree;
+use crate::resolve::modules::{ModuleReading, ModuleTree};
 use crate::resolve::options::ResolveOptions;
 use crate::resolve::pins::Pins;
 use crate::resolve::providers::{ProviderSelection, select_providers};
 use crate::resolve::resolved::{ProviderConstraints, ResolvedRoot};
 use crate::resolve::root_files::{RootFiles, RootFilesReader};
-use crate::roots::{DependencyScope, RootContext, RootRequirements, installed_requirements};
+use crate::resolve::supplier::{CachedSupplier, ModuleSupplier};
+use crate::roots::{RootContext, installed_requirements};
 
 /// Resolves root modules, any number of times. It fetches and parses each module package once,
 /// writes nothing in the checkout, and needs nothing to be installed.
 pub(crate) struct Resolver<'r> {
     options: ResolveOptions<'r>,
     /// One for each module resolver of the root modules.
-    fetchers: Vec<CachedModuleFetcher<'r>>,
-    scratch: ScratchDir,
+    suppliers: Vec<CachedSupplier<'r>>,
     packages: ParsedPackages,
 }
 
 impl<'r> Resolver<'r> {
     /// A resolver for `roots`, and for other root modules with the same sources.
     pub(crate) fn new(roots: &[RootContext<'r>], options: ResolveOptions<'r>) -> Self {
-        let scratch = ScratchDir::new(options.temp_dir);
+        let ResolveOptions { cache, temp_dir, jobs, .. } = options;
         let mut resolver =
-            Self { options, fetchers: Vec::new(), scratch, packages: ParsedPackages::default() };
+            Self { options, suppliers: Vec::new(), packages: ParsedPackages::default() };
 
         for root in roots {
-            if resolver.fetcher_for(root).is_none() {
-                let fetcher = CachedModuleFetcher::new(root.module_resolver, options.cache);
-                resolver.fetchers.push(fetcher);
+            if resolver.supplier_for(root).is_none() {
+                let supplier = CachedSupplier::new(root.module_resolver, cache, temp_dir, jobs);
+                resolver.suppliers.push(supplier);
             }
         }
 
@@ -113,39 +114,35 @@ impl<'r> Resolver<'r> {
         reader: &mut RootFilesReader,
     ) -> Result<ResolvedRoot, Diagnostic> {
         let module = &root.module;
-        let scope = self.options.scope;
+        let ResolveOptions { scope, files, verb, jobs, .. } = self.options;
 
         let RootFiles { walk, locks } = reader.next(module).await?;
 
-        let (mut required, calls) = if let Some(mut walk) = walk {
+        let resolved = if let Some(mut walk) = walk {
             walk.share_packages(&self.packages);
 
-            let fetcher = self.fetcher_for(root).expect("the resolver was made for these sources");
-            let tree =
-                ModuleTree::new(module, walk, pins, &locks, fetcher, &self.scratch, self.options);
-            let (walk, calls) = tree.follow_calls().await;
-            (RootRequirements::from_walk(walk, module, Warnings::Show)?, calls)
+            let supplier =
+                self.supplier_for(root).expect("the resolver was made for these sources");
+            let reading = ModuleReading { supplier, files, verb, jobs };
+            let mut tree = Ok(ModuleTree::new(module, walk, pins, locks, reading));
+            reading.follow_calls(slice::from_mut(&mut tree)).await;
+            tree?.finish(scope)?
         } else {
-            let required = installed_requirements(module, Warnings::Show)?;
+            let mut required = installed_requirements(module, Warnings::Show)?;
             if let Some(error) = required.missing_module_error(module) {
                 return Err(error);
             }
-            (required, [].into())
+
+            required.add_state_if_readable(module);
+            ResolvedRoot::new(module, scope, locks, required, [].into())
         };
 
-        // Only `init` fails for a state that it cannot read.
-        if scope != DependencyScope::Modules
-            && let Err(error) = required.add_state(module, Warnings::Hide)
-        {
-            tracing::info!("{error}");
-            required.has_unread_state = true;
-        }
-
-        root.register(&required, &locks.usable);
-        Ok(ResolvedRoot::new(module, scope, locks, required, calls))
+        root.register(&resolved.required, &resolved.locks.usable);
+        Ok(resolved)
     }
 
-    fn fetcher_for(&self, root: &RootContext<'_>) -> Option<&CachedModuleFetcher<'r>> {
-        self.fetchers.iter().find(|fetcher| std::ptr::eq(fetcher.resolver(), root.module_resolver))
+    fn supplier_for(&self, root: &RootContext<'_>) -> Option<&CachedSupplier<'r>> {
+        let mut suppliers = self.suppliers.iter();
+        suppliers.find(|supplier| std::ptr::eq(supplier.resolver(), root.module_resolver))
     }
 }

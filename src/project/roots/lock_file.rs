@@ -13,7 +13,7 @@ use provender_foundation::fs::{DiskError, ReadRoot, RootedPath};
 use provender_packages::report::{Warnings, WriteMode};
 
 /// Reads the lock file of a root module. A missing file means no locks.
-pub fn read_locks(root: &RootModule) -> Result<Locks, Diagnostic> {
+pub(crate) fn read_locks(root: &RootModule) -> Result<Locks, Diagnostic> {
     read_locks_with(root, NonCanonicalConstraints::Reject)
 }
 
@@ -27,7 +27,7 @@ pub(crate) fn read_locks_with(
 
 /// The lock file to start from. A unit that has none uses the lock file of its local source, which
 /// Terragrunt copies along.
-pub(super) fn lock_file_to_read(root: &RootModule) -> PathBuf {
+pub(crate) fn lock_file_to_read(root: &RootModule) -> PathBuf {
     let own = root.dir.join(LOCK_FILE_NAME);
     if !own.exists()
         && let Ok(Some(unit)) = root.read_unit()
@@ -77,7 +77,7 @@ fn read(
 
 /// The locks that `tool` uses. OpenTofu adopts locks for `registry.terraform.io/hashicorp` for its
 /// own registry, without hashes (facts/providers 5.12).
-pub fn adopt_terraform_locks(mut locks: Locks, tool: Tool, warnings: Warnings) -> Locks {
+pub(crate) fn adopt_terraform_locks(mut locks: Locks, tool: Tool, warnings: Warnings) -> Locks {
     if tool == Tool::Tofu {
         for lock in locks.migrate_terraform_locks() {
             warnings.log(&format!(

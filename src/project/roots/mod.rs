@@ -22,19 +22,25 @@ mod sources;
 mod units;
 mod unread;
 
-pub(crate) use lock_file::{WriteOutcome, read_locks_with, write_if_changed};
-pub use lock_file::{adopt_terraform_locks, read_lock_file, read_locks};
+pub use lock_file::read_lock_file;
+pub(crate) use lock_file::{
+    WriteOutcome, adopt_terraform_locks, lock_file_to_read, read_locks, read_locks_with,
+    write_if_changed,
+};
 pub(crate) use lock_hashes::{hashes_after_install, hashes_after_link};
 pub(crate) use others::find_other_roots;
 pub use outcome::RootsSummary;
-pub use requirements::{Completeness, RootRequirements, root_requirements};
-pub(crate) use requirements::{installed_requirements, requires_providers, trusted_hosts};
+pub(crate) use requirements::{
+    RootRequirements, installed_requirements, requires_providers, root_requirements, trusted_hosts,
+};
 pub use root_context::{RootContext, SourceId};
 pub(crate) use root_state::{LOCK_VERB, RootOptions, RootState, warn_about_lost_platforms};
 pub use scope::DependencyScope;
 pub(crate) use search::discover_root_modules;
-pub(crate) use selection::{RootModules, add_named_roots, select_root_modules};
-pub use selection::{SearchMode, find_root_modules, reject_directories, search_directories};
+pub use selection::{FoundRoots, add_root_dirs, find_readable_roots, reject_directories};
+pub(crate) use selection::{
+    RootModules, SearchMode, add_named_roots, search_directories, select_root_modules,
+};
 pub(crate) use sources::RootSources;
 pub use units::warn_about_unknown_parts;
 pub(crate) use units::{unlocked_unit_error, unverifiable_module_error};

@@ -31,9 +31,9 @@ use crate::roots::unread::Unread;
 
 /// The providers that a root module requires, and how complete that list is.
 #[derive(Debug, Default)]
-pub struct RootRequirements {
+pub(crate) struct RootRequirements {
     /// Every required provider, with the constraints of all modules.
-    pub requirements: BTreeMap<ProviderAddr, VersionConstraints>,
+    pub(crate) requirements: BTreeMap<ProviderAddr, VersionConstraints>,
     /// Where the configuration requires each provider.
     pub(crate) locations: BTreeMap<ProviderAddr, Location>,
     /// Which module requires what.
@@ -43,7 +43,7 @@ pub struct RootRequirements {
     /// The providers that are only taken from the lock file, since an unread part may need them.
     pub(crate) lock_only: BTreeSet<ProviderAddr>,
     /// The hosts of registries that only third-party modules need.
-    pub third_party_hosts: BTreeSet<Hostname>,
+    pub(crate) third_party_hosts: BTreeSet<Hostname>,
     /// The root module's lock file; may not exist.
     pub(crate) lock_path: PathBuf,
     /// The backend that is declared or may be generated; `None` for the default local state.
@@ -53,7 +53,7 @@ pub struct RootRequirements {
     /// Whether there is a state that was not read, and may need further providers.
     pub(crate) has_unread_state: bool,
     /// Module calls whose source or version cannot be evaluated, unless the lock file is used instead.
-    pub failures: Vec<Diagnostic>,
+    pub(crate) failures: Vec<Diagnostic>,
     /// The calls of modules that are not installed, if only installed modules were read.
     pub(crate) not_installed: Vec<UnresolvedCall>,
 }
@@ -62,7 +62,7 @@ impl RootRequirements {
     /// The requirements of the modules in a finished `walk` from `root`, without the state.
     ///
     /// Fails if a module is invalid, or if nothing was read and there is no lock file to fall back on.
-    pub fn from_walk(
+    pub(crate) fn from_walk(
         walk: ModuleWalk,
         root: &RootModule,
         warnings: Warnings,
@@ -120,13 +120,14 @@ impl RootRequirements {
             return Err(failure.into());
         }
 
+        let key = failure.key.clone();
         let error = Diagnostic::from(failure);
         if root.is_unit() {
             warnings.log(&format!("using the unit's lock file: {}", with_causes(&error)));
         } else {
             self.failures.push(error.clone());
         }
-        self.unread.unknown_sources.push(error);
+        self.unread.unknown_sources.push((key, error));
         Ok(())
     }
 
@@ -144,7 +145,11 @@ impl RootRequirements {
 
     /// Adds the providers in the local state of the selected workspace, as `init` does. Fails if a
     /// state file is unreadable or invalid. Blocks.
-    pub fn add_state(&mut self, root: &RootModule, warnings: Warnings) -> Result<(), Diagnostic> {
+    pub(crate) fn add_state(
+        &mut self,
+        root: &RootModule,
+        warnings: Warnings,
+    ) -> Result<(), Diagnostic> {
         if self.backend == Some(StateLocation::Unknown) {
             warnings.log("the path of the local backend is not a plain string, so the providers in its state are unknown");
         }
@@ -154,6 +159,14 @@ impl RootRequirements {
         }
 
         allow_locked_prereleases(self, root)
+    }
+
+    /// Like [`Self::add_state`], but only `init` fails for a state that it cannot read.
+    pub(crate) fn add_state_if_readable(&mut self, root: &RootModule) {
+        if let Err(error) = self.add_state(root, Warnings::Hide) {
+            tracing::info!("{error}");
+            self.has_unread_state = true;
+        }
     }
 
     /// Whether every module and the state were read; otherwise there may be more requirements.
@@ -173,7 +186,7 @@ impl RootRequirements {
 
     /// The error for commands that need the providers of all modules, as the tools' `providers`
     /// commands do.
-    pub fn missing_module_error(&self, root: &RootModule) -> Option<Diagnostic> {
+    pub(crate) fn missing_module_error(&self, root: &RootModule) -> Option<Diagnostic> {
         let UnresolvedCall { key, location, .. } = self.not_installed.first()?;
         let problem = if root.is_cache_only() {
             let message = "it may require providers, and there is no lock file that lists them";
@@ -188,7 +201,7 @@ impl RootRequirements {
 }
 
 /// The requirements of `root`, its installed modules and its local state. Makes no requests.
-pub fn root_requirements(
+pub(crate) fn root_requirements(
     root: &RootModule,
     warnings: Warnings,
 ) -> Result<RootRequirements, Diagnostic> {
@@ -245,14 +258,6 @@ fn walk_installed(root: &RootModule) -> Result<(ModuleWalk, Vec<UnresolvedCall>)
     });
 
     Ok((walk, not_installed))
-}
-
-/// Whether all modules of a tree are available.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Completeness {
-    Complete,
-    /// Some are missing; the caller reports which.
-    ModulesMissing,
 }
 
 /// Adds the providers in the lock file of `root` to its incomplete requirements. Their recorded

@@ -1,7 +1,7 @@
 //! Finds the root modules that a command works on, and builds their sources.
 
 use std::collections::BTreeSet;
-use std::path::{MAIN_SEPARATOR, Path};
+use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 
 use provender_configuration::{
     DirectoryRole, DiscoveredRootModule, DiscoveredRootModules, RootModulesError, ToolChoice,
@@ -107,7 +107,7 @@ pub fn reject_directories(
 
 /// How the search for root modules treats a directory that it cannot read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum SearchMode {
+pub(crate) enum SearchMode {
     /// It is an error. For commands that check.
     Strict,
     /// It is a warning.
@@ -122,7 +122,7 @@ impl SearchMode {
 
 /// The root modules of `--root`, and with `--recursive`, those in `--chdir` and below that are not
 /// excluded. Each appears once. Fails if a `--root` is not a directory.
-pub async fn find_root_modules(
+async fn find_root_modules(
     context: &RunContext<'_>,
     mode: SearchMode,
 ) -> Result<Vec<DiscoveredRootModule>, RootModulesError> {
@@ -154,14 +154,24 @@ pub(crate) async fn select_root_modules(
 /// Adds the root modules of `--root` that are not among `roots`.
 pub(crate) fn add_named_roots(
     context: &RunContext<'_>,
-    mut roots: Vec<DiscoveredRootModule>,
+    roots: Vec<DiscoveredRootModule>,
 ) -> Result<Vec<DiscoveredRootModule>, Diagnostic> {
-    if context.settings.roots.is_empty() {
+    add_root_dirs(context, roots, &context.settings.roots)
+}
+
+/// Adds the root modules in `dirs`, which are relative to `--chdir`, unless they are among `roots`.
+/// Fails if one is not a directory.
+pub fn add_root_dirs(
+    context: &RunContext<'_>,
+    mut roots: Vec<DiscoveredRootModule>,
+    dirs: &[PathBuf],
+) -> Result<Vec<DiscoveredRootModule>, Diagnostic> {
+    if dirs.is_empty() {
         return Ok(roots);
     }
 
-    for dir in &context.settings.roots {
-        roots.push(named_root_module(context, dir)?);
+    for dir in dirs {
+        roots.push(named_root_module(context, &context.resolve_path(dir))?);
     }
 
     let mut seen = BTreeSet::new();
@@ -225,9 +235,39 @@ fn note_libraries(context: &RunContext<'_>, discovered: &DiscoveredRootModules) 
 }
 
 /// Decides the role of each directory in `--chdir` and below, except the excluded ones.
-pub async fn search_directories(
+pub(crate) async fn search_directories(
     context: &RunContext<'_>,
     mode: SearchMode,
+) -> Result<DiscoveredRootModules, RootModulesError> {
+    let mut discovered = discover_directories(context).await?;
+    if mode == SearchMode::Strict {
+        discovered = discovered.require_complete()?;
+    }
+
+    finish_search(context, &discovered)?;
+    Ok(discovered)
+}
+
+/// The root modules of a search that goes on after a directory that it cannot read.
+pub struct FoundRoots {
+    pub roots: Vec<DiscoveredRootModule>,
+    /// The error for such directories, which may hold further root modules.
+    pub unreadable: Option<Diagnostic>,
+}
+
+/// The root modules in `--chdir` and below that are not excluded, for commands that serve these
+/// and then fail for the rest.
+pub async fn find_readable_roots(context: &RunContext<'_>) -> Result<FoundRoots, RootModulesError> {
+    let mut discovered = discover_directories(context).await?;
+    let unreadable = discovered.take_unreadable();
+
+    finish_search(context, &discovered)?;
+    note_libraries(context, &discovered);
+    Ok(FoundRoots { roots: discovered.roots, unreadable })
+}
+
+async fn discover_directories(
+    context: &RunContext<'_>,
 ) -> Result<DiscoveredRootModules, RootModulesError> {
     let discovered = discover_root_modules(
         &context.dir,
@@ -246,10 +286,14 @@ pub async fn search_directories(
         }
     }
 
-    let discovered = match mode {
-        SearchMode::Strict => discovered.require_complete()?,
-        SearchMode::Lenient => discovered,
-    };
+    Ok(discovered)
+}
+
+/// Names what the search has skipped. Fails if a root module has an invalid project file.
+fn finish_search(
+    context: &RunContext<'_>,
+    discovered: &DiscoveredRootModules,
+) -> Result<(), Diagnostic> {
     for skipped in &discovered.skipped {
         let text = format!("skipping root modules: {skipped}");
         tracing::warn!("{text}");
@@ -257,7 +301,7 @@ pub async fn search_directories(
     check_nested_project_files(context, &discovered.roots)?;
 
     context.announce_tools(discovered.roots.iter().map(|root| root.tool.tool));
-    Ok(discovered)
+    Ok(())
 }
 
 /// Fails if a root module has an invalid project file, and names the settings that do not apply.

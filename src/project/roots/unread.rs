@@ -10,8 +10,8 @@ use provender_foundation::diagnostic::Diagnostic;
 pub(crate) struct Unread {
     /// The keys of the calls whose source cannot be computed, or whose package is not available.
     pub(crate) calls: BTreeSet<String>,
-    /// The errors of the calls whose source cannot be computed.
-    pub(crate) unknown_sources: Vec<Diagnostic>,
+    /// The keys of the calls whose source cannot be computed, with their errors.
+    pub(crate) unknown_sources: Vec<(String, Diagnostic)>,
     /// The parts of a Terragrunt unit that cannot be computed.
     pub(crate) unit_parts: Vec<UnknownPart>,
     /// Whether no file of the root module itself was read, as for a unit without its source.

@@ -32,7 +32,7 @@ pub struct LockFileLocation {
 
 impl LockFileLocation {
     /// The lock file of a root module.
-    pub(crate) fn for_root(name: Option<String>, root: &RootModule) -> Self {
+    pub fn for_root(name: Option<String>, root: &RootModule) -> Self {
         let path = root.dir.join(LOCK_FILE_NAME);
         Self {
             name,
@@ -82,6 +82,11 @@ impl ParsedLockFile {
         let mut parsed = Self { location: location.clone(), locks, findings: Vec::new() };
         parsed.findings = findings.into_iter().map(|finding| parsed.label(finding)).collect();
         Ok(parsed)
+    }
+
+    /// A lock file that has been read already, reduced to `locks`.
+    pub fn from_locks(location: LockFileLocation, locks: Locks) -> Self {
+        Self { location, locks: Some(locks), findings: Vec::new() }
     }
 
     /// The problems in text that the tools and `install` accept.

@@ -36,14 +36,10 @@ impl LockFileSet {
     /// Reads and lints all lock files. Blocks.
     pub fn read(request: &VerifyLocksRequest) -> Self {
         let mut locks = Vec::new();
-        let mut findings = Vec::new();
         let mut failures = Vec::new();
         for location in &request.locks {
             match ParsedLockFile::read(location) {
-                Ok(lock) => {
-                    findings.extend(lock.findings.iter().cloned().chain(lock.lint()));
-                    locks.push(lock);
-                }
+                Ok(lock) => locks.push(lock),
                 Err(error) if location.root.is_some() => {
                     failures.push(error.in_root("verify", location.name.as_deref()));
                 }
@@ -51,7 +47,14 @@ impl LockFileSet {
             }
         }
 
-        Self { locks, findings, failures }
+        Self { failures, ..Self::new(locks) }
+    }
+
+    /// Lints lock files that have been read.
+    pub fn new(locks: Vec<ParsedLockFile>) -> Self {
+        let findings =
+            locks.iter().flat_map(|lock| lock.findings.iter().cloned().chain(lock.lint()));
+        Self { findings: findings.collect(), locks, failures: Vec::new() }
     }
 
     /// Every locked package, with its locks.

@@ -22,4 +22,4 @@ pub use lock_file::{LockFileLocation, ParsedLockFile, comparable_hashes, format_
 pub use lock_file_set::{LockFileSet, PackageLocks, VerifyLocksRequest};
 pub use results::{VerifyResults, finding_kind};
 pub use run::{VerifyTarget, hashing_jobs, locks_request, verify};
-pub use targets::find_lock_files;
+pub use targets::named_lock_files;

@@ -65,7 +65,7 @@ fn compare_calls(verified: &mut ModuleVerification, resolved: &ResolvedRoot) {
                 verified.findings.push(finding.because(mismatch));
             }
             CallPackage::Failed { error, mismatch: None } => outcome.error = Some(error.clone()),
-            CallPackage::Hashed(_) | CallPackage::Installed | CallPackage::NotCached => continue,
+            CallPackage::Hashed(_) | CallPackage::Installed | CallPackage::Unread => continue,
         }
         outcomes.insert(key.clone(), outcome);
     }
@@ -89,7 +89,7 @@ fn compare_calls(verified: &mut ModuleVerification, resolved: &ResolvedRoot) {
 /// Fails for the calls that cannot be computed, since their lock entries alone are not trusted.
 fn reject_unread_parts(verified: &mut ModuleVerification, resolved: &ResolvedRoot) {
     let unread = &resolved.required().unread;
-    verified.failures.extend(unread.unknown_sources.iter().cloned());
+    verified.failures.extend(unread.unknown_sources.iter().map(|(_, error)| error.clone()));
 
     for key in resolved.locks().modules.iter().flat_map(|lock| lock.calls.keys()) {
         if !resolved.calls().contains_key(key) && !unread.is_in_unread_call(key) {

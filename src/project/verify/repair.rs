@@ -14,13 +14,13 @@ use provender_packages::report::{Finding, Fixability, Reporter};
 
 use crate::install::{InstallOptions, ensure_separate_data_dirs, install_roots};
 use crate::roots::{DependencyScope, RootSources, RootsSummary};
-use crate::verify::targets::NamedRoot;
+use crate::verify::targets::VerifyRoot;
 
 /// Reinstalls packages with findings. Its methods return the errors of the packages that failed.
 pub(super) struct Reinstaller<'a> {
     pub(crate) context: &'a RunContext<'a>,
     pub(crate) reporter: &'a dyn Reporter,
-    pub(crate) roots: &'a [NamedRoot],
+    pub(crate) roots: &'a [VerifyRoot],
     pub(crate) platforms: &'a BTreeSet<Platform>,
 }
 
@@ -80,7 +80,7 @@ impl Reinstaller<'_> {
 
     async fn reinstall(
         &self,
-        roots: &[&NamedRoot],
+        roots: &[&VerifyRoot],
         runs: &[InstallOptions],
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
         // A unit takes its settings from its own directory, not from its downloaded source.

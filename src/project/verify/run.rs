@@ -11,13 +11,13 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport};
 
-use crate::roots::{RootSources, SearchMode};
+use crate::roots::RootSources;
 use crate::verify::installed::{VerifyInstalledRequest, verify_installed};
 use crate::verify::lock_file::LockFileLocation;
 use crate::verify::lock_file_set::VerifyLocksRequest;
 use crate::verify::registry::{PublishedProviders, VerifyPublishedRequest, verify_published};
 use crate::verify::repair::Reinstaller;
-use crate::verify::targets::{NamedRoot, PublishedTargets, named_roots};
+use crate::verify::targets::{PublishedTargets, VerifyRoot, named_roots};
 
 /// What the lock files are compared with.
 #[derive(Debug)]
@@ -58,7 +58,7 @@ async fn check_and_fix(
         );
     }
 
-    let roots = named_roots(context, SearchMode::Lenient).await?;
+    let roots = named_roots(context).await?;
     let reporter = context.reporter();
     let check = || check_installed(context, &roots, platforms, &*reporter);
     let mut report = check().await?;
@@ -76,13 +76,13 @@ async fn check_and_fix(
     Ok(report)
 }
 
-fn has_installed_packages((_, root): &NamedRoot) -> bool {
+fn has_installed_packages((_, root): &VerifyRoot) -> bool {
     ["providers", "modules"].iter().any(|dir| root.data_dir.join(dir).unchecked().exists())
 }
 
 async fn check_installed(
     context: &RunContext<'_>,
-    roots: &[NamedRoot],
+    roots: &[VerifyRoot],
     platforms: &BTreeSet<Platform>,
     reporter: &dyn Reporter,
 ) -> Result<VerifyReport, Diagnostic> {
@@ -138,7 +138,7 @@ async fn check_published(
 /// The sources of `roots`, to be attached in the same order.
 fn root_sources(
     context: &RunContext<'_>,
-    roots: &[NamedRoot],
+    roots: &[VerifyRoot],
     purpose: Purpose<'_>,
 ) -> Result<RootSources, Diagnostic> {
     let dirs = roots.iter().map(|(_, root)| (root.dir.as_path(), root.tool));

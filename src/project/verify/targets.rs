@@ -17,14 +17,14 @@ use crate::roots::{SearchMode, discover_root_modules, requires_providers, select
 use crate::verify::lock_file::LockFileLocation;
 
 /// A root module, with its name in reports.
-pub(super) type NamedRoot = (Option<String>, RootModule);
+pub(super) type VerifyRoot = (Option<String>, RootModule);
 
 /// What is compared with the published packages.
 pub(super) struct PublishedTargets {
     /// The providers' lock files.
     pub(crate) locks: Vec<LockFileLocation>,
     /// The root modules that have a module lock.
-    pub(crate) roots: Vec<NamedRoot>,
+    pub(crate) roots: Vec<VerifyRoot>,
 }
 
 impl PublishedTargets {
@@ -33,7 +33,7 @@ impl PublishedTargets {
         lock_files: &[PathBuf],
     ) -> Result<Self, Diagnostic> {
         let mut roots = if lock_files.is_empty() {
-            named_roots(context, SearchMode::Strict).await?
+            named_roots(context).await?
         } else {
             roots_of_lock_files(context, lock_files)
         };
@@ -58,39 +58,24 @@ impl PublishedTargets {
     }
 }
 
-/// The providers' lock files: `lock_files`, or else those that the run's root modules have or
-/// should have.
-pub async fn find_lock_files(
-    context: &RunContext<'_>,
-    lock_files: &[PathBuf],
-) -> Result<Vec<LockFileLocation>, Diagnostic> {
-    if lock_files.is_empty() {
-        Ok(expected_lock_files(&named_roots(context, SearchMode::Strict).await?))
-    } else {
-        Ok(named_lock_files(context, lock_files))
-    }
-}
-
 /// The root modules of the run.
-pub(super) async fn named_roots(
-    context: &RunContext<'_>,
-    mode: SearchMode,
-) -> Result<Vec<NamedRoot>, Diagnostic> {
-    let roots = select_root_modules(context, mode).await?.into_iter().map(|root| {
+pub(super) async fn named_roots(context: &RunContext<'_>) -> Result<Vec<VerifyRoot>, Diagnostic> {
+    let roots = select_root_modules(context, SearchMode::Strict).await?.into_iter().map(|root| {
         let name = context.settings.has_many_roots().then_some(root.name);
         (name, context.root_module(root.dir, root.tool))
     });
     Ok(roots.collect())
 }
 
-fn expected_lock_files(roots: &[NamedRoot]) -> Vec<LockFileLocation> {
+fn expected_lock_files(roots: &[VerifyRoot]) -> Vec<LockFileLocation> {
     let expected = roots.iter().filter(|(_, root)| {
         has_entry(&root.dir, LOCK_FILE_NAME) || requires_providers(root).unwrap_or(true)
     });
     expected.map(|(name, root)| LockFileLocation::for_root(name.clone(), root)).collect()
 }
 
-fn named_lock_files(context: &RunContext<'_>, lock_files: &[PathBuf]) -> Vec<LockFileLocation> {
+/// The files of `--lock`.
+pub fn named_lock_files(context: &RunContext<'_>, lock_files: &[PathBuf]) -> Vec<LockFileLocation> {
     let repository = || context.root_module(context.dir.clone(), context.tool_choice()).repository;
 
     let locations = lock_files.iter().map(|file| {
@@ -110,7 +95,7 @@ fn named_lock_files(context: &RunContext<'_>, lock_files: &[PathBuf]) -> Vec<Loc
     locations.collect()
 }
 
-fn roots_of_lock_files(context: &RunContext<'_>, lock_files: &[PathBuf]) -> Vec<NamedRoot> {
+fn roots_of_lock_files(context: &RunContext<'_>, lock_files: &[PathBuf]) -> Vec<VerifyRoot> {
     let mut names = BTreeMap::new();
     for file in lock_files {
         let dir = context.resolve_path(file.parent().unwrap_or(file));
@@ -140,8 +125,8 @@ fn tool_in(context: &RunContext<'_>, dir: &Path) -> ToolChoice {
 /// pull request could hide a lock file like this (promise 3).
 async fn find_hidden_roots(
     context: &RunContext<'_>,
-    discovered: &[NamedRoot],
-) -> Result<Vec<NamedRoot>, Diagnostic> {
+    discovered: &[VerifyRoot],
+) -> Result<Vec<VerifyRoot>, Diagnostic> {
     let settings = &context.settings;
     let trusts_patterns = settings.has_exclude_option || !settings.project_files.is_in_checkout();
     let excluded: &[DirPattern] = if trusts_patterns { &settings.excluded } else { &[] };

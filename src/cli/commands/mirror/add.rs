@@ -8,7 +8,7 @@ use clap::builder::NonEmptyStringValueParser;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::version::{LatestVersions, Prereleases};
-use provender_mirror::{AddRequest, Targets, UpdateReport};
+use provender_mirror::{AddRequest, LockFileRule, Targets, UpdateReport};
 use provender_packages::context::{Recursion, SourceArg};
 use provender_packages::provider::VersionLimit;
 
@@ -33,7 +33,7 @@ pub(super) struct AddArgs {
     #[command(flatten)]
     targets: TargetArgs,
 
-    /// Mirror the N newest matching versions of each address [default: 1]
+    /// Mirror the N newest matching versions, in addition to the locked ones [default: 1]
     #[arg(long, value_name = "N", conflicts_with = "all_versions", value_parser = parse_positive)]
     latest: Option<NonZeroUsize>,
 
@@ -63,10 +63,13 @@ pub(super) struct AddArgs {
     #[arg(long, value_name = "WHAT")]
     missing_platform: Option<MissingPlatform>,
 
-    /// Do not mirror the modules of root modules; providers are found in the modules that are
-    /// already installed
+    /// Do not mirror the modules of root modules, but still the providers that they require
     #[arg(long)]
     providers_only: bool,
+
+    /// Set for `providers mirror`: whether lock files must match, or are ignored
+    #[arg(long, hide = true, value_name = "BOOL", overrides_with = "lock_file")]
+    lock_file: Option<bool>,
 }
 
 impl AddArgs {
@@ -98,6 +101,11 @@ impl AddArgs {
             all_platforms: listed_platforms(&self.platform).is_none(),
             missing_platform: self.missing_platform.map(MissingPlatform::policy),
             providers_only: self.providers_only,
+            lock_files: match self.lock_file {
+                None => LockFileRule::Add,
+                Some(true) => LockFileRule::Require,
+                Some(false) => LockFileRule::Ignore,
+            },
         };
 
         Box::pin(provender_mirror::add(session, &request)).await

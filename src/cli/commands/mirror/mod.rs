@@ -43,15 +43,16 @@ enum MirrorCommand {
     /// Checks every package against its catalog and the publisher's signature, and every index file
     /// against the catalog. Asks no registry, and changes nothing without `--fix`.
     ///
-    /// With `--lock`, `--root` or `--recursive`, checks instead that the mirror has every locked
-    /// provider for each platform, with a locked hash. This also works for the https URL of a network
-    /// mirror.
+    /// With `--lock`, `--root` or `--recursive`, checks instead that the mirror has what `mirror`
+    /// would store: each provider for each platform, and each module, with the locked hashes. This
+    /// also works for the https URL of a network mirror.
     Verify(verify::VerifyArgs),
     /// Remove unused versions from a mirror
     ///
     /// Keeps what was requested in the last 90 days, for whichever repository, and what the project
     /// file, the root modules and the `--lock` files need. Shows the rest and asks before it removes
-    /// them; without a terminal, it needs `--yes`.
+    /// them; without a terminal, it needs `--yes`. Removes nothing if the needs of a root module are
+    /// unknown.
     ///
     /// A removed version is no longer listed, but its files stay for two weeks. Until then, mirroring
     /// it again needs no download. Published versions always stay.

@@ -7,6 +7,7 @@ use clap::{ArgGroup, Args};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::{VerifyRequest, VerifyScope};
 use provender_packages::report::VerifyReport;
+use provender_project::DependencyScope;
 
 use crate::args::{KeyArgs, MirrorArg};
 use crate::commands::mirror::args::{TargetArgs, signature_policy};
@@ -16,11 +17,11 @@ use crate::session::{CommandOptions, Session};
 #[command(
     group(ArgGroup::new("locks").args(["lock", "root", "recursive"]).multiple(true)),
     mut_arg("recursive", |arg| arg.help(
-        "Compare the mirror with the lock files of all root modules in this directory and below"
+        "Check that the mirror has what all root modules in this directory and below need"
     )),
-    mut_arg("root", |arg| arg.help("Compare the mirror with the lock files in these directories")),
+    mut_arg("root", |arg| arg.help("Check that the mirror has what the root modules in these directories need")),
     mut_arg("lock", |arg| {
-        arg.help("Compare the mirror with these lock files").conflicts_with_all(["root", "recursive"])
+        arg.help("Check that the mirror has the providers in these lock files").conflicts_with_all(["root", "recursive"])
     }),
     mut_arg("exclude", |arg| arg.requires("recursive"))
 )]
@@ -35,6 +36,10 @@ pub(super) struct VerifyArgs {
     /// those of the project file, or else the current one]
     #[arg(long, value_name = "OS_ARCH", value_delimiter = ',', requires = "locks")]
     platform: Vec<String>,
+
+    /// Do not require the modules of root modules
+    #[arg(long, requires = "locks")]
+    providers_only: bool,
 
     /// Report packages that have no verified signature
     #[arg(long, conflicts_with = "locks")]
@@ -76,7 +81,10 @@ impl VerifyArgs {
                 keys_file: self.keys.as_deref(),
             }
         } else {
-            VerifyScope::Locked(targets.lock_files)
+            VerifyScope::Needed {
+                targets,
+                scope: DependencyScope::from_flags(self.providers_only, false),
+            }
         };
 
         let request =

@@ -34,7 +34,7 @@ impl ProviderChange {
         matches!(self, Self::Remove | Self::RemoveForOtherTool)
     }
 
-    pub(super) fn describe(&self, addr: &ProviderAddr) -> String {
+    pub(crate) fn describe(&self, addr: &ProviderAddr) -> String {
         match self {
             Self::Add(None) => format!("`{addr}` is not locked"),
             Self::Add(Some(version)) => format!("`{addr}` {version} is not locked"),

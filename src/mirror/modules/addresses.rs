@@ -1,0 +1,163 @@
+//! Mirrors modules that are named by their addresses: walks a tree for each version, level by level.
+
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::run_blocking;
+use provender_foundation::version::{LatestVersions, ModuleVersion};
+use provender_packages::module::{
+    FetchedModulePackage, ModuleFetchError, ModuleInstallError, ModuleJob, ModuleVisitor,
+    OfflineVersions, ResolvedModuleJob, module_versions_error, visit_modules,
+};
+use provender_packages::provider::VersionLimit;
+use provender_packages::report::{Action, ModuleOutcome};
+use provender_project::SuppliedPackage;
+
+use crate::modules::packages::CallTrees;
+use crate::modules::request::ModuleMirrorRequirement;
+use crate::modules::run::ModuleRun;
+use crate::modules::tree::MirrorTree;
+
+pub(super) struct AddressWalk<'w, 'r> {
+    run: &'w mut ModuleRun<'r>,
+    trees: Vec<MirrorTree>,
+}
+
+impl<'w, 'r> AddressWalk<'w, 'r> {
+    pub(super) fn new(run: &'w mut ModuleRun<'r>) -> Self {
+        Self { run, trees: Vec::new() }
+    }
+
+    pub(super) async fn add(mut self, modules: &[ModuleMirrorRequirement]) {
+        let ModuleRun { origins, options, versions, .. } = *self.run;
+
+        for module in modules {
+            match self.select_versions(module).await {
+                Ok(selected) => {
+                    let new = selected
+                        .into_iter()
+                        .filter(|version| module.except.as_ref() != Some(version));
+                    self.trees
+                        .extend(new.map(|version| MirrorTree::new(module, version, options.tool)));
+                }
+                Err(source) => {
+                    let error = module_versions_error(&module.request.addr, source);
+                    self.run.results.failures.push(error);
+                }
+            }
+        }
+
+        visit_modules(&mut self, origins, OfflineVersions::Mirror(&versions), options.jobs).await;
+
+        for mut tree in self.trees {
+            self.run.packages.scratch().redact_paths(&mut tree.walk);
+
+            let results = &mut self.run.results;
+            results.providers.extend(tree.into_requirements(options.limit, &mut results.failures));
+        }
+    }
+
+    /// The requested versions of a module, newest first.
+    async fn select_versions(
+        &self,
+        module: &ModuleMirrorRequirement,
+    ) -> Result<Vec<ModuleVersion>, ModuleInstallError> {
+        let addr = &module.request.addr;
+        let constraints = &module.request.constraints.clone().unwrap_or_default();
+        let latest = match module.limit {
+            VersionLimit::Default => LatestVersions::ONE,
+            VersionLimit::Latest(latest) => latest,
+        };
+
+        let origins = self.run.origins;
+        let offline = OfflineVersions::Mirror(&self.run.versions);
+        let offered = origins.available_versions(addr, offline).await?;
+
+        let selection = (latest, self.run.options.prereleases);
+        let locked = module.except.as_ref();
+        let chosen = origins.select_latest(addr, constraints, selection, &offered, locked).await?;
+        let versions = chosen.into_versions(origins.policy.warnings())?;
+
+        if versions.is_empty() && locked.is_none() {
+            // Returns the same error as for a call.
+            origins.select_version(addr, Some(constraints), offline, None).await?;
+        }
+
+        Ok(versions)
+    }
+
+    /// Passes the module's directory to its tree.
+    async fn record_module(
+        &mut self,
+        job: &ModuleJob,
+        FetchedModulePackage { downloaded, subdir }: FetchedModulePackage,
+    ) -> Result<(), ModuleFetchError> {
+        let root = &downloaded.root_dir;
+        let dir = root.clone();
+        let found = run_blocking(move || subdir.find(&dir)).await?;
+
+        let tree = &mut self.trees[job.tree_index];
+        tree.record_module(&job.call, root, &found.to_path(root), job.version.as_ref());
+        Ok(())
+    }
+
+    fn fail(&mut self, job: &ModuleJob, source: ModuleInstallError) {
+        let label = self.run.packages.label(job, &self.trees);
+        let error = Diagnostic::from(source).context(format!("cannot mirror {label}"));
+
+        let key = self.trees.key(job);
+        let source = job.call.source.redacted();
+        let outcome = ModuleOutcome::new(key, source, job.version.as_ref(), Action::Failed);
+
+        self.run.results.outcomes.push(outcome.failed(error));
+        self.trees[job.tree_index].walk.skip_call(&job.call.key);
+    }
+}
+
+impl CallTrees for Vec<MirrorTree> {
+    fn key(&self, job: &ModuleJob) -> String {
+        self[job.tree_index].display_key(&job.call.key)
+    }
+
+    fn label(&self, job: &ModuleJob, position: &str) -> String {
+        self[job.tree_index].label(&job.call, job.version.as_ref(), position)
+    }
+
+    fn required_by(&self, job: &ModuleJob) -> Option<&String> {
+        self[job.tree_index].required_by.as_ref()
+    }
+}
+
+impl ModuleVisitor for AddressWalk<'_, '_> {
+    type Module = Option<FetchedModulePackage>;
+    type Error = ModuleInstallError;
+
+    async fn next_calls(&mut self) -> Option<Vec<ModuleJob>> {
+        let failures = self.run.packages.flush().await;
+        self.run.results.failures.extend(failures);
+
+        let mut jobs = Vec::new();
+        for (tree_index, tree) in self.trees.iter_mut().enumerate() {
+            for call in tree.walk.advance() {
+                let version = tree.fixed_version(&call).cloned();
+                jobs.push(ModuleJob { tree_index, version, ..ModuleJob::new(call, None) });
+            }
+        }
+
+        (!jobs.is_empty()).then_some(jobs)
+    }
+
+    async fn fetch(&self, calls: Vec<ResolvedModuleJob>) -> Vec<(ModuleJob, SuppliedPackage)> {
+        self.run.packages.supply(calls, &self.trees).await
+    }
+
+    async fn record(&mut self, job: ModuleJob, result: SuppliedPackage) {
+        match result {
+            Ok(Some(package)) => {
+                if let Err(error) = self.record_module(&job, package).await {
+                    self.fail(&job, error.into());
+                }
+            }
+            Ok(None) => self.trees[job.tree_index].walk.skip_call(&job.call.key),
+            Err(error) => self.fail(&job, error),
+        }
+    }
+}

@@ -1,0 +1,240 @@
+//! The module packages of a run: each is stored once, and then read by all of its calls.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+
+use provender_foundation::diagnostic::{Diagnostic, Location};
+use provender_foundation::hash::CommitId;
+use provender_packages::module::{
+    FetchedModulePackage, ModuleInstallError, ModuleJob, ModulePackage, ResolvedModuleJob,
+    ScratchDir,
+};
+use provender_packages::report::{Action, ModuleOutcome, Reporter, WriteMode};
+use provender_project::SuppliedPackage;
+
+use crate::modules::expected::ExpectedModule;
+use crate::modules::writer::{ModuleWriter, StoredPackage};
+use crate::{CatalogId, EntryId};
+
+/// The trees that calls belong to.
+pub(super) trait CallTrees {
+    /// The key of a call in reports.
+    fn key(&self, job: &ModuleJob) -> String;
+
+    /// The name of a call in messages. `position` is its file and line.
+    fn label(&self, job: &ModuleJob, position: &str) -> String;
+
+    /// The root module that needs a call.
+    fn required_by(&self, job: &ModuleJob) -> Option<&String>;
+}
+
+pub(super) struct ModulePackages<'r> {
+    writer: ModuleWriter<'r>,
+    reporter: &'r dyn Reporter,
+    mode: WriteMode,
+    /// By [`ModulePackage::key`]. Each is locked while its package is stored.
+    states: Mutex<BTreeMap<String, Arc<tokio::sync::Mutex<PackageStates>>>>,
+    /// One for each package that has not failed.
+    pub(super) outcomes: Mutex<Vec<ModuleOutcome>>,
+    /// The entries that the calls need.
+    pub(super) entries: Mutex<BTreeSet<(CatalogId, EntryId)>>,
+}
+
+/// What happened to a package.
+#[derive(Clone)]
+enum PackageState {
+    /// It is in the mirror.
+    Present(Arc<StoredPackage>),
+    /// It would be fetched, or has failed. One of its calls reports that.
+    Missing,
+}
+
+/// The states of one source by locked commit, since root modules can lock a branch at different
+/// commits. The key is `None` for calls that are not locked, and for all other kinds of sources.
+#[derive(Default)]
+struct PackageStates(BTreeMap<Option<CommitId>, PackageState>);
+
+impl PackageStates {
+    /// The state for calls that lock `commit`; `None` if their package has yet to be added.
+    fn get(&self, commit: Option<&CommitId>) -> Option<PackageState> {
+        if let Some(state) = self.0.get(&commit.cloned()) {
+            return Some(state.clone());
+        }
+
+        // A call without a lock must not add what the lock of another call has rejected.
+        let is_any_missing = self.0.values().any(|state| matches!(state, PackageState::Missing));
+        (commit.is_none() && is_any_missing).then_some(PackageState::Missing)
+    }
+
+    /// Records a state. Returns `false` if other calls already have the same package.
+    fn insert(&mut self, commit: Option<CommitId>, state: PackageState) -> bool {
+        let is_known = self.0.values().any(|known| match (known, &state) {
+            (PackageState::Present(known), PackageState::Present(new)) => {
+                known.files.identity == new.files.identity
+            }
+            (PackageState::Missing, _) | (_, PackageState::Missing) => false,
+        });
+
+        self.0.insert(commit, state);
+        !is_known
+    }
+}
+
+impl<'r> ModulePackages<'r> {
+    pub(super) fn new(
+        writer: ModuleWriter<'r>,
+        reporter: &'r dyn Reporter,
+        mode: WriteMode,
+    ) -> Self {
+        Self {
+            writer,
+            reporter,
+            mode,
+            states: Mutex::default(),
+            outcomes: Mutex::default(),
+            entries: Mutex::default(),
+        }
+    }
+
+    pub(super) fn scratch(&self) -> &ScratchDir {
+        &self.writer.scratch
+    }
+
+    /// Lists the packages that are stored so far. Returns the failures.
+    pub(super) async fn flush(&mut self) -> Vec<Diagnostic> {
+        self.writer.flush().await
+    }
+
+    /// The name of a call in messages.
+    pub(super) fn label(&self, job: &ModuleJob, trees: &dyn CallTrees) -> String {
+        let location = &job.call.location;
+        let file = self.scratch().display_path(&location.file);
+        trees.label(job, &Location::new(file, location.line).to_string())
+    }
+
+    /// Stores the package that all `calls` need unless the mirror has it, and records their requests.
+    pub(super) async fn supply(
+        &self,
+        calls: Vec<ResolvedModuleJob>,
+        trees: &dyn CallTrees,
+    ) -> Vec<(ModuleJob, SuppliedPackage)> {
+        let Some(key) = calls.first().map(|call| call.package.key()) else { return Vec::new() };
+        let states = Arc::clone(self.states.lock().entry(key).or_default());
+        let mut states = states.lock().await;
+
+        let mut by_commit = BTreeMap::<_, Vec<_>>::new();
+        for call in calls {
+            by_commit.entry(locked_commit(&call)).or_default().push(call);
+        }
+
+        // The calls without a locked commit come last.
+        let mut results = Vec::new();
+        for (commit, calls) in by_commit.into_iter().rev() {
+            let (state, mut failure) = match states.get(commit.as_ref()) {
+                Some(state) => (state, None),
+                None => self.add(&calls, commit, &mut states, trees).await,
+            };
+
+            for (index, call) in calls.into_iter().enumerate() {
+                let result = match failure.take_if(|(failed, _)| *failed == index) {
+                    Some((_, error)) => Err(error),
+                    None => Ok(self.request(&call, &state, trees)),
+                };
+                results.push((call.job, result));
+            }
+        }
+
+        results
+    }
+
+    /// Adds a new package for calls that all lock `commit`. An error comes with the index of the
+    /// call that reports it.
+    async fn add(
+        &self,
+        calls: &[ResolvedModuleJob],
+        commit: Option<CommitId>,
+        states: &mut PackageStates,
+        trees: &dyn CallTrees,
+    ) -> (PackageState, Option<(usize, ModuleInstallError)>) {
+        let first = &calls[0];
+        let expected =
+            ExpectedModule(calls.iter().filter_map(|call| call.job.locked.clone()).collect());
+
+        let (state, action) = match self.writer.add(&first.package, &expected).await {
+            Ok(Some(stored)) => {
+                let action = stored.action;
+                (PackageState::Present(Arc::new(stored)), action)
+            }
+            Ok(None) => (PackageState::Missing, Action::WouldFetch),
+            Err(error) => {
+                states.insert(commit, PackageState::Missing);
+                return (PackageState::Missing, Some((failed_call_index(calls, &error), error)));
+            }
+        };
+
+        if states.insert(commit, state.clone()) {
+            self.report(first, action, trees);
+        }
+        (state, None)
+    }
+
+    fn report(&self, call: &ResolvedModuleJob, action: Action, trees: &dyn CallTrees) {
+        let label = self.label(&call.job, trees);
+        if action == Action::Mirrored {
+            self.reporter.note(&format!("mirrored {label}"));
+        } else if action == Action::Skipped && self.mode == WriteMode::Write {
+            tracing::warn!(
+                "{label} is on a local disk and is not mirrored; clients need it at the same path"
+            );
+        }
+
+        let source = match &call.package {
+            ModulePackage::Release(addr, _) => addr.to_string(),
+            ModulePackage::Remote(module) => module.module.redacted(),
+        };
+        let version = call.job.version.as_ref();
+        self.outcomes.lock().push(ModuleOutcome::new(
+            trees.key(&call.job),
+            source,
+            version,
+            action,
+        ));
+    }
+
+    /// Records that a call needs its package, and returns the files.
+    fn request(
+        &self,
+        call: &ResolvedModuleJob,
+        state: &PackageState,
+        trees: &dyn CallTrees,
+    ) -> Option<FetchedModulePackage> {
+        let PackageState::Present(stored) = state else { return None };
+
+        self.writer.request(stored, trees.required_by(&call.job));
+        self.entries.lock().extend(stored.entries.iter().cloned());
+
+        let subdir = call.subdir.with_prefix(&stored.prefix);
+        Some(FetchedModulePackage { downloaded: stored.files.clone(), subdir })
+    }
+}
+
+/// The commit that a call of a repository is locked at.
+fn locked_commit(call: &ResolvedModuleJob) -> Option<CommitId> {
+    match &call.package {
+        ModulePackage::Remote(module) if module.module.getter() == "git" => {
+            call.job.locked.as_ref()?.identity.commit().cloned()
+        }
+        ModulePackage::Remote(_) | ModulePackage::Release(..) => None,
+    }
+}
+
+/// The index of the call to report an error with: the one whose lock entry rejects the package, or
+/// else the first.
+fn failed_call_index(calls: &[ResolvedModuleJob], error: &ModuleInstallError) -> usize {
+    let refused = error.mismatch().map(|mismatch| &mismatch.locked);
+    let is_refused =
+        |call: &ResolvedModuleJob| refused.is_some() && call.job.locked.as_ref() == refused;
+    calls.iter().position(is_refused).unwrap_or_default()
+}

@@ -1,0 +1,196 @@
+//! Reads root modules, and the modules that they need.
+
+use provender_configuration::lockfile::{MODULE_LOCK_NAME, NonCanonicalConstraints};
+use provender_configuration::{ParsedPackages, RootModule, UnresolvedCall};
+use provender_foundation::address::{ModuleSource, Tool};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Location, UserDisplay, with_causes};
+use provender_packages::module::{ModuleInstallError, ModuleJob, ModuleVisitor, ResolvedModuleJob};
+
+use crate::resolve::modules::{HashedModule, ModuleReading, ModuleResult, ModuleTree};
+use crate::resolve::needs::Needs;
+use crate::resolve::needs::rules::{NeedsRules, UnreachedModule};
+use crate::resolve::pins::Pins;
+use crate::resolve::resolved::{CallPackage, ResolvedCall, ResolvedRoot, RootLocks};
+use crate::resolve::root_files::{RootFiles, RootFilesReader};
+use crate::roots::{DependencyScope, lock_file_to_read, unlocked_unit_error};
+
+const EXCLUDE_HINT: &str = "to leave the root module out, add it to `exclude` in `provender.hcl`, or pass `--exclude GLOB`";
+
+/// A root module, with its name in messages. The name is `None` if the run has only this one.
+#[derive(Debug, Clone)]
+pub struct NamedRoot {
+    pub name: Option<String>,
+    pub module: RootModule,
+}
+
+impl NamedRoot {
+    /// Says that `error` is about this root module.
+    pub fn error(&self, verb: &'static str, error: Diagnostic) -> Diagnostic {
+        error.in_root(verb, self.name.as_deref())
+    }
+
+    /// The error for needs that are unknown because of `cause`.
+    pub fn unknown_error(&self, verb: &'static str, cause: Diagnostic) -> Diagnostic {
+        self.error(verb, cause.hint(EXCLUDE_HINT))
+    }
+}
+
+/// Returns the needs of each of `roots`, in their order, and asks the supplier for every module
+/// among them, with the index of its root module as `ModuleJob::tree_index`. Makes no
+/// request for providers, and needs nothing to be installed.
+///
+/// A root module that is invalid, or has an invalid lock file, has only [`Needs::unknown`].
+pub async fn find_needs(roots: &[NamedRoot], reading: ModuleReading<'_>) -> Vec<Needs> {
+    let mut all = Vec::new();
+    let mut unreached = Vec::new();
+
+    for (index, (root, resolved)) in roots.iter().zip(resolve(roots, reading).await).enumerate() {
+        let (mut needs, modules) = match resolved {
+            Ok(resolved) => derive_needs(&root.module, resolved),
+            Err(error) => (Needs { unknown: vec![error], ..Needs::default() }, Vec::new()),
+        };
+
+        for module in modules {
+            match job_for_entry(&root.module, module) {
+                Ok(job) => unreached.push(ModuleJob { tree_index: index, ..job }),
+                Err(error) => needs.unknown.push(error),
+            }
+        }
+
+        let unknown = needs.unknown.into_iter();
+        needs.unknown = unknown.map(|cause| root.unknown_error(reading.verb, cause)).collect();
+        all.push(needs);
+    }
+
+    let jobs = Some(unreached);
+    Box::pin(reading.visit(&mut LockEntries { needs: &mut all, jobs, reading })).await;
+    all
+}
+
+/// Reads the modules of all root modules at once, so that their downloads run in parallel.
+async fn resolve(
+    roots: &[NamedRoot],
+    reading: ModuleReading<'_>,
+) -> Vec<Result<ResolvedRoot, Diagnostic>> {
+    let scope = DependencyScope::All;
+    let modules = roots.iter().map(|root| root.module.clone()).collect();
+    let mut reader = RootFilesReader::new(modules, scope, NonCanonicalConstraints::Accept);
+
+    let pins = Pins::default();
+    let packages = ParsedPackages::default();
+    let mut trees = Vec::new();
+    for NamedRoot { module, .. } in roots {
+        trees.push(reader.next(module).await.map(|RootFiles { walk, locks }| {
+            let mut walk = walk.expect("modules are in scope");
+            walk.share_packages(&packages);
+
+            // The lock files in a downloaded package choose nothing for a mirror (promise 6).
+            let locks = if module.is_first_party { locks } else { RootLocks::default() };
+            ModuleTree::new(module, walk, &pins, locks, reading)
+        }));
+    }
+
+    Box::pin(reading.follow_calls(&mut trees)).await;
+    trees.into_iter().map(|tree| tree?.finish(scope)).collect()
+}
+
+/// The needs without the lock entries that no call has reached, and these entries. Blocks.
+fn derive_needs(root: &RootModule, resolved: ResolvedRoot) -> (Needs, Vec<UnreachedModule>) {
+    let rules = NeedsRules::new(&resolved, root.is_first_party);
+    let providers = rules.providers();
+    let unreached = rules.unreached_modules();
+
+    // `lock` writes both files, but none for providers if nothing requires any.
+    let has_module_lock_only = resolved.locks.modules.is_some() && providers.is_empty();
+    let has_lock_file =
+        root.is_first_party && (has_module_lock_only || lock_file_to_read(root).exists());
+
+    let (covered, mut unknown) = rules.unknown_sources(has_lock_file);
+    // Units have their own warning.
+    for error in covered.iter().filter(|error| resolved.required.failures.contains(error)) {
+        let dir = root.dir.user_display();
+        tracing::warn!("using the lock files in `{dir}`: {}", with_causes(error));
+    }
+
+    let unit_parts = &resolved.required.unread.unit_parts;
+    if !unit_parts.is_empty() && !has_lock_file {
+        unknown.push(unlocked_unit_error(unit_parts, Vec::new()));
+    }
+
+    let NeedsRules { stale_providers, stale_modules, .. } = rules;
+    let modules = resolved.calls.into_values().collect();
+    (
+        Needs { providers, modules, stale_providers, stale_modules, unknown, has_lock_file },
+        unreached,
+    )
+}
+
+/// A job for the package of a lock entry, as if a call had named it.
+fn job_for_entry(root: &RootModule, module: UnreachedModule) -> Result<ModuleJob, Diagnostic> {
+    let UnreachedModule { key, entry, is_user_named } = module;
+
+    let Some(source) = parse_source(&entry.source, entry.version.is_some(), root.tool) else {
+        let message = format!("the module lock has no usable source for module `{key}`");
+        return Err(ExitCode::Local.error(message).hint("run `provender lock` to write it again"));
+    };
+
+    let location = Location::new(root.dir.join(MODULE_LOCK_NAME), 1);
+    let call = UnresolvedCall {
+        key,
+        source,
+        constraints: entry.version.as_ref().and_then(|version| version.to_string().parse().ok()),
+        location,
+        is_first_party: is_user_named,
+        is_user_named,
+    };
+    Ok(ModuleJob::new(call, Some(entry)))
+}
+
+fn parse_source(text: &str, has_version: bool, tool: Tool) -> Option<ModuleSource> {
+    let source = if has_version {
+        ModuleSource::parse_versioned(text, tool)
+    } else {
+        ModuleSource::parse(text, tool)
+    };
+
+    source.ok().filter(|source| !matches!(source, ModuleSource::Local(_)))
+}
+
+/// Asks the supplier for the packages of lock entries. They need not be read, since the lock files
+/// list what they call and require.
+struct LockEntries<'v> {
+    needs: &'v mut [Needs],
+    jobs: Option<Vec<ModuleJob>>,
+    reading: ModuleReading<'v>,
+}
+
+impl ModuleVisitor for LockEntries<'_> {
+    type Module = Option<HashedModule>;
+    type Error = ModuleInstallError;
+
+    async fn next_calls(&mut self) -> Option<Vec<ModuleJob>> {
+        self.jobs.take()
+    }
+
+    async fn fetch(&self, calls: Vec<ResolvedModuleJob>) -> Vec<(ModuleJob, ModuleResult)> {
+        self.reading.fetch(calls, |_| None).await
+    }
+
+    async fn record(&mut self, job: ModuleJob, result: ModuleResult) {
+        let ModuleJob { tree_index, call, version, .. } = job;
+
+        let package = match result {
+            Ok(Some(module)) => CallPackage::Hashed(module.entry),
+            Ok(None) => CallPackage::Unread,
+            Err(error) => {
+                let mismatch = error.mismatch().map(ToString::to_string);
+                let context =
+                    format!("cannot {} the locked module `{}`", self.reading.verb, call.key);
+                CallPackage::Failed { error: Diagnostic::from(error).context(context), mismatch }
+            }
+        };
+
+        let module = ResolvedCall { call, version, installed: None, package };
+        self.needs[tree_index].modules.push(module);
+    }
+}

@@ -1,0 +1,105 @@
+//! The one answer to "what does this root module need?"
+//!
+//! `mirror` stores the [`Needs`], `mirror verify` requires them, and `mirror prune` keeps them.
+//! `rules` derives them from a `ResolvedRoot` without any I/O, and `find` reads the root modules.
+
+mod find;
+mod rules;
+#[cfg(test)]
+mod tests;
+
+use std::sync::Arc;
+
+use provender_configuration::lockfile::ProviderLock;
+use provender_foundation::address::ProviderAddr;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::version::{LatestVersions, VersionConstraints};
+use provender_packages::provider::{ProviderRequirement, VersionChoice};
+use provender_protocols::http::SpecifiedBy;
+
+use crate::resolve::resolved::{CallPackage, ResolvedCall};
+
+pub use find::{NamedRoot, find_needs};
+
+/// The packages of a root module, including every entry that `lock` keeps.
+#[derive(Debug, Default)]
+pub struct Needs {
+    pub providers: Vec<ProviderNeed>,
+    /// The calls, then the lock entries that no call has reached. Each says whether the supplier
+    /// had its package.
+    pub modules: Vec<ResolvedCall>,
+    /// How the dependency lock file differs from the configuration, one clause each. If a lock file
+    /// is stale, both the locked and the newly selected packages are needed.
+    pub stale_providers: Vec<String>,
+    /// The same for the module lock.
+    pub stale_modules: Vec<String>,
+    /// Why further packages may be needed: the unread parts that no lock file stands in for.
+    pub unknown: Vec<Diagnostic>,
+    /// Whether a lock file lists the providers, also those of modules that were not available.
+    has_lock_file: bool,
+}
+
+/// A provider that a root module needs. It has a `lock`, `constraints`, or both.
+#[derive(Debug)]
+pub struct ProviderNeed {
+    pub addr: ProviderAddr,
+    pub lock: Option<Arc<ProviderLock>>,
+    /// `None` if only the lock file names it.
+    pub constraints: Option<VersionConstraints>,
+    /// Who chose its registry (promise 6).
+    pub host_by: SpecifiedBy,
+}
+
+impl Needs {
+    /// The modules that were not available.
+    pub fn missing_modules(&self) -> impl Iterator<Item = &ResolvedCall> {
+        self.modules.iter().filter(|module| match module.package {
+            CallPackage::Hashed(_) | CallPackage::Installed => false,
+            CallPackage::Unread | CallPackage::Failed { .. } => true,
+        })
+    }
+
+    /// The missing modules whose providers are unknown, because no lock file stands in for them.
+    pub fn modules_with_unknown_providers(&self) -> Vec<&ResolvedCall> {
+        if self.has_lock_file { Vec::new() } else { self.missing_modules().collect() }
+    }
+}
+
+impl ProviderNeed {
+    /// The locked version, and the newest one that the constraints allow if they reject that or
+    /// nothing is locked. Which one is the newest depends on the source that is asked.
+    pub fn requirements(&self, by: &str) -> Vec<ProviderRequirement> {
+        let mut requirements = Vec::new();
+        if let Some(lock) = &self.lock {
+            let choice = VersionChoice::Exactly(lock.version.clone());
+            requirements.push(self.requirement(VersionConstraints::default(), choice, by));
+        }
+        if self.needs_selection() {
+            requirements.extend(self.newest(LatestVersions::ONE, by));
+        }
+
+        requirements
+    }
+
+    /// The `latest` versions that the constraints allow, whatever is locked.
+    pub fn newest(&self, latest: LatestVersions, by: &str) -> Option<ProviderRequirement> {
+        Some(self.requirement(self.constraints.clone()?, VersionChoice::Newest(latest), by))
+    }
+
+    fn requirement(
+        &self,
+        constraints: VersionConstraints,
+        choice: VersionChoice,
+        by: &str,
+    ) -> ProviderRequirement {
+        ProviderRequirement {
+            addr: self.addr.clone(),
+            constraints,
+            choice,
+            previous: self.lock.as_ref().map(|lock| lock.version.clone()),
+            locked: self.lock.as_ref().map(|lock| lock.hashes.clone()).unwrap_or_default(),
+            by: Some(by.to_owned()),
+            host_by: self.host_by,
+        }
+    }
+}

@@ -1,0 +1,80 @@
+//! Where a resolution gets the files of modules.
+
+use std::path::Path;
+
+use futures_util::FutureExt;
+use futures_util::future::LocalBoxFuture;
+
+use provender_packages::cache::PackageCache;
+use provender_packages::module::{
+    CachedModuleFetcher, FetchedModulePackage, ModuleInstallError, ModuleJob, ModuleResolver,
+    OfflineVersions, ResolvedModuleJob, ScratchDir, fetch_each,
+};
+
+/// The package of a call. `None` if the supplier lacks it and was told not to fetch it, or if
+/// another call reports why it has failed.
+pub type SuppliedPackage = Result<Option<FetchedModulePackage>, ModuleInstallError>;
+
+/// Supplies the packages that a resolution reads. It selects nothing.
+///
+/// `mirror` stores each package as it supplies it, so that none is downloaded twice.
+pub trait ModuleSupplier {
+    /// Lists the versions of modules, and has the release policy.
+    fn resolver(&self) -> &ModuleResolver;
+
+    /// The versions to select from if the resolver is offline.
+    fn offline_versions(&self) -> OfflineVersions<'_>;
+
+    /// The directory that holds the supplied packages.
+    fn scratch(&self) -> &ScratchDir;
+
+    /// Returns a result for each of `calls`, which all need the same package.
+    fn supply(
+        &self,
+        calls: Vec<ResolvedModuleJob>,
+    ) -> LocalBoxFuture<'_, Vec<(ModuleJob, SuppliedPackage)>>;
+}
+
+/// Supplies packages as `install` gets them: from the cache, or else from the resolver's sources.
+pub struct CachedSupplier<'s> {
+    fetcher: CachedModuleFetcher<'s>,
+    scratch: ScratchDir,
+    jobs: usize,
+}
+
+impl<'s> CachedSupplier<'s> {
+    /// Downloads go to `temp_dir`, and stay there as long as the supplier exists.
+    pub fn new(
+        resolver: &'s ModuleResolver,
+        cache: Option<&PackageCache>,
+        temp_dir: &Path,
+        jobs: usize,
+    ) -> Self {
+        let fetcher = CachedModuleFetcher::new(resolver, cache);
+        Self { fetcher, scratch: ScratchDir::new(temp_dir), jobs }
+    }
+}
+
+impl ModuleSupplier for CachedSupplier<'_> {
+    fn resolver(&self) -> &ModuleResolver {
+        self.fetcher.resolver()
+    }
+
+    fn offline_versions(&self) -> OfflineVersions<'_> {
+        self.fetcher.offline_versions()
+    }
+
+    fn scratch(&self) -> &ScratchDir {
+        &self.scratch
+    }
+
+    fn supply(
+        &self,
+        calls: Vec<ResolvedModuleJob>,
+    ) -> LocalBoxFuture<'_, Vec<(ModuleJob, SuppliedPackage)>> {
+        let fetch = async |call: &ResolvedModuleJob| {
+            self.fetcher.fetch(call, &self.scratch).await.map(Some)
+        };
+        fetch_each(calls, self.jobs, fetch).boxed_local()
+    }
+}
