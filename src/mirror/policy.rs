@@ -329,7 +329,7 @@ fn is_added(summary: &Summary, release: &BlockedRelease) -> bool {
 
 /// The entry without packages that stands for a release.
 fn skipped_entry(release: &BlockedRelease) -> Option<(CatalogId, Entry)> {
-    let (id, contents) = if let Ok(addr) = ProviderAddr::parse(&release.addr, Tool::Tofu) {
+    let (id, contents) = if let Ok(addr) = ProviderAddr::parse_canonical(&release.addr) {
         let release = ProviderRelease::new(release.version.parse().ok()?);
         (CatalogId::Provider(addr), Contents::Provider(release))
     } else {

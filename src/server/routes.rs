@@ -210,10 +210,13 @@ impl Route {
                 Self::Unqualified(UnqualifiedRoute::new(Service::Modules, namespace, rest))
             }
 
-            [kind @ ("git" | "archives"), digest, rest @ ..] => {
+            // `git`, `archives` and `modules` are also valid hosts of providers.
+            [kind @ ("git" | "archives"), digest, rest @ ..]
+                if digest.parse::<Sha256Digest>().is_ok() =>
+            {
                 Self::in_catalog(&[kind, digest], rest, query)?
             }
-            ["modules", host, namespace, name, system, rest @ ..] => {
+            ["modules", host, namespace, name, system, rest @ ..] if host.contains('.') => {
                 Self::in_catalog(&["modules", host, namespace, name, system], rest, query)?
             }
             [host, namespace, ty, rest @ ..] if host.is_ascii() => {
@@ -472,6 +475,9 @@ mod tests {
             ("/a.test/acme/net/terraform-provider-net_1.0.0_SHA256SUMS.sig", plain),
             ("/b%C3%BCcher.test/acme/net/index.json", Some("xn--bcher-kva.test")),
             ("/modules/a.test/acme/vpc/aws/1.2.0/module.zip", plain),
+            ("/a.test/my_org/opentofu-net/versions", plain),
+            ("/git/acme/net/versions", Some("git")),
+            ("/modules/acme/net/1.0.0/download/linux/arm", Some("modules")),
             ("/modules/_default/acme/vpc/aws/versions", None),
             ("/git/a.test/acme/net/info/refs?service=git-upload-pack", None),
             ("/-/providers/a.test/acme/net", None),

@@ -81,9 +81,8 @@ impl FromStr for CatalogId {
         };
 
         let id = text.split_once('/').and_then(|(kind, rest)| match kind {
-            "providers" => {
-                ProviderAddr::parse(&address(rest)?, Tool::Tofu).ok().map(Self::Provider)
-            }
+            "providers" => ProviderAddr::parse_canonical(&address(rest)?).ok().map(Self::Provider),
+            // The tools differ only in their default hosts.
             "modules" => ModuleAddr::parse(&address(rest)?, Tool::Tofu).ok().map(Self::Module),
             "git" => rest.parse().ok().map(Self::Repository),
             "archives" => rest.parse().ok().map(Self::Archive),
@@ -129,6 +128,9 @@ mod tests {
             ("providers/registry.terraform.io/hashicorp/aws", true),
             ("providers/localhost:8443/acme/net", true),
             ("providers/xn--bcher-kva.example/acme/net", true),
+            ("providers/example.com/acme_corp/opentofu-net", true),
+            ("providers/opentofu.org/builtin/net", true),
+            ("providers/registry.terraform.io/hashicorp/terraform-net", true),
             ("modules/example.com/Acme/vpc/aws", true),
             (&format!("git/{digest}"), true),
             ("providers/hashicorp/aws", false),

@@ -78,10 +78,11 @@ impl FromStr for ReleaseId {
         let first = address.split('/').next().unwrap_or_default();
         let has_host = first.contains(['.', ':']) || first == "localhost";
 
+        // With a host, Terraform accepts every address that OpenTofu accepts, and some more.
         let id = match address.split('/').count() {
-            4 => Self::Module(ModuleAddr::parse(address, Tool::Tofu)?, version.parse()?),
+            4 => Self::Module(ModuleAddr::parse(address, Tool::Terraform)?, version.parse()?),
             3 if !has_host => return Err(invalid("has no host, such as `tf.example.com`")),
-            3 => Self::Provider(ProviderAddr::parse(address, Tool::Tofu)?, version.parse()?),
+            3 => Self::Provider(ProviderAddr::parse(address, Tool::Terraform)?, version.parse()?),
             _ => return Err(invalid("is not an address with a host")),
         };
 
@@ -113,6 +114,7 @@ mod tests {
         for (text, expected) in [
             ("a.test/acme/vpc/aws@v1.2.3", Some("`a.test/acme/vpc/aws` 1.2.3")),
             ("a.test/Acme/Net@1.0.0-rc.1", Some("`a.test/acme/net` 1.0.0-rc.1")),
+            ("a.test/my_org/opentofu-x@1.0.0", Some("`a.test/my_org/opentofu-x` 1.0.0")),
             ("a.test/acme/vpc/aws@1.2", None),
             ("a.test/acme/vpc/aws", None),
             ("a.test/acme/net@0.0.0", None),

@@ -70,14 +70,20 @@ impl ProviderAddr {
         &self.0.ty
     }
 
-    /// Parses only the full canonical form, which is what `Display` prints.
+    /// Parses only the full canonical form, which is what `Display` prints. Accepts every address
+    /// that either tool can install, so it suits addresses that we have stored.
     ///
     /// # Errors
     ///
-    /// Refuses everything that [`ProviderSource::parse`] refuses, built-in and legacy addresses,
-    /// and every other spelling of a valid address.
+    /// Refuses everything that [`Self::from_parts`] refuses, and every other spelling of a valid
+    /// address.
     pub fn parse_canonical(text: &str) -> Result<Self, ProviderAddrError> {
-        Self::parse_canonical_for(text, Tool::Terraform)
+        let addr = match text.split('/').collect::<Vec<_>>()[..] {
+            [host, namespace, ty] => Self::from_parts(host, namespace, ty)?,
+            _ => Self::parse(text, Tool::Terraform)?,
+        };
+
+        addr.require_canonical(text)
     }
 
     /// Parses the full canonical form by the rules of `tool`, as in its lock file
@@ -306,6 +312,8 @@ mod tests {
         for text in [
             "registry.terraform.io/hashicorp/aws",
             "example.com:8443/acme/net",
+            "example.com/acme_corp/opentofu-net",
+            "registry.terraform.io/hashicorp/terraform-net",
             "испытание.com/münchen/faß",
         ] {
             assert_eq!(addr(text).to_string(), text);

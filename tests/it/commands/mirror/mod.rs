@@ -1,6 +1,8 @@
 //! `mirror` and its subcommands, with directories, buckets and OCI registries.
 
 #[cfg(unix)]
+mod addresses;
+#[cfg(unix)]
 pub(super) mod air_gap;
 #[cfg(unix)]
 mod air_gap_modules;
