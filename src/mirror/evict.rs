@@ -93,6 +93,11 @@ impl Mirror {
         &self,
         snapshot: &mut Snapshot,
     ) -> Result<Vec<PackageFile>, Diagnostic> {
+        // The newer version that has written the catalog may have other index files.
+        if snapshot.catalog.check_understood().is_err() {
+            return Ok(Vec::new());
+        }
+
         let check = IndexCheck::Entries(BTreeSet::new());
         let mut plan = self.backend().plan(&snapshot.catalog, &check).await?;
 

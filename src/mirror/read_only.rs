@@ -5,9 +5,10 @@ use std::sync::Arc;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint};
 use provender_foundation::fs::{LocalCopy, run_blocking, run_cpu_bound, sha256_file};
 use provender_foundation::hash::Sha256Digest;
+use provender_foundation::json::JsonError;
 
 use crate::backend::{HttpBackend, MirrorRead, PullClient, Revision};
-use crate::catalog::{Catalog, CatalogId};
+use crate::catalog::{Catalog, CatalogId, UPGRADE_HINT};
 use crate::layout::PackageFile;
 
 /// A catalog as it was read. One that does not exist is empty, and has no revision.
@@ -55,26 +56,35 @@ impl ReadOnlyMirror {
     ///
     /// # Errors
     ///
-    /// Fails if the storage cannot be read, and with exit code 10 if the catalog is damaged.
+    /// Fails if the storage cannot be read or the catalog has a newer format, and with exit code 10
+    /// if the catalog is damaged.
     pub async fn read(&self, id: &CatalogId) -> Result<Snapshot, Diagnostic> {
         let Some((bytes, revision)) = self.backend.read_catalog(id).await? else {
             return Ok(Snapshot { catalog: Arc::new(Catalog::new(id.clone())), revision: None });
-        };
-
-        let damaged = || {
-            let path = self.backend.display_path(&id.path());
-            ExitCode::Verification
-                .error(format!("the catalog `{path}` is damaged"))
-                .hint("restore it from a backup, or delete it and mirror its packages again")
         };
 
         match run_blocking(move || Catalog::parse(&bytes)).await {
             Ok(catalog) if catalog.id == *id => {
                 Ok(Snapshot { catalog: Arc::new(catalog), revision: Some(revision) })
             }
-            Ok(_) => Err(damaged()),
-            Err(error) => Err(damaged().caused_by(&error)),
+            Ok(_) => Err(self.damaged_error(id)),
+            Err(JsonError::FormatVersion { found }) => {
+                let path = self.backend.display_path(&id.path());
+                Err(ExitCode::Local
+                    .error(format!(
+                        "the catalog `{path}` has format {found}, which needs a newer version of `provender`"
+                    ))
+                    .hint(UPGRADE_HINT))
+            }
+            Err(error) => Err(self.damaged_error(id).caused_by(&error)),
         }
+    }
+
+    fn damaged_error(&self, id: &CatalogId) -> Diagnostic {
+        let path = self.backend.display_path(&id.path());
+        ExitCode::Verification
+            .error(format!("the catalog `{path}` is damaged"))
+            .hint("restore it from a backup, or delete it and mirror its packages again")
     }
 
     /// Reads a catalog again if it has changed. Returns whether it had.

@@ -67,6 +67,14 @@ impl Mirror {
         self.read_only
     }
 
+    /// Reads a catalog that the caller will change. Fails before any package is stored or deleted
+    /// if [`Self::update`] would refuse it.
+    pub(crate) async fn read_for_update(&self, id: &CatalogId) -> Result<Snapshot, Diagnostic> {
+        let snapshot = self.read(id).await?;
+        snapshot.catalog.check_understood()?;
+        Ok(snapshot)
+    }
+
     /// Reads all catalogs in order, a few at a time.
     pub async fn read_all(
         &self,
@@ -83,8 +91,8 @@ impl Mirror {
     ///
     /// # Errors
     ///
-    /// Fails if `change` or the storage fails, the stored catalog is damaged, or other writers come
-    /// first in every attempt.
+    /// Fails if `change` or the storage fails, the stored catalog is damaged or needs a newer
+    /// version of this program to be changed, or other writers come first in every attempt.
     pub async fn update<T>(
         &self,
         snapshot: &mut Snapshot,
@@ -95,6 +103,11 @@ impl Mirror {
 
             let mut catalog = Catalog::clone(&snapshot.catalog);
             let result = change(&mut catalog)?;
+            if let Err(error) = snapshot.catalog.check_understood() {
+                // Its index files are left to the newer version, too.
+                return if catalog == *snapshot.catalog { Ok(result) } else { Err(error) };
+            }
+
             if self.quota.is_some() {
                 mark_pulled(&mut catalog, &snapshot.catalog, Timestamp::now());
             }
@@ -193,6 +206,7 @@ impl Mirror {
                 return Ok(plan);
             }
 
+            catalog.check_understood()?;
             _lock = self.backend.lock_for_writing().await?;
             self.backend.publish(&catalog, &plan).await?;
             if !self.refresh(snapshot).await? {

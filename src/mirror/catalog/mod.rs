@@ -12,6 +12,7 @@ mod origin;
 mod provider;
 mod published;
 mod status;
+mod unknown;
 mod upstream;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,11 +30,14 @@ pub use origin::EntryOrigin;
 pub(crate) use provider::base64_bytes;
 pub use provider::{Checksums, PinnedKey, ProviderPackage, ProviderRelease};
 pub use status::Status;
+pub(crate) use unknown::UPGRADE_HINT;
 pub use upstream::UpstreamChanges;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json::JsonError;
+
+use crate::catalog::unknown::{StrictStatus, UnknownPart};
 
 /// The largest catalog that is read or written, in bytes (promise 8).
 /// 10,000 packages take about 6 MiB.
@@ -55,13 +59,15 @@ pub struct Catalog {
     evicted: BTreeMap<EntryId, Arc<Entry>>,
     /// The published versions that are pending or deleted. Never served.
     reserved: BTreeMap<EntryId, Reservation>,
+    /// See [`Self::check_understood`].
+    unknown: UnknownPart,
 }
 
 /// A version of a provider or module, a repository, or an archive.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
     /// Whether clients are offered this entry.
-    #[serde(default, skip_serializing_if = "Status::is_listed")]
+    #[serde(default, with = "StrictStatus", skip_serializing_if = "Status::is_listed")]
     pub status: Status,
     /// When the denial was imported from another mirror. `None` if this mirror's project file denies it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -137,16 +143,18 @@ impl Catalog {
             entries: BTreeMap::new(),
             evicted: BTreeMap::new(),
             reserved: BTreeMap::new(),
+            unknown: UnknownPart::default(),
         }
     }
 
-    /// Reads a catalog.
+    /// Reads a catalog, also one with parts that it does not know; see [`Self::check_understood`].
     ///
     /// # Errors
     ///
     /// Fails for invalid JSON, another format version, or entries that do not belong in this
     /// catalog.
     pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
+        let (document, unknown) = unknown::read(document)?;
         let Document::<Vec<PinnedKey>, Vec<Entry>, Entry> {
             format,
             id,
@@ -155,12 +163,12 @@ impl Catalog {
             entries,
             evicted,
             reserved,
-        } = serde_json::from_slice(document).map_err(JsonError::Syntax)?;
+        } = document;
         if format != FORMAT {
             return Err(JsonError::FormatVersion { found: format.to_string() });
         }
 
-        let mut catalog = Self { host_has_other_services, ..Self::new(id) };
+        let mut catalog = Self { host_has_other_services, unknown, ..Self::new(id) };
         for key in keys {
             catalog.pin(key);
         }
@@ -196,8 +204,10 @@ impl Catalog {
         self.render_entries(entries, self.evicted_entries().collect(), reserved)
     }
 
-    /// Like [`Self::render`], but fails if the result is too large to be read again.
+    /// Like [`Self::render`], but fails if the result would lack an unknown part, or is too large
+    /// to be read again.
     pub(crate) fn render_checked(&self) -> Result<Vec<u8>, Diagnostic> {
+        self.check_understood()?;
         self.render_within(MAX_CATALOG_LEN)
     }
 

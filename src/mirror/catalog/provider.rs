@@ -10,6 +10,8 @@ use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::version::Version;
 use provender_protocols::signature::Verdict;
 
+use crate::catalog::unknown::StrictVerdict;
+
 /// The packages of a provider version, and the publisher's documents about them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProviderRelease {
@@ -40,6 +42,7 @@ pub struct ProviderPackage {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub h1_reported: bool,
     /// The result of the verification when the package was added. Readers must not trust it.
+    #[serde(with = "StrictVerdict")]
     pub verdict: Verdict,
 }
 

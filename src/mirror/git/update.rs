@@ -47,7 +47,7 @@ impl RepositoryWriter<'_> {
         let locked = source.locked.as_ref().map(|locked| &locked.id);
         let (id, name) = source_id(source)?;
 
-        let mut snapshot = self.mirror.read(&id).await?;
+        let mut snapshot = self.mirror.read_for_update(&id).await?;
         let mut action = Action::Kept;
         if slot.is_none() && self.lacks_bundles(&snapshot).await? {
             if self.mode == WriteMode::DryRun {

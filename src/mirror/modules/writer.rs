@@ -99,7 +99,7 @@ impl<'w> ModuleWriter<'w> {
 
         let snapshot = self
             .snapshots
-            .get_or_try_init(catalog.clone(), async || self.mirror.read(&catalog).await);
+            .get_or_try_init(catalog.clone(), async || self.mirror.read_for_update(&catalog).await);
         let catalog = Arc::clone(&snapshot.await?.catalog);
         check_denied(&catalog, &entry, &self.origins.policy.rules)?;
 

@@ -216,7 +216,7 @@ impl<'a> Run<'a> {
         mut requests: Requests,
     ) -> Result<Vec<Job>, Diagnostic> {
         let ProviderMirror { mirror, trust, options, .. } = self.context;
-        let mut snapshot = mirror.read(&CatalogId::Provider(addr.clone())).await?;
+        let mut snapshot = mirror.read_for_update(&CatalogId::Provider(addr.clone())).await?;
         self.remove_denied(&snapshot.catalog, &mut requests);
         ids.retain(|id| requests.contains_key(&EntryId::Provider(id.version.clone())));
 

@@ -192,6 +192,7 @@ async fn plan(
                 continue;
             }
 
+            catalog.check_understood()?;
             plan.entries.insert((catalog.id.clone(), entry.id()));
             if !is_old_enough(entry, retention.now) {
                 plan.report.listing.add(&catalog, entry, action);
@@ -275,6 +276,7 @@ async fn prune_catalog(
         return Ok(());
     }
 
+    snapshot.catalog.check_understood()?;
     let files = expired.iter().flat_map(|entry| entry.files(id));
     mirror.backend().delete(id, &files.map(|file| file.path).collect::<Vec<_>>()).await?;
 

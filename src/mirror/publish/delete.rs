@@ -42,7 +42,7 @@ pub async fn delete(
 
     let mirror = existing_mirror(context, &location).await?;
 
-    let mut snapshot = mirror.read(&id.catalog()).await?;
+    let mut snapshot = mirror.read_for_update(&id.catalog()).await?;
     let entry = snapshot.catalog.immutable_entry(&id.entry()).cloned().ok_or_else(|| {
         ExitCode::NotFound
             .error(format!("{id} is not published in `{location}`"))

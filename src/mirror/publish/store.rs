@@ -47,7 +47,7 @@ impl CheckedRelease {
         trust: &TrustPolicy,
     ) -> Result<PublishAction, StoreError> {
         let id = self.entry.id();
-        let mut snapshot = mirror.read(&self.files.id.catalog()).await?;
+        let mut snapshot = mirror.read_for_update(&self.files.id.catalog()).await?;
         let was_published = snapshot.catalog.is_published(&id);
         if snapshot.revision.is_none() {
             self.check_spelling(mirror).await?;

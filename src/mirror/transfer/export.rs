@@ -51,6 +51,8 @@ pub(super) async fn write_export(
     let empty = Inventory::default();
     let mut snapshots = mirror.read_all().await?;
     while let Some(snapshot) = snapshots.try_next().await? {
+        snapshot.catalog.check_understood()?;
+
         let inventory =
             since.and_then(|receipt| receipt.inventory(&snapshot.catalog.id)).unwrap_or(&empty);
         let catalog = selection.add(&snapshot.catalog, inventory);

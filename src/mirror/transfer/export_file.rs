@@ -16,9 +16,10 @@ use sha2::Digest;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs::{DiskError, RootedPath, TempFile, open_file};
 use provender_foundation::hash::{Sha256Digest, Sha256Hasher};
+use provender_foundation::json::JsonError;
 
 use crate::Catalog;
-use crate::catalog::MAX_CATALOG_LEN;
+use crate::catalog::{MAX_CATALOG_LEN, UPGRADE_HINT};
 use crate::transfer::receipt::ReceiptLabel;
 
 const FORMAT: u32 = 1;
@@ -31,6 +32,12 @@ const BUFFER_LEN: usize = 128 << 10;
 struct Manifest {
     format: u32,
     since: Option<ReceiptLabel>,
+}
+
+/// What the manifests of all formats have in common.
+#[derive(Deserialize)]
+struct ManifestHeader {
+    format: u32,
 }
 
 /// Hashes the bytes that are read or written.
@@ -132,6 +139,7 @@ impl ExportFile {
         }
 
         let members = members.map_err(|error| damaged(path).caused_by(&error))?;
+        let members = members.ok_or_else(|| newer_format(path))?;
         Ok(Self { path: path.to_owned(), digest, members })
     }
 
@@ -155,7 +163,12 @@ impl ExportFile {
         let member = self.members.catalogs[index];
         let mut bytes = Vec::with_capacity(usize::try_from(member.size).unwrap_or_default());
         self.copy(member, &mut bytes)?;
-        Catalog::parse(&bytes).map_err(|error| damaged(&self.path).caused_by(&error))
+
+        match Catalog::parse(&bytes) {
+            Ok(catalog) => Ok(catalog),
+            Err(JsonError::FormatVersion { .. }) => Err(newer_format(&self.path)),
+            Err(error) => Err(damaged(&self.path).caused_by(&error)),
+        }
     }
 
     /// Writes the package with this digest and size to `to`. Blocks.
@@ -196,19 +209,32 @@ fn damaged(path: &Path) -> Diagnostic {
         .hint("copy it again, or write another one with `provender mirror export`")
 }
 
+fn newer_format(path: &Path) -> Diagnostic {
+    ExitCode::Local
+        .error(format!("`{}` needs a newer version of `provender`", path.user_display()))
+        .hint(UPGRADE_HINT)
+}
+
 impl Members {
-    fn scan(reader: impl Read) -> io::Result<Self> {
+    /// `None` for an export of another format.
+    fn scan(reader: impl Read) -> io::Result<Option<Self>> {
         let mut members = Self::default();
+        // Another format may have other members, so this error waits for the manifest.
+        let mut invalid = None;
+
         // Raw, because the names in extension headers would be read without a limit (promise 8).
         for entry in tar::Archive::new(reader).entries()?.raw(true) {
             let mut entry = entry?;
             let name = String::from_utf8_lossy(&entry.path_bytes()).into_owned();
             if name == MANIFEST {
-                let manifest: Manifest = serde_json::from_reader(entry.take(MAX_MANIFEST_LEN))?;
-                if manifest.format != FORMAT {
-                    return Err(io::Error::other("another version of `provender` has written it"));
+                let mut bytes = Vec::new();
+                entry.take(MAX_MANIFEST_LEN).read_to_end(&mut bytes)?;
+                if serde_json::from_slice::<ManifestHeader>(&bytes)?.format != FORMAT {
+                    return Ok(None);
                 }
-                return Ok(Self { since: manifest.since, ..members });
+
+                let Manifest { since, .. } = serde_json::from_slice(&bytes)?;
+                return invalid.map_or(Ok(Some(Self { since, ..members })), Err);
             }
 
             let mut hashing = Hashing::new(io::sink());
@@ -220,12 +246,12 @@ impl Members {
                 members.packages.insert(member.sha256, member);
             } else if name.starts_with("catalogs/") && size <= MAX_CATALOG_LEN {
                 members.catalogs.push(member);
-            } else {
-                return Err(io::Error::other(format!("`{}` is invalid", name.escape_debug())));
+            } else if invalid.is_none() {
+                invalid = Some(io::Error::other(format!("`{}` is invalid", name.escape_debug())));
             }
         }
 
-        Err(io::Error::other("it ends too early"))
+        Err(invalid.unwrap_or_else(|| io::Error::other("it ends too early")))
     }
 }
 

@@ -152,6 +152,8 @@ impl Importer<'_> {
         incoming: Catalog,
         permits: &Semaphore,
     ) -> Result<Summary, Diagnostic> {
+        incoming.check_understood()?;
+
         let mut addition = self.plan(pass, &incoming).await?;
         drop(incoming);
 
@@ -180,7 +182,7 @@ impl Importer<'_> {
     }
 
     async fn plan(&self, pass: Pass<'_>, incoming: &Catalog) -> Result<Addition, Diagnostic> {
-        let snapshot = self.mirror.read(&incoming.id).await?;
+        let snapshot = self.mirror.read_for_update(&incoming.id).await?;
         let inventory = Inventory::observe(self.mirror, &snapshot.catalog).await?;
 
         let now = Timestamp::now();

@@ -154,7 +154,10 @@ mod tests {
         let mut catalog = Catalog::new("modules/example.com/acme/vpc/aws".parse().unwrap());
         let package = json!({ "sha256": Sha256Digest::compute(b""), "size": 1 });
         let entry = json!({
-            "status": { "kind": status, "at": "2026-01-01T00:00:00Z" },
+            "status": match status {
+                "pruned" => json!({ "kind": status, "at": "2026-01-01T00:00:00Z" }),
+                _ => json!({ "kind": status }),
+            },
             "requested": format!("2026-01-{day:02}"),
             "contents": { "module": {
                 "version": "1.0.0",

@@ -144,7 +144,19 @@ impl<'a> CatalogCheck<'a> {
         }
     }
 
-    fn report_plan(&mut self, plan: MirrorPlan) {
+    fn report_plan(&mut self, mut plan: MirrorPlan) {
+        // A newer version may have other index files, which are not wrong.
+        if let Err(error) = self.catalog.check_understood()
+            && !(plan.is_published() && plan.strays.is_empty())
+        {
+            self.results.failures.push(error.context("cannot verify the index files"));
+            plan = MirrorPlan {
+                missing: plan.missing,
+                damaged: plan.damaged,
+                ..MirrorPlan::default()
+            };
+        }
+
         self.report_index_files(&plan);
 
         for file in plan.missing {

@@ -91,7 +91,7 @@ impl MirrorRepairer<'_> {
         };
 
         for (id, repair) in cataloged {
-            let catalog = self.mirror.read(id).await?.catalog;
+            let catalog = self.mirror.read_for_update(id).await?.catalog;
             let mut plan = backend.plan(&catalog, &IndexCheck::Entries(BTreeSet::new())).await?;
             plan.strays.retain(|path| repair.leftovers.contains(path));
             backend.delete(id, &plan.strays).await?;
@@ -115,7 +115,7 @@ impl MirrorRepairer<'_> {
     ) -> Result<(), Diagnostic> {
         let mirror = self.mirror;
         let backend = mirror.backend();
-        let mut snapshot = mirror.read(id).await?;
+        let mut snapshot = mirror.read_for_update(id).await?;
         failures.extend(repair.errors_for_published(&snapshot.catalog));
 
         let errors = self.refetch(&snapshot.catalog, repair).await;

@@ -190,9 +190,10 @@ pub(super) fn mirror_documents(input: &[u8]) {
 /// Every file of a catalog is in one of its directories.
 pub(super) fn catalog(input: &[u8]) {
     let render = |catalog: &Catalog| String::from_utf8(catalog.render()).expect("JSON is UTF-8");
-    let Some(catalog) = assert_round_trip(input, Catalog::parse, render) else {
-        return;
-    };
+    let Some(catalog) = ok_or_render(Catalog::parse(input)) else { return };
+    if catalog.check_understood().is_ok() {
+        assert_round_trip(input, Catalog::parse, render);
+    }
 
     let mut paths: Vec<_> = index::list_files(&catalog).into_iter().map(|file| file.path).collect();
     for entry in catalog.entries() {
