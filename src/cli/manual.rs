@@ -539,7 +539,7 @@ const JSON_RESULTS: &[(&str, &str)] = &[
         "mirror, mirror copy, mirror import",
         "`dry_run`, `packages` and `summary`. If the project file denies, holds back or allows \
          versions, `policy` is a list of objects with `address`, `version`, `decision` (`denied`, \
-         `held_back` or `allowed`) and `message`.",
+         `held_back`, `allowed` or `reserved`) and `message`.",
     ),
     (
         "mirror list",

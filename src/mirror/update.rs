@@ -73,7 +73,7 @@ impl Update {
         let reason = if missing > 0 {
             "it lacks packages"
         } else if self.changes_status {
-            "versions would be denied or allowed"
+            "versions would be denied, allowed or reserved"
         } else if self.keeps_unlisted(mirror).await? {
             "it has packages that it does not list"
         } else {

@@ -27,13 +27,13 @@ impl Catalog {
         }
         contents.add(entry.contents.clone());
 
-        self.evicted.insert(id.clone(), Arc::new(Entry::new(contents)));
+        let record = Entry { contents, ..entry.to_record() };
+        self.evicted.insert(id.clone(), Arc::new(record));
     }
 
-    /// Drops all evicted and reserved entries, for an export.
+    /// Drops all evicted entries, for an export.
     pub(crate) fn forget_evicted(&mut self) {
         self.evicted.clear();
-        self.reserved.clear();
     }
 
     /// A copy of this catalog that is reduced to the entry `id`, and has no keys.

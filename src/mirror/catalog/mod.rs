@@ -64,6 +64,9 @@ pub struct Catalog {
 }
 
 /// A version of a provider or module, a repository, or an archive.
+///
+/// Code that copies a part of an entry names every field, without `..`, so that the compiler asks
+/// what happens to a new one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
     /// Whether clients are offered this entry.
@@ -231,8 +234,19 @@ impl Catalog {
             contents: &'e Contents,
         }
 
-        let entries =
-            self.entries().map(|entry| Public { status: &entry.status, contents: &entry.contents });
+        let entries = self.entries().map(|entry| {
+            let Entry {
+                status,
+                contents,
+                denial_imported: _,
+                requested: _,
+                required_by: _,
+                used: _,
+                origin: _,
+                upstream: _,
+            } = entry;
+            Public { status, contents }
+        });
         self.render_entries(entries.collect::<Vec<_>>(), Vec::new(), Vec::new())
     }
 
@@ -399,8 +413,29 @@ impl Entry {
         }
     }
 
+    /// What a catalog remembers of an entry that it no longer has.
+    fn to_record(&self) -> Self {
+        let Self {
+            contents,
+            status: _,
+            denial_imported: _,
+            requested: _,
+            required_by: _,
+            used: _,
+            origin: _,
+            upstream: _,
+        } = self;
+        Self::new(contents.clone())
+    }
+
     pub fn is_published(&self) -> bool {
         self.origin == EntryOrigin::Published
+    }
+
+    /// Whether it is published, in a catalog that can have such entries. Another mirror may claim
+    /// that for any entry.
+    pub(crate) fn is_own_release(&self, catalog: &CatalogId) -> bool {
+        self.is_published() && catalog.may_have_own_releases()
     }
 
     pub fn id(&self) -> EntryId {

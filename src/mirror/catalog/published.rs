@@ -30,6 +30,15 @@ impl Catalog {
         matching.map(|reserved| &reserved.entry)
     }
 
+    pub(crate) fn reservations(&self) -> impl Iterator<Item = &Reservation> {
+        self.reserved.values()
+    }
+
+    /// Keeps the reservations that `select` accepts. It may change their state.
+    pub(crate) fn retain_reservations(&mut self, mut select: impl FnMut(&mut Reservation) -> bool) {
+        self.reserved.retain(|_, reservation| select(reservation));
+    }
+
     /// The contents of a version that is published, pending or deleted.
     pub(crate) fn immutable_entry(&self, id: &EntryId) -> Option<&Entry> {
         let published = self.get(id).filter(|entry| entry.is_published());
@@ -48,6 +57,26 @@ impl Catalog {
             let state = ReservationState::Pending;
             self.reserved.insert(entry.id(), Reservation { state, entry: entry.clone() });
         }
+    }
+
+    /// Reserves a number that another mirror has reserved. Returns whether the catalog has changed.
+    ///
+    /// A version that has packages here is never marked as deleted, since that would delete them.
+    pub(crate) fn add_reservation(&mut self, reservation: &Reservation) -> bool {
+        let Reservation { state, entry } = reservation;
+        let id = entry.id();
+
+        let has_packages = self.get(&id).is_some_and(|stored| !stored.files(&self.id).is_empty());
+        let state = if has_packages { ReservationState::Pending } else { *state };
+        let is_new = match state {
+            ReservationState::Pending => self.immutable_entry(&id).is_none(),
+            ReservationState::Deleted => !self.is_deleted(&id) && !self.is_published(&id),
+        };
+
+        if is_new {
+            self.reserved.insert(id, Reservation { state, entry: entry.to_record() });
+        }
+        is_new
     }
 
     /// Adds `entry` as published. Fails, and changes nothing, if its version has other content.
@@ -74,7 +103,7 @@ impl Catalog {
     /// Removes a published or pending version, and keeps its digests.
     pub(crate) fn delete_published(&mut self, id: &EntryId) {
         let Some(published) = self.immutable_entry(id) else { return };
-        let entry = Entry::new(published.contents.clone());
+        let entry = published.to_record();
 
         self.reserved.insert(id.clone(), Reservation { state: ReservationState::Deleted, entry });
         self.remove(id);
@@ -94,13 +123,18 @@ impl Catalog {
             return Err(refuse("was deleted, and its number cannot be used again"));
         }
         if let Some(published) = self.immutable_entry(&id) {
-            let problem = if self.is_published(&id) {
-                "is already published with other content"
-            } else {
-                "is reserved by an unfinished upload of other content"
-            };
             let contents = same_contents(&published.contents, &new.contents);
-            return contents.map(Some).ok_or_else(|| refuse(problem));
+            if self.is_published(&id) {
+                return contents
+                    .map(Some)
+                    .ok_or_else(|| refuse("is already published with other content"));
+            }
+
+            // A reservation from another mirror is unverified, so only its digests count.
+            return match contents {
+                Some(_) => Ok(Some(new.contents.clone())),
+                None => Err(refuse("is reserved by an unfinished upload of other content")),
+            };
         }
 
         let alias = self.immutable_entries().map(Entry::id).find(|other| is_alias(other, &id));

@@ -9,9 +9,10 @@ use serde::Serialize;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::{DiskError, RootedPath, run_blocking};
 
+use crate::catalog::ReservationState;
 use crate::transfer::export_file::ExportWriter;
 use crate::transfer::receipt::{Difference, Inventory, Receipt};
-use crate::transfer::rules::outgoing;
+use crate::transfer::rules::{deletion_advice, outgoing};
 use crate::{Catalog, Mirror, PackageFile};
 
 /// The result of an export.
@@ -55,8 +56,9 @@ pub(super) async fn write_export(
 
         let inventory =
             since.and_then(|receipt| receipt.inventory(&snapshot.catalog.id)).unwrap_or(&empty);
-        let catalog = selection.add(&snapshot.catalog, inventory);
-        if !catalog.is_empty() {
+        let mut catalog = selection.add(&snapshot.catalog, inventory);
+        selection.add_reservations(&mut catalog, inventory, since);
+        if !catalog.is_empty() || catalog.has_own_releases() {
             writer = write(writer, move |writer| writer.add_catalog(&catalog)).await?;
         }
     }
@@ -100,6 +102,24 @@ async fn write(
 }
 
 impl Selection {
+    /// Keeps the reserved numbers of `catalog` that `inventory` lacks.
+    fn add_reservations(
+        &mut self,
+        catalog: &mut Catalog,
+        inventory: &Inventory,
+        since: Option<&Receipt>,
+    ) {
+        catalog.retain_reservations(|reservation| !inventory.has_reservation(reservation));
+        self.has_news |= catalog.reservations().next().is_some();
+
+        let Some(receipt) = since else { return };
+        for entry in catalog.reserved_entries(ReservationState::Deleted) {
+            if inventory.has_packages(&entry.id()) {
+                tracing::warn!("{}", deletion_advice(catalog, &entry.id(), &receipt.label.mirror));
+            }
+        }
+    }
+
     /// Selects the packages that `inventory` lacks. Returns the entries that differ from it.
     fn add(&mut self, catalog: &Catalog, inventory: &Inventory) -> Catalog {
         outgoing(catalog, Timestamp::now(), |entry| match inventory.compare(&catalog.id, entry) {

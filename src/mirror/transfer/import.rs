@@ -14,14 +14,15 @@ use provender_foundation::fs::{RootedPath, TempFile, copy_hashed_to, run_blockin
 use provender_foundation::settings::ReleaseRules;
 use provender_packages::provider::{PackageError, SignaturePolicy};
 use provender_packages::report::{
-    Action, ModuleOutcome, PackageOutcome, Reporter, Summary, WriteMode,
+    Action, ModuleOutcome, PackageOutcome, PolicyDecision, PolicyOutcome, Reporter, Summary,
+    WriteMode,
 };
 
-use crate::catalog::{ProviderPackage, ProviderRelease};
+use crate::catalog::{ProviderPackage, ProviderRelease, Reservation, ReservationState};
 use crate::policy::{apply_rules, outcome};
 use crate::transfer::export_file::ExportFile;
 use crate::transfer::receipt::Inventory;
-use crate::transfer::rules::{add_entry, lift_denials, outgoing};
+use crate::transfer::rules::{add_entry, deletion_advice, lift_denials, outgoing};
 use crate::trust::{TrustPolicy, verify_release};
 use crate::{
     Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, PackageFile, Snapshot, Status,
@@ -115,7 +116,7 @@ impl Importer<'_> {
 
         let read = |id| async move {
             let catalog = source.read(&id).await?.catalog;
-            Ok(outgoing(&catalog, Timestamp::now(), |entry| filter.apply(entry)))
+            Ok(filter.select(&catalog))
         };
         Ok(self.run(Pass::Copy(source), ids.into_iter().map(read)).await)
     }
@@ -199,23 +200,80 @@ impl Importer<'_> {
         });
         apply_rules(&mut merged, self.rules);
 
-        // A version that the rules deny is recorded without its packages.
+        // A version that the rules deny is recorded without its packages, unless it is an own release.
         let incoming = outgoing(&incoming, now, |entry| {
             if let Some(planned) = merged.get(&entry.id()).filter(|planned| is_denied(planned)) {
                 entry.status = planned.status.clone();
             }
             true
         });
-        let incoming = outgoing(&incoming, now, |_| true);
+        let mut incoming = outgoing(&incoming, now, |_| true);
 
-        let is_listed = |entry: &&Entry| {
-            merged.get(&entry.id()).is_some_and(|planned| planned.status.is_listed())
+        self.keep_stored_releases(pass, &snapshot.catalog, &mut incoming).await?;
+        for reservation in incoming.reservations() {
+            if merged.add_reservation(reservation) {
+                summary.policy.insert(reservation_outcome(&merged, reservation));
+            }
+        }
+
+        let is_stored = |entry: &&Entry| {
+            merged
+                .get(&entry.id())
+                .is_some_and(|planned| planned.status.is_listed() || planned.is_published())
         };
         let files =
-            incoming.entries().filter(is_listed).flat_map(|entry| entry.files(&incoming.id));
+            incoming.entries().filter(is_stored).flat_map(|entry| entry.files(&incoming.id));
         let needed = files.filter(|file| !inventory.has(file)).collect();
 
         Ok(Addition { snapshot, incoming, merged, needed, summary })
+    }
+
+    /// Finds the versions that the source has deleted and this mirror still has, even if only as
+    /// files. Their numbers are only reserved, because a deleted version loses its files.
+    async fn keep_stored_releases(
+        &self,
+        pass: Pass<'_>,
+        stored: &Catalog,
+        incoming: &mut Catalog,
+    ) -> Result<(), Diagnostic> {
+        let mut kept = BTreeSet::new();
+        for entry in incoming.reserved_entries(ReservationState::Deleted) {
+            if !stored.is_deleted(&entry.id()) && self.has_release(stored, entry).await? {
+                kept.insert(entry.id());
+            }
+        }
+
+        incoming.retain_reservations(|reservation| {
+            if kept.contains(&reservation.entry.id()) {
+                reservation.state = ReservationState::Pending;
+            }
+            true
+        });
+
+        // An import plans twice.
+        if !matches!(pass, Pass::Verify(..)) {
+            let location = self.mirror.backend().location();
+            for id in &kept {
+                tracing::warn!("{}", deletion_advice(stored, id, &location));
+            }
+        }
+        Ok(())
+    }
+
+    async fn has_release(&self, stored: &Catalog, entry: &Entry) -> Result<bool, Diagnostic> {
+        if stored
+            .get(&entry.id())
+            .is_some_and(|stored_entry| !stored_entry.files(&stored.id).is_empty())
+        {
+            return Ok(true);
+        }
+
+        for file in entry.files(&stored.id) {
+            if self.mirror.locate(&file).await?.is_some() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Verifies the releases that change the mirror, or all if signatures are required (promise 3).
@@ -306,6 +364,9 @@ impl Importer<'_> {
             for entry in incoming.entries() {
                 add_entry(catalog, incoming, entry, self.overwrite, now)?;
             }
+            for reservation in incoming.reservations() {
+                catalog.add_reservation(reservation);
+            }
             apply_rules(catalog, self.rules);
             Ok(catalog.clone())
         };
@@ -325,6 +386,16 @@ impl Importer<'_> {
 }
 
 impl CopyFilter {
+    /// The part of `catalog` to copy. An own release that is left out keeps its number reserved.
+    fn select(&self, catalog: &Catalog) -> Catalog {
+        let mut selected = outgoing(catalog, Timestamp::now(), |entry| self.apply(entry));
+        for entry in catalog.entries().filter(|entry| entry.is_own_release(&catalog.id)) {
+            selected.reserve(entry);
+        }
+
+        selected
+    }
+
     /// Removes other platforms from an entry. Returns whether any is left.
     fn apply(&self, entry: &mut Entry) -> bool {
         let (Some(platforms), Contents::Provider(release)) = (&self.platforms, &mut entry.contents)
@@ -332,8 +403,9 @@ impl CopyFilter {
             return true;
         };
 
+        let is_placeholder = release.packages.is_empty() && !entry.status.is_listed();
         release.packages.retain(|platform, _| platforms.contains(platform));
-        !(release.packages.is_empty() && entry.status.is_listed())
+        is_placeholder || !release.packages.is_empty()
     }
 }
 
@@ -362,9 +434,10 @@ impl Addition {
             if !merged.status.is_listed() {
                 let is_new = earlier != Some(&merged.status);
                 self.summary.policy.extend(is_new.then(|| outcome(&self.merged, merged)));
-                continue;
-            }
-            if matches!(earlier, Some(Status::Denied { .. })) {
+                if !merged.is_published() {
+                    continue;
+                }
+            } else if matches!(earlier, Some(Status::Denied { .. })) {
                 self.summary.policy.insert(outcome(&self.merged, merged));
             }
 
@@ -406,6 +479,20 @@ fn verify_incoming(
     }
 
     Ok(trust.check_first_key(stored, signer)?)
+}
+
+fn reservation_outcome(catalog: &Catalog, reservation: &Reservation) -> PolicyOutcome {
+    let description = match reservation.state {
+        ReservationState::Pending => "reserved",
+        ReservationState::Deleted => "reserved, and cannot be published again",
+    };
+
+    PolicyOutcome {
+        address: catalog.name(),
+        decision: PolicyDecision::Reserved,
+        description: description.to_owned(),
+        version: reservation.entry.id().version().unwrap_or_default(),
+    }
 }
 
 fn is_denied(entry: &Entry) -> bool {

@@ -15,8 +15,11 @@ use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json::JsonError;
 use provender_foundation::settings::format_utc_minute;
 
-use crate::catalog::{KEPT_TAG_PREFIX, ReservationState};
-use crate::{Catalog, CatalogId, Contents, Entry, IndexCheck, Mirror, PackageFile, Status};
+use crate::catalog::{KEPT_TAG_PREFIX, Reservation, ReservationState};
+use crate::{
+    Catalog, CatalogId, Contents, Entry, EntryId, EntryOrigin, IndexCheck, Mirror, PackageFile,
+    Status,
+};
 
 const FORMAT: u32 = 1;
 
@@ -36,7 +39,7 @@ pub struct Receipt {
 /// Names a receipt in messages.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct ReceiptLabel {
-    mirror: String,
+    pub(super) mirror: String,
     pub(super) created: Timestamp,
 }
 
@@ -44,10 +47,13 @@ pub(super) struct ReceiptLabel {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Inventory(BTreeMap<String, StoredEntry>);
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct StoredEntry {
-    status: StatusKind,
-    /// See [`Entry::published`].
+    /// `None` if the version is only reserved.
+    status: Option<StatusKind>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    reserved: Option<ReservationState>,
+    /// See [`Entry::is_published`].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     published: bool,
     requested: Option<Date>,
@@ -71,7 +77,7 @@ enum StatusKind {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Difference {
     None,
-    /// Nothing, because that mirror denies it.
+    /// Nothing, because that mirror denies it or has deleted it.
     Denied,
     /// Only a slightly later request.
     Request,
@@ -167,42 +173,81 @@ impl Inventory {
         exists: impl Fn(&PackageFile) -> bool,
     ) -> Self {
         let describe = |entry: &Entry| {
+            let Entry {
+                requested,
+                origin,
+                contents,
+                // `StatusKind` has these.
+                status: _,
+                denial_imported: _,
+                // No export depends on these.
+                required_by: _,
+                used: _,
+                upstream: _,
+            } = entry;
+
             let files = entry.files(&catalog.id).into_iter().filter(&exists);
             let stored = StoredEntry {
-                status: StatusKind::new(entry),
-                published: entry.is_published(),
-                requested: entry.requested,
-                metadata: is_published.then(|| metadata_digest(&entry.contents)),
+                status: Some(StatusKind::new(entry)),
+                reserved: None,
+                published: *origin == EntryOrigin::Published,
+                requested: *requested,
+                metadata: is_published.then(|| metadata_digest(contents)),
                 packages: files.map(|file| (file.platform, file.sha256)).collect(),
             };
             (entry.id().version().unwrap_or_default(), stored)
         };
 
-        // An export leaves out a deleted version, as it does a denied one.
-        let deleted = catalog.reserved_entries(ReservationState::Deleted).map(|entry| {
-            let (version, stored) = describe(entry);
-            (version, StoredEntry { status: StatusKind::Denied, packages: Vec::new(), ..stored })
-        });
-        Self(catalog.entries().map(&describe).chain(deleted).collect())
+        let mut entries: BTreeMap<_, _> = catalog.entries().map(describe).collect();
+        for Reservation { state, entry } in catalog.reservations() {
+            let version = entry.id().version().unwrap_or_default();
+            entries.entry(version).or_default().reserved = Some(*state);
+        }
+        Self(entries)
+    }
+
+    fn get(&self, id: &EntryId) -> Option<&StoredEntry> {
+        self.0.get(&id.version().unwrap_or_default())
     }
 
     pub(super) fn has(&self, file: &PackageFile) -> bool {
-        let entry = self.0.get(&file.entry.version().unwrap_or_default());
+        let entry = self.get(&file.entry);
         entry.is_some_and(|entry| entry.packages.contains(&(file.platform.clone(), file.sha256)))
+    }
+
+    pub(super) fn has_packages(&self, id: &EntryId) -> bool {
+        self.get(id).is_some_and(|entry| !entry.packages.is_empty())
+    }
+
+    /// Whether the mirror already refuses all that `reservation` refuses.
+    pub(super) fn has_reservation(&self, reservation: &Reservation) -> bool {
+        self.get(&reservation.entry.id()).is_some_and(|stored| match reservation.state {
+            ReservationState::Pending => stored.published || stored.reserved.is_some(),
+            ReservationState::Deleted => stored.reserved == Some(ReservationState::Deleted),
+        })
     }
 
     /// Predicts what [`add_entry`](super::rules::add_entry) would do with an outgoing entry.
     pub(super) fn compare(&self, catalog: &CatalogId, entry: &Entry) -> Difference {
         use StatusKind::{Denied, HeldBack, ImportedDenial, Listed, Pruned};
 
-        let Some(stored) = self.0.get(&entry.id().version().unwrap_or_default()) else {
+        let Some(stored) = self.get(&entry.id()) else { return Difference::News };
+        let is_own = entry.is_own_release(catalog);
+        if stored.reserved == Some(ReservationState::Deleted) {
+            let has_packages = is_own || entry.status.is_listed();
+            return if has_packages { Difference::Denied } else { Difference::None };
+        }
+
+        let Some(stored_status) = stored.status else { return Difference::News };
+        let has_files = || entry.files(catalog).iter().all(|file| self.has(file));
+        if is_own && !(stored.published && has_files()) {
             return Difference::News;
-        };
+        }
 
         let is_requested = entry.requested > stored.requested;
-        match (StatusKind::new(entry), stored.status) {
+        match (StatusKind::new(entry), stored_status) {
+            (Listed, Denied) if is_own => Difference::None,
             (Listed, Denied) => Difference::Denied,
-            (Listed, _) if entry.is_published() && !stored.published => Difference::News,
             (Denied, Denied | ImportedDenial) if stored.metadata.is_none() => Difference::News,
             (Denied, Denied | ImportedDenial) | (ImportedDenial | HeldBack | Pruned, _) => {
                 Difference::None
@@ -212,8 +257,8 @@ impl Inventory {
             (Listed, Listed) => {
                 let is_overdue = (entry.requested.zip(stored.requested))
                     .is_some_and(|(new, old)| new.duration_since(old) >= MAX_REQUEST_DELAY);
-                let is_stored = stored.metadata == Some(metadata_digest(&entry.contents))
-                    && entry.files(catalog).iter().all(|file| self.has(file));
+                let is_stored =
+                    stored.metadata == Some(metadata_digest(&entry.contents)) && has_files();
 
                 match (is_stored && !is_overdue, is_requested) {
                     (true, false) => Difference::None,

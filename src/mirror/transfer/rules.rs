@@ -5,17 +5,18 @@ use std::collections::BTreeSet;
 use jiff::Timestamp;
 use jiff::tz::Offset;
 
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, hint};
 
 use crate::catalog::{ModuleRelease, ProviderRelease};
 use crate::policy::is_old_enough;
-use crate::{Catalog, Contents, Entry, Overwrite, Status};
+use crate::{Catalog, CatalogId, Contents, Entry, EntryId, Overwrite, Status};
 
 /// The part of a catalog that is transferred, with the keys that it needs. `select` may change an
 /// entry, and returns whether to take it.
 ///
 /// A version that is denied or held back is transferred without its packages. A pruned version is
-/// left out, because each mirror prunes according to its own request dates.
+/// left out, because each mirror prunes according to its own request dates. Own releases are
+/// transferred whatever their status, and so are reserved numbers (promise 9).
 pub(super) fn outgoing(
     catalog: &Catalog,
     now: Timestamp,
@@ -25,9 +26,10 @@ pub(super) fn outgoing(
     let mut outgoing = catalog.clone();
     outgoing.keys.clear();
     outgoing.forget_evicted();
+    outgoing.retain_reservations(|_| catalog.id.may_have_own_releases());
 
     for stored in catalog.entries() {
-        let entry = outgoing_entry(stored, now);
+        let entry = outgoing_entry(&catalog.id, stored, now);
         let Some(entry) = entry.and_then(|mut entry| select(&mut entry).then_some(entry)) else {
             outgoing.remove(&stored.id());
             continue;
@@ -42,9 +44,23 @@ pub(super) fn outgoing(
     outgoing
 }
 
-fn outgoing_entry(entry: &Entry, now: Timestamp) -> Option<Entry> {
-    let contents = match (&entry.status, &entry.contents) {
-        (Status::Listed, _) => return Some(entry.clone()),
+fn outgoing_entry(catalog: &CatalogId, entry: &Entry, now: Timestamp) -> Option<Entry> {
+    if entry.status.is_listed() || entry.is_own_release(catalog) {
+        // For the destination, every denial is one of this mirror.
+        return Some(Entry { denial_imported: None, ..entry.clone() });
+    }
+
+    let Entry {
+        status,
+        contents,
+        denial_imported: _,
+        requested: _,
+        required_by: _,
+        used: _,
+        origin: _,
+        upstream: _,
+    } = entry;
+    let contents = match (status, contents) {
         (Status::Pruned { .. }, _) | (_, Contents::Repository(_) | Contents::Archive(_)) => {
             return None;
         }
@@ -56,7 +72,7 @@ fn outgoing_entry(entry: &Entry, now: Timestamp) -> Option<Entry> {
         }
     };
 
-    let status = entry.status.clone();
+    let status = status.clone();
     (!is_old_enough(entry, now)).then(|| Entry { status, ..Entry::new(contents) })
 }
 
@@ -84,39 +100,90 @@ pub(super) fn add_entry(
         return Ok(());
     }
 
-    let is_published = entry.is_published() && catalog.id.may_have_own_releases();
+    let stored = catalog.get(&id);
+    let takes_packages = match (&entry.status, stored.map(|stored| &stored.status)) {
+        _ if entry.is_own_release(&catalog.id) => true,
+        (Status::Listed, Some(Status::Pruned { .. })) => {
+            entry.requested > stored.and_then(|stored| stored.requested)
+        }
+        (Status::Listed, None | Some(Status::Listed | Status::HeldBack { .. })) => true,
+        (Status::Listed, Some(Status::Denied { .. }))
+        | (Status::Denied { .. } | Status::HeldBack { .. } | Status::Pruned { .. }, _) => false,
+    };
+    if takes_packages {
+        add_packages(catalog, from, entry, overwrite, now)?;
+    }
+
+    add_status(catalog, entry, now);
+    Ok(())
+}
+
+fn add_packages(
+    catalog: &mut Catalog,
+    from: &Catalog,
+    entry: &Entry,
+    overwrite: Overwrite,
+    now: Timestamp,
+) -> Result<(), Diagnostic> {
+    let Entry {
+        contents,
+        requested,
+        required_by,
+        // See `add_status`.
+        status: _,
+        denial_imported: _,
+        // Only an own release keeps its origin.
+        origin: _,
+        // These describe the server of the other mirror.
+        used: _,
+        upstream: _,
+    } = entry;
+
+    let id = entry.id();
     let stored = catalog.get(&id);
     let last_request = stored.and_then(|stored| stored.requested);
+    if !stored.is_some_and(|stored| is_earlier_state(entry, stored)) {
+        catalog.merge(contents.clone(), overwrite)?;
+        copy_key(from, entry, catalog);
+    }
+
+    if entry.is_own_release(&catalog.id) {
+        catalog.mark_published(&id);
+    }
+    catalog.host_has_other_services |= from.host_has_other_services;
+
+    // Public catalogs have no request dates, so default to today.
+    let day = requested.unwrap_or_else(|| Offset::UTC.to_datetime(now).date());
+    let no_names = BTreeSet::new();
+    let required_by = if Some(day) < last_request { &no_names } else { required_by };
+    catalog.request(&id, day, required_by);
+    Ok(())
+}
+
+/// Denies or holds back the version of `entry`, if the other mirror does.
+fn add_status(catalog: &mut Catalog, entry: &Entry, now: Timestamp) {
+    let stored = catalog.get(&entry.id());
     match (&entry.status, stored.map(|stored| &stored.status)) {
-        (Status::Listed, Some(Status::Pruned { .. }))
-            if !is_published && entry.requested <= last_request => {}
         (_, Some(Status::Denied { .. }))
-        | (Status::Pruned { .. }, _)
+        | (Status::Listed | Status::Pruned { .. }, _)
         | (Status::HeldBack { .. }, Some(Status::Listed | Status::Pruned { .. })) => {}
         (Status::Denied { .. } | Status::HeldBack { .. }, _) => {
             let status = entry.status.clone();
             let denial_imported = matches!(status, Status::Denied { .. }).then_some(now);
             catalog.insert(Entry { status, denial_imported, ..stored.unwrap_or(entry).clone() });
         }
-        (Status::Listed, _) => {
-            if !stored.is_some_and(|stored| is_earlier_state(entry, stored)) {
-                catalog.merge(entry.contents.clone(), overwrite)?;
-                copy_key(from, entry, catalog);
-            }
-            if is_published {
-                catalog.mark_published(&id);
-            }
-            catalog.host_has_other_services |= from.host_has_other_services;
-
-            // Public catalogs have no request dates, so default to today.
-            let day = entry.requested.unwrap_or_else(|| Offset::UTC.to_datetime(now).date());
-            let no_names = BTreeSet::new();
-            let required_by = if Some(day) < last_request { &no_names } else { &entry.required_by };
-            catalog.request(&id, day, required_by);
-        }
     }
+}
 
-    Ok(())
+/// Says how to delete a version at `destination` that its source has deleted. A transfer deletes
+/// nothing, because the destination may have the only copy.
+pub(super) fn deletion_advice(catalog: &Catalog, id: &EntryId, destination: &str) -> String {
+    let release = format!("{}@{}", catalog.name(), id.version().unwrap_or_default());
+    let command = hint!(["mirror", "delete", release, "--mirror", destination]);
+
+    format!(
+        "`{release}` is deleted in the source mirror, but `{destination}` still has it; to delete it there, run {command}"
+    )
 }
 
 /// Lifts the imported denials of the versions that the export `from` lists. `receipt` is when this

@@ -1,6 +1,6 @@
 //! What the rules of a project file did to the versions in a mirror.
 
-/// A version that a mirror denies, holds back or allows again. None of these is a failure.
+/// A version that a mirror denies, holds back, allows again or reserves. None of these is a failure.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PolicyOutcome {
     /// The address of a provider or a registry module.
@@ -18,6 +18,8 @@ pub enum PolicyDecision {
     HeldBack,
     /// It was denied before.
     Allowed,
+    /// Another mirror has used its number for an own release.
+    Reserved,
 }
 
 impl PolicyDecision {
@@ -27,6 +29,7 @@ impl PolicyDecision {
             Self::Denied => "denied",
             Self::HeldBack => "held_back",
             Self::Allowed => "allowed",
+            Self::Reserved => "reserved",
         }
     }
 }

@@ -143,6 +143,89 @@ fn deleted_version_never_comes_back() {
 }
 
 #[test]
+fn copies_refuse_the_numbers_of_deleted_versions() {
+    let cx = context();
+    publish_both(&cx, "m", 10);
+    for address in [VPC, NET] {
+        run(&cx, &format!("mirror delete {address}@1.0.0 --mirror m --yes")).expect_code(0);
+    }
+
+    run(&cx, "mirror copy --from m --to copy --check").expect_code(11);
+    run(&cx, "mirror copy --from m --to copy").expect_code(0);
+    run(&cx, "mirror copy --from m --to copy --check").expect_code(0);
+    run(&cx, &export(&cx, "copy", "inside")).expect_code(0);
+
+    expect_error(&cx, &format!("publish {VPC}@1.0.0 vpc --mirror inside"), 10, "was deleted");
+    let provider = format!("publish {NET}@1.0.0 --key key.asc --mirror inside");
+    expect_error(&cx, &provider, 10, "was deleted");
+
+    run(&cx, "mirror receipt receipt.json --mirror inside").expect_code(0);
+    let again = run(&cx, "mirror export x.tar --mirror m --since receipt.json --json").result();
+    assert!(again["digest"].is_null(), "{again}");
+}
+
+#[test]
+fn transfer_names_the_command_instead_of_deleting() {
+    let cx = context();
+    publish_both(&cx, "m", 10);
+    run(&cx, "mirror copy --from m --to copy").expect_code(0);
+    run(&cx, "mirror receipt receipt.json --mirror copy").expect_code(0);
+    run(&cx, &format!("mirror delete {VPC}@1.0.0 --mirror m --yes")).expect_code(0);
+
+    // A package that no catalog lists may be the only copy, too.
+    cx.write(&format!("restored/modules/{VPC}/1.0.0/module.zip"), "only copy");
+
+    for line in [
+        "mirror copy --from m --to copy",
+        "mirror copy --from m --to restored",
+        &export(&cx, "m", "copy"),
+        "mirror export y.tar --mirror m --since receipt.json",
+    ] {
+        let outcome = run(&cx, line).expect_code(0);
+        assert!(outcome.stderr.contains(&format!("mirror delete {VPC}@1.0.0")), "{outcome}");
+    }
+
+    for mirror in ["copy", "restored"] {
+        assert_eq!(packages(&cx, mirror).len(), 3);
+        run(&cx, &format!("mirror delete {VPC}@1.0.0 --mirror {mirror} --yes")).expect_code(0);
+        assert_eq!(packages(&cx, mirror), packages(&cx, "m"));
+    }
+}
+
+#[test]
+fn denied_release_is_transferred_with_its_packages() {
+    let cx = context();
+    publish_both(&cx, "m", 10);
+    let rules = cx.write("provender.hcl", format!("deny \"{NET}\" {{}}"));
+    run(&cx, "mirror copy --from m --to denied").expect_code(0);
+    fs::remove_file(rules).unwrap();
+
+    run(&cx, &export(&cx, "denied", "inside")).expect_code(0);
+
+    let packages = packages(&cx, "inside");
+    assert_eq!(packages.iter().filter(|line| line.contains("unlisted/")).count(), 2);
+    run(&cx, "mirror verify --mirror inside").expect_code(0);
+
+    write_dist(&cx, "1.0.0", 20, Signer::publisher());
+    let publish = format!("publish {NET}@1.0.0 --key key.asc --mirror inside");
+    expect_error(&cx, &publish, 10, "already published");
+}
+
+#[test]
+fn copy_of_other_platforms_reserves_the_number() {
+    let cx = context();
+    publish_both(&cx, "m", 10);
+    run(&cx, "mirror copy --from m --to copy --platform windows_amd64").expect_code(0);
+
+    write_dist(&cx, "1.0.0", 20, Signer::publisher());
+    expect_error(&cx, &format!("publish {NET}@1.0.0 --key key.asc --mirror copy"), 10, "reserved");
+
+    run(&cx, "mirror copy --from m --to copy").expect_code(0);
+    assert_eq!(packages(&cx, "copy"), packages(&cx, "m"));
+    run(&cx, "mirror verify --mirror copy").expect_code(0);
+}
+
+#[test]
 fn buckets_and_oci_registries_take_and_delete_releases() {
     let mut cx = context();
     let bucket = TestBucket::start(&mut cx);
