@@ -174,7 +174,7 @@ impl PolicyRun {
         let location = self.mirror.backend().location();
         ExitCode::Local
             .error(format!("the project file denies every version in `{location}`"))
-            .hint("the mirror stays as it is; correct the `deny` blocks, or delete the mirror")
+            .hint("the mirror stays as it is; correct the `deny` blocks")
     }
 }
 

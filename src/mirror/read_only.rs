@@ -82,9 +82,16 @@ impl ReadOnlyMirror {
 
     fn damaged_error(&self, id: &CatalogId) -> Diagnostic {
         let path = self.backend.display_path(&id.path());
-        ExitCode::Verification
-            .error(format!("the catalog `{path}` is damaged"))
-            .hint("restore it from a backup, or delete it and mirror its packages again")
+        let error = ExitCode::Verification.error(format!("the catalog `{path}` is damaged"));
+        if !id.may_have_own_releases() {
+            return error
+                .hint("restore it from a backup, or delete it and mirror its packages again");
+        }
+
+        // It may be the only record of published and deleted versions (promise 9).
+        error.hint("restore it from a backup, or from a copy of the mirror").hint(
+            "if nothing was published under this address, move it out of the mirror and mirror its packages again",
+        )
     }
 
     /// Reads a catalog again if it has changed. Returns whether it had.

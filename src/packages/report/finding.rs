@@ -139,7 +139,7 @@ impl FindingKind {
             Self::Leftover => KindSpec::new("leftover", ExitCode::Difference, "an interrupted run left a git bundle, or a hidden `.terraform-provider-*.zip` that `terraform providers mirror` may use as the package")
                 .fixable(),
             Self::UnexpectedFile => KindSpec::new("stray", ExitCode::Difference, "a file that no catalog or index explains; the tools may install from it")
-                .with_hint(|| hint!("delete it").or(hint!("mirror the package with ", ["mirror"]))),
+                .with_hint(|| hint!("add the package with ", ["mirror"], ", or with ", ["publish"], " if it is your own release").and("move any other file elsewhere, since it may be the only copy")),
             Self::ManuallyEdited => KindSpec::new("hand-edited", ExitCode::Difference, "a lock file has a list of hashes that no tool would write")
                 .with_hint(|| hint!("compare the lock file with its last reviewed version").and(hint!(["lock"], " writes it as the tools do"))),
             Self::InvalidLockFile => KindSpec::new("bad-lock", ExitCode::Local, "a lock file cannot be parsed, or has an unresolved merge conflict")

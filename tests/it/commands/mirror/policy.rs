@@ -235,7 +235,7 @@ fn mirror_is_not_emptied_by_a_project_file() {
     --- stderr
     error: the project file denies every version in `mirror`
 
-    hint: the mirror stays as it is; correct the `deny` blocks, or delete the mirror
+    hint: the mirror stays as it is; correct the `deny` blocks
     ");
     assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
 }

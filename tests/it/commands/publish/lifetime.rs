@@ -97,6 +97,24 @@ fn repair_keeps_a_damaged_file_and_the_same_content_restores_it() {
 }
 
 #[test]
+fn release_that_a_restored_catalog_lacks_can_be_published_again() {
+    let cx = context();
+    let catalog = format!("m/catalogs/modules/{VPC}.json");
+    run(&cx, &format!("publish {VPC}@1.0.0 vpc --mirror m")).expect_code(0);
+    let backup = cx.read(&catalog);
+    run(&cx, &format!("publish {VPC}@1.1.0 vpc --mirror m")).expect_code(0);
+    cx.write(&catalog, backup);
+
+    let outcome = run(&cx, "mirror verify --mirror m --fix").expect_code(11);
+    assert!(outcome.stderr.contains("`provender publish`"), "{outcome}");
+    assert!(!outcome.stderr.contains("delete"), "{outcome}");
+    assert_eq!(packages(&cx, "m").len(), 2);
+
+    run(&cx, &format!("publish {VPC}@1.1.0 vpc --mirror m")).expect_code(0);
+    run(&cx, "mirror verify --mirror m").expect_code(0);
+}
+
+#[test]
 fn denied_version_keeps_its_files_and_its_status() {
     let cx = context();
     publish_both(&cx, "m", 10);
