@@ -149,6 +149,7 @@ impl MirrorRead for HttpBackend {
         Box::pin(async move {
             let request = DownloadRequest {
                 url: self.url(&file.path),
+                renewal: None,
                 digest: None,
                 expected_size: None,
                 bearer: self.token().await,

@@ -52,7 +52,10 @@ impl Downloader<'_> {
         version: &ModuleVersion,
     ) -> Result<Download, ModuleInstallError> {
         let (origin, prefix) = self.origins.locate(addr, version).await?;
-        let files = self.fetch(&origin).await?;
+        let locked = self.locked.as_ref();
+        let fetched =
+            self.origins.fetch_release((addr, version), &origin, locked, self.dir).await?;
+        let files = self.check_files(fetched.module).await?;
         let (files, prefix) = run_blocking(move || resolve_prefix(files, prefix)).await?;
 
         let (file, mut package) = self.pack(&files, &format!("module `{addr}` {version}")).await?;
@@ -78,7 +81,9 @@ impl Downloader<'_> {
             let package = describe(&file, &files.identity);
             (files, (file, package))
         } else {
-            let files = self.fetch(&ModulePackageSource::Source(module.clone())).await?;
+            let origin = ModulePackageSource::Source(module.clone());
+            let fetched = self.origins.fetch(&origin, self.locked.as_ref(), self.dir).await?;
+            let files = self.check_files(fetched).await?;
             let packed = self.pack(&files, &format!("`{source}`")).await?;
             (files, packed)
         };
@@ -87,11 +92,10 @@ impl Downloader<'_> {
         Ok(Download { file, contents, files, prefix: PackageDir::root() })
     }
 
-    async fn fetch(
+    async fn check_files(
         &self,
-        origin: &ModulePackageSource,
+        fetched: FetchedModule,
     ) -> Result<DownloadedModule, ModuleInstallError> {
-        let fetched = self.origins.fetch(origin, self.locked.as_ref(), self.dir).await?;
         let FetchedModule::Files(identity) = fetched else {
             return Err(ModuleFetchError::local_path_in_download().into());
         };
@@ -197,7 +201,7 @@ pub async fn release_identity(
     fs::create_dir_all(&dir)?;
 
     let (origin, _) = origins.locate(addr, version).await?;
-    Ok(origins.fetch(&origin, None, &dir).await?.identity())
+    Ok(origins.fetch_release((addr, version), &origin, None, &dir).await?.module.identity())
 }
 
 /// Fetches a missing or damaged package from its origin again. Never accepts other bytes than its

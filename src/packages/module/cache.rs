@@ -6,8 +6,8 @@
 
 use std::path::Path;
 
-use provender_foundation::address::{RemoteModule, query_pairs, split_query};
-use provender_foundation::archive::ChecksumSource;
+use provender_foundation::address::split_query;
+use provender_foundation::archive::ModuleChecksum;
 use provender_foundation::fs;
 use provender_foundation::fs::{RootedPath, run_blocking};
 use provender_foundation::hash::PackageIdentity;
@@ -158,7 +158,10 @@ async fn current_identity(
 
     match source.getter().as_str() {
         "git" => git_commit(module, getter).await,
-        "http" | "https" | "s3" | "gcs" => is_pinned_by_checksum(source).then_some(latest),
+        // With a checksum, any package that is cached for this source is the right one.
+        "http" | "https" | "s3" | "gcs" => {
+            ModuleChecksum::from_url(source.url()).is_some().then_some(latest)
+        }
         "oci" => split_query(source.url()).1.starts_with("digest=").then_some(latest),
         _ => None,
     }
@@ -185,17 +188,6 @@ async fn git_commit(module: &SpecifiedModule, getter: &ModuleFetcher) -> Option<
     }
 }
 
-/// Whether the source contains the checksum of its archive. If so, any package that is cached for
-/// this source is the right one.
-fn is_pinned_by_checksum(module: &RemoteModule) -> bool {
-    let (_, query) = split_query(module.url());
-    let pairs = query_pairs(query).unwrap_or_default();
-    let checksum = pairs.iter().find(|(key, _)| key == "checksum");
-    checksum.is_some_and(|(_, text)| {
-        matches!(ChecksumSource::parse(text), Ok(ChecksumSource::Digest(_)))
-    })
-}
-
 fn copy_from_cache(
     cache: &ModuleCache,
     key: ModuleCacheKey,
@@ -210,27 +202,4 @@ fn copy_from_cache(
     }
 
     Ok(Some(identity))
-}
-
-#[cfg(test)]
-mod tests {
-    use provender_foundation::address::{ModuleSource, Tool};
-
-    use super::*;
-
-    #[test]
-    fn only_an_inline_checksum_pins_the_archive() {
-        for (query, expected) in [
-            ("", false),
-            ("?archive=zip", false),
-            ("?checksum=file:https://h/SUMS", false),
-            ("?checksum=nonsense", false),
-            ("?checksum=md5:d41d8cd98f00b204e9800998ecf8427e", true),
-        ] {
-            let text = format!("https://h/a.zip{query}");
-            let source = ModuleSource::parse(&text, Tool::Terraform).unwrap();
-            let ModuleSource::Remote(module) = source else { panic!("{text}") };
-            assert_eq!(is_pinned_by_checksum(&module), expected, "{query}");
-        }
-    }
 }

@@ -212,8 +212,8 @@ impl<'g> CachedModuleFetcher<'g> {
         let has_locked_commit = resolved.job.locked_commit().is_some();
         let current = find_copy(&copies, target, None)
             .filter(|copy| !has_locked_commit || copy.downloaded.identity.commit().is_none());
-        let fetched = match (restored, current) {
-            (Some(identity), _) => FetchedModule::Files(identity),
+        let (fetched, renewed) = match (restored, current) {
+            (Some(identity), _) => (FetchedModule::Files(identity), None),
             (None, Some(current)) => return Ok(current),
             (None, None) => self.fetch_from_source(resolved, origin, &content).await?,
         };
@@ -226,18 +226,27 @@ impl<'g> CachedModuleFetcher<'g> {
         persist_package(fetched, staged, target, required).await?;
 
         let new_copy = PackageCopy { dir: target.to_owned(), downloaded, is_current };
-        record_copy(&mut copies, new_copy.clone());
+        if let Some(renewed) = renewed {
+            drop(copies);
+            record_copy(&mut *self.copies_for(&renewed).lock().await, new_copy.clone());
+        } else {
+            record_copy(&mut copies, new_copy.clone());
+        }
+
         Ok(new_copy)
     }
 
     /// Puts the package that the source points to now, or the locked commit of its branch, into the
     /// new directory `content`.
+    ///
+    /// Also returns the origin that has replaced a refused one. The package is remembered only under
+    /// that origin: otherwise a registry could supply the files for a URL of somebody else.
     async fn fetch_from_source(
         &self,
         resolved: &ResolvedModuleJob,
         origin: &ModulePackageSource,
         content: &RootedPath,
-    ) -> Result<FetchedModule, ModuleInstallError> {
+    ) -> Result<(FetchedModule, Option<ModulePackageSource>), ModuleInstallError> {
         let is_from_mirror = matches!(
             origin,
             ModulePackageSource::Source(module) if self.resolver.mirror_for(module).is_some()
@@ -254,7 +263,7 @@ impl<'g> CachedModuleFetcher<'g> {
         };
 
         if let Some(identity) = cached {
-            return Ok(FetchedModule::Files(identity));
+            return Ok((FetchedModule::Files(identity), None));
         }
 
         let located;
@@ -270,8 +279,8 @@ impl<'g> CachedModuleFetcher<'g> {
             };
 
         fs::create_dir_all(content)?;
-        let locked_commit = resolved.job.locked_commit();
-        let fetched = self.resolver.fetch(origin, locked_commit.as_ref(), content).await?;
+        let (fetched, renewed) = self.download(resolved, origin, content).await?;
+        let origin = renewed.as_ref().unwrap_or(origin);
         let identity = fetched.identity();
 
         // The user may set up git-lfs before the next run.
@@ -285,7 +294,29 @@ impl<'g> CachedModuleFetcher<'g> {
             self.cache.insert(origin, &identity, content.unchecked(), freshness).await;
         }
 
-        Ok(fetched)
+        Ok((fetched, renewed))
+    }
+
+    /// Downloads a package into `content`. Also returns the origin that has replaced a refused one.
+    async fn download(
+        &self,
+        resolved: &ResolvedModuleJob,
+        origin: &ModulePackageSource,
+        content: &RootedPath,
+    ) -> Result<(FetchedModule, Option<ModulePackageSource>), ModuleInstallError> {
+        let locked = resolved.job.locked_commit();
+        let ModulePackage::Release(addr, version) = &resolved.package else {
+            return Ok((self.resolver.fetch(origin, locked.as_ref(), content).await?, None));
+        };
+
+        let release = (addr, version);
+        let fetched =
+            self.resolver.fetch_release(release, origin, locked.as_ref(), content).await?;
+        if let (Some(releases), Some((origin, subdir))) = (&self.releases, &fetched.renewed) {
+            record_release(releases, release, self.resolver.tool(), origin, subdir).await;
+        }
+
+        Ok((fetched.module, fetched.renewed.map(|(origin, _)| origin)))
     }
 
     /// For offline use behind a mirror: the cache has the mirror's archive of the locked files,

@@ -61,7 +61,7 @@ pub use mismatch::{ModuleMismatch, describe_identity};
 pub use modules_dir::ModulesDir;
 pub use package_source::ModulePackageSource;
 pub use releases::{MirroredVersions, OfflineVersions};
-pub use resolver::{ModuleResolver, ModuleVersionCache, prerelease_syntax};
+pub use resolver::{FetchedRelease, ModuleResolver, ModuleVersionCache, prerelease_syntax};
 pub use scratch_dir::ScratchDir;
 pub use tags::{GitModule, RefsCache};
 pub use verify::{DownloadedModule, check_directory, check_downloaded, is_locked_package};

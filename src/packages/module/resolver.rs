@@ -46,6 +46,14 @@ pub struct ModuleResolver {
     pub version_cache: ModuleVersionCache,
 }
 
+/// The package of a version of a registry module.
+#[derive(Debug)]
+pub struct FetchedRelease {
+    pub module: FetchedModule,
+    /// The location that has replaced a refused one, as [`ModuleResolver::locate`] returns it.
+    pub(super) renewed: Option<(ModulePackageSource, PackageDir)>,
+}
+
 /// The versions of each module that a run can choose from, newest first. Of several equal ones, the
 /// first is chosen.
 pub type ModuleVersionCache = SingleFlightCache<ModuleAddr, Vec<ModuleVersion>>;
@@ -318,15 +326,7 @@ impl ModuleResolver {
 
         let registry = self.registry.as_ref().ok_or(ModuleFetchError::Offline)?;
         let location = registry.location(addr, version, self.tool()).await?;
-        Ok(match &*location {
-            ModuleLocation::Source(remote) => {
-                let dir = remote.module.subdir().parse().map_err(ModuleFetchError::from)?;
-                (ModulePackageSource::Source(remote.without_subdir()), dir)
-            }
-            ModuleLocation::Direct(archive) => {
-                (ModulePackageSource::Direct(archive.clone()), PackageDir::root())
-            }
-        })
+        Ok(split_location(&location)?)
     }
 
     /// Turns `error` into "cannot VERB module `KEY`", with the location of the call.
@@ -343,6 +343,30 @@ impl ModuleResolver {
 
         let error = error.context(format!("cannot {verb} module `{}`", call.key));
         error.citing(&call.location, Citation::Parentheses)
+    }
+
+    /// Like [`Self::fetch`], for the `origin` that [`Self::locate`] has returned for a version. If
+    /// its URL is refused, asks the registry once more, because the URL may have expired.
+    pub async fn fetch_release(
+        &self,
+        (addr, version): (&ModuleAddr, &ModuleVersion),
+        origin: &ModulePackageSource,
+        locked: Option<&LockedCommit>,
+        dir: &RootedPath,
+    ) -> Result<FetchedRelease, ModuleFetchError> {
+        let result = Box::pin(self.fetch(origin, locked, dir)).await;
+        let (Err(ModuleFetchError::UrlRefused(error)), Some(registry), None) =
+            (&result, &self.registry, &self.mirror)
+        else {
+            return Ok(FetchedRelease { module: result?, renewed: None });
+        };
+
+        tracing::info!("{error}; asking the registry for a new URL");
+        let location = Box::pin(registry.renew_location(addr, version, self.tool())).await?;
+        let (origin, subdir) = split_location(&location)?;
+
+        let module = Box::pin(self.fetch(&origin, locked, dir)).await?;
+        Ok(FetchedRelease { module, renewed: Some((origin, subdir)) })
     }
 
     /// Fetches a package into the empty directory `dir`. For a git branch, fetches the `locked`
@@ -371,6 +395,20 @@ impl ModuleResolver {
             ModulePackageSource::Cached { .. } => Err(ModuleFetchError::Offline),
         }
     }
+}
+
+/// The package at a location, and the module's directory in it.
+fn split_location(
+    location: &ModuleLocation,
+) -> Result<(ModulePackageSource, PackageDir), ModuleFetchError> {
+    Ok(match location {
+        ModuleLocation::Source(remote) => {
+            (ModulePackageSource::Source(remote.without_subdir()), remote.module.subdir().parse()?)
+        }
+        ModuleLocation::Direct(archive) => {
+            (ModulePackageSource::Direct(archive.clone()), PackageDir::root())
+        }
+    })
 }
 
 /// How constraints have to name prereleases for `tool`.

@@ -200,12 +200,12 @@ impl ProviderFetcher<'_> {
 
     /// The size of the package, if its source or its server announces it.
     pub async fn announced_size(&self, meta: &PackageMeta) -> Option<u64> {
-        let (None, PackageLocation::Url(url)) = (meta.size, &meta.location) else {
+        let (None, PackageLocation::Url(download)) = (meta.size, &meta.location) else {
             return meta.size;
         };
 
         let http = self.http.with_specified_by(SpecifiedBy::ThirdParty);
-        http.content_length(url, None, MAX_REDIRECTS).await.unwrap_or_else(|error| {
+        http.content_length(&download.url, None, MAX_REDIRECTS).await.unwrap_or_else(|error| {
             tracing::info!("cannot find the size of {}: {}", meta.id, with_causes(&error));
             None
         })
@@ -322,8 +322,8 @@ impl ProviderFetcher<'_> {
             size,
         };
 
-        let url = match &meta.location {
-            PackageLocation::Url(url) => url,
+        let download = match &meta.location {
+            PackageLocation::Url(download) => download,
             PackageLocation::Archive(archive) => {
                 return Ok(fetched(copy_hashed_to(archive, file).await?));
             }
@@ -344,7 +344,8 @@ impl ProviderFetcher<'_> {
             streaming_unpack,
         };
         let request = DownloadRequest {
-            url: url.clone(),
+            url: download.url.clone(),
+            renewal: Some(Arc::clone(&download.renewal)),
             digest: meta.announced_digest(),
             expected_size: meta.size,
             bearer: None,

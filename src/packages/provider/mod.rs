@@ -49,10 +49,10 @@ pub use resolution::{
 pub use scheduler::{Prepared, WorkerSlot, run_largest_first};
 pub use seen_signers::{SeenSigners, add_for_new_providers, add_signers, today};
 pub use source::{
-    AcceptedLayouts, ChainedSource, ExpectedChecksums, FilesystemMirrorSource, HashTrust,
-    MirrorUse, NetworkMirrorSource, OfflineSource, OriginPolicy, OriginSource, PackageLocation,
-    PackageMeta, PackageSource, ReleaseChecksums, SourceChain, SourceError, SourceFilter,
-    SourceTrust, StoredArchive, find_packages,
+    AcceptedLayouts, ChainedSource, DownloadUrl, ExpectedChecksums, FilesystemMirrorSource,
+    HashTrust, MirrorUse, NetworkMirrorSource, OfflineSource, OriginPolicy, OriginSource,
+    PackageLocation, PackageMeta, PackageSource, ReleaseChecksums, SourceChain, SourceError,
+    SourceFilter, SourceTrust, StoredArchive, find_packages,
 };
 pub(crate) use source::{OciMirrorSource, PolicySource};
 pub use streaming_unpack::UnpackMode;

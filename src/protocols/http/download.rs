@@ -17,6 +17,9 @@ impl Client {
     /// beginning. Nothing is requested if the file is already complete. When this function returns,
     /// the file is complete but not synced; `TempFile::persist` does that.
     ///
+    /// If the URL is refused, at the start or midway, the download continues at the URL from the
+    /// request's `renewal`. That URL is renewed in turn only after it has made progress.
+    ///
     /// # Errors
     ///
     /// Fails if the URL or a redirect is not allowed, a network error or an unexpected status

@@ -1,5 +1,7 @@
 //! The request, the progress callbacks and the result of a package download.
 
+use std::sync::Arc;
+
 use futures_util::future::BoxFuture;
 use url::Url;
 
@@ -7,6 +9,7 @@ use provender_foundation::hash::Sha256Digest;
 use provender_foundation::secret::Secret;
 
 use crate::http::range_download::RangeSource;
+use crate::http::renewal::UrlRenewal;
 use crate::http::retry_policy::RetryPolicy;
 
 /// Receives the progress of a download.
@@ -54,12 +57,14 @@ impl DownloadProgress for NoProgress {
 pub struct DownloadRequest {
     /// Where the first request goes, before any redirect.
     pub url: Url,
+    /// Where to get a new URL if `url` is refused.
+    pub renewal: Option<Arc<dyn UrlRenewal>>,
     /// The announced digest of the package. If it is known, existing content of the target is
     /// treated as the beginning of the package, and only the rest is requested.
     pub digest: Option<Sha256Digest>,
     /// The size of the package in bytes, if known from elsewhere.
     pub expected_size: Option<u64>,
-    /// The token for the host of `url`. Redirects drop it as for documents.
+    /// The token for the host of `url`. Redirects drop it as for documents, and so does a renewal.
     pub bearer: Option<Secret>,
     /// The maximum size in bytes.
     pub max_size: u64,

@@ -4,10 +4,13 @@ use std::collections::BTreeSet;
 use std::error::Error;
 use std::path::PathBuf;
 
-use provender_foundation::diagnostic::{Classification, Classify, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{
+    Classification, Classify, Diagnostic, ExitCode, UserDisplay,
+};
 use provender_foundation::fs::DiskError;
 use provender_foundation::secret::RedactedUrl;
 
+use crate::http::renewal::may_be_expired;
 use crate::http::transport_error::{TransportError, TransportErrorKind};
 
 /// A failed request, or invalid client settings. All URLs in it are redacted.
@@ -30,6 +33,9 @@ pub enum HttpError {
         status: u16,
         attempts: u32,
     },
+    /// The URL was refused, and its source gave no usable new one.
+    #[error(transparent)]
+    Renewal(Diagnostic),
     #[error("`{url}` sends more than the allowed {max_size} bytes")]
     TooLarge {
         url: RedactedUrl,
@@ -105,6 +111,11 @@ pub enum HttpError {
 }
 
 impl HttpError {
+    /// Whether the server may have refused the URL because its signature has expired.
+    pub fn may_be_expired(&self) -> bool {
+        matches!(self, Self::UnexpectedStatus { status, .. } if may_be_expired(*status))
+    }
+
     /// The kind of network error, if this is one.
     pub(crate) fn transport_kind(&self) -> Option<TransportErrorKind> {
         if let Self::Transport { source, .. } = self { Some(source.kind()) } else { None }
@@ -135,6 +146,7 @@ impl Classify for HttpError {
     fn classify(&self) -> Classification {
         match self {
             Self::Disk(error) => error.classify(),
+            Self::Renewal(error) => error.classify(),
             Self::Transport { source, .. } => ExitCode::Remote.hints(transport_hint(source.kind())),
             Self::UnexpectedStatus { status: status @ (401 | 403 | 407), .. } => {
                 ExitCode::Authentication.hint(status_hint(*status))

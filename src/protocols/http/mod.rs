@@ -2,7 +2,8 @@
 //!
 //! [`Client`] reads small responses into memory (`get`, `post`) and streams packages to disk
 //! (`download`, `transfer`). `attempt` sends a request and follows its redirects. `access` decides
-//! which credentials and networks it may use. See also `retry_policy`, `proxy` and `tls_config`.
+//! which credentials and networks it may use. See also `retry_policy`, `renewal`, `proxy` and
+//! `tls_config`.
 //!
 //! Only this module creates `reqwest` clients. It interprets statuses only to decide on retries:
 //! the protocol clients know what a 404 means. It follows facts/providers on discovery (1.5 to
@@ -47,6 +48,7 @@ mod private_network;
 mod proxy;
 mod range_download;
 mod rate_limiter;
+mod renewal;
 mod request_body;
 mod response;
 mod resume;
@@ -84,6 +86,7 @@ pub use post::PostRequest;
 pub use private_network::{is_private_ip, resolve_host};
 pub use proxy::{Proxies, ProxyUrl};
 pub use range_download::RangeSource;
+pub use renewal::{UrlRenewal, may_be_expired};
 pub use request_body::RequestBody;
 pub use response::Response;
 pub use retry_policy::RetryPolicy;

@@ -53,6 +53,13 @@ impl<K: Eq + Hash, V> SingleFlightCache<K, V> {
         cell.get_or_try_init(|| async { init().await.map(Arc::new) }).await.cloned()
     }
 
+    /// Sets a new value for `key`, and returns it.
+    pub(crate) fn replace(&self, key: K, value: V) -> Arc<V> {
+        let value = Arc::new(value);
+        self.cells().insert(key, Arc::new(OnceCell::from(Arc::clone(&value))));
+        value
+    }
+
     fn cells(&self) -> MutexGuard<'_, HashMap<K, Cell<V>>> {
         self.cells.lock()
     }

@@ -8,7 +8,7 @@ use tokio::sync::OwnedSemaphorePermit;
 use url::Url;
 
 use provender_foundation::fs::TempFile;
-use provender_foundation::secret::RedactedUrl;
+use provender_foundation::secret::{RedactedUrl, Secret};
 
 use crate::http::attempt::{
     AttemptError, OutgoingRequest, ResponseStream, send_following_redirects,
@@ -34,6 +34,10 @@ pub(crate) struct Transfer<'a> {
     client: &'a Client,
     request: &'a DownloadRequest,
     progress: &'a dyn DownloadProgress,
+    /// The URL of the request, or its latest renewal.
+    url: Url,
+    /// The `progress_offset` at the latest renewal of the URL.
+    renewed_at: Option<u64>,
     sink: HashingWriter,
     /// `None` if there are more downloads than memory permits.
     _memory_permit: Option<OwnedSemaphorePermit>,
@@ -104,6 +108,8 @@ impl<'a> Transfer<'a> {
             client,
             request,
             progress,
+            url: request.url.clone(),
+            renewed_at: None,
             sink,
             _memory_permit: client.try_acquire_memory(1),
             offset,
@@ -124,33 +130,74 @@ impl<'a> Transfer<'a> {
             return self.finish().await;
         }
 
-        let mut attempts = Attempts::new(self.client, &self.request.url, self.request.retry);
+        while let Err(error) = self.fetch_with_retries().await {
+            if let Err(error) = self.renew_url(error).await {
+                // Another run may be able to use the partial file, so finish writing it.
+                if let Err(error) = self.sink.finish().await {
+                    tracing::info!("{error}");
+                }
+                return Err(error);
+            }
+        }
+
+        self.finish().await
+    }
+
+    /// Fetches the rest of the package from the current URL.
+    async fn fetch_with_retries(&mut self) -> Result<(), HttpError> {
+        let url = self.url.clone();
+        let mut attempts = Attempts::new(self.client, &url, self.request.retry);
         loop {
             let permit = self.acquire_permit(&attempts).await;
             let Err(error) = self.attempt().await else {
                 attempts.record_success();
-                return self.finish().await;
+                return Ok(());
             };
 
             // Some servers send a wrong length, or do not end the body properly.
             if error.is_transient() && self.is_complete().await? {
-                return self.finish().await;
+                return Ok(());
             }
 
             if self.record_progress() {
                 attempts.reset_failures(self.restarts);
             }
             let Some(delay) = attempts.record_failure(&error) else {
-                // Another run may be able to use the partial file, so finish writing it.
-                if let Err(error) = self.sink.finish().await {
-                    tracing::info!("{error}");
-                }
                 return Err(error.into_error(attempts.count));
             };
 
             drop(permit);
             self.progress.while_waiting(tokio::time::sleep(delay).boxed()).await;
         }
+    }
+
+    /// Replaces the URL if `error` may mean that it has expired. Otherwise fails with `error`.
+    async fn renew_url(&mut self, error: HttpError) -> Result<(), HttpError> {
+        // A new URL that is refused before it has made progress has not expired.
+        let is_new = self.renewed_at == Some(self.progress_offset);
+        let renewal = match &self.request.renewal {
+            Some(renewal) if error.may_be_expired() && !is_new => renewal,
+            Some(_) | None => return Err(error),
+        };
+
+        tracing::info!("{error}; asking its source for a new URL");
+        let url = renewal.renew().await.map_err(|cause| {
+            HttpError::Renewal(cause.context(format!("{error}, and cannot be renewed")))
+        })?;
+        self.url = self.client.url_with_credentials(&url);
+        self.renewed_at = Some(self.progress_offset);
+
+        // A validator belongs to one URL. Only a digest shows that parts from two URLs fit together.
+        if self.request.digest.is_none() {
+            self.validator = None;
+        }
+
+        Ok(())
+    }
+
+    /// The token, which is only for the URL of the request.
+    fn bearer(&self) -> Option<&Secret> {
+        if self.renewed_at.is_some() { None } else { self.request.bearer.as_ref() }
     }
 
     /// Waits until the host may receive another request.
@@ -205,12 +252,8 @@ impl<'a> Transfer<'a> {
         }
         let is_range_request = !headers.is_empty();
 
-        let outgoing = OutgoingRequest::get(
-            &self.request.url,
-            headers,
-            self.request.bearer.as_ref(),
-            self.request.max_redirects,
-        );
+        let outgoing =
+            OutgoingRequest::get(&self.url, headers, self.bearer(), self.request.max_redirects);
         let stream =
             send_following_redirects(self.client, self.client.package_pool(), &outgoing).await?;
 
@@ -235,7 +278,7 @@ impl<'a> Transfer<'a> {
         self.total = None;
 
         if self.offset > 0 {
-            tracing::info!("starting `{}` over", RedactedUrl::new(&self.request.url));
+            tracing::info!("starting `{}` over", RedactedUrl::new(&self.url));
             self.offset = 0;
             self.restarts += 1;
             self.sink.restart().await?;
@@ -372,8 +415,7 @@ impl<'a> Transfer<'a> {
         }
 
         let validator = self.validator.as_ref()?;
-        let bearer = self.request.bearer.as_ref();
-        Some(RangeSource::new(self.client, stream, bearer, validator, self.total?))
+        Some(RangeSource::new(self.client, stream, self.bearer(), validator, self.total?))
     }
 
     /// Writes the ranges to the sink. Returns whether all of them arrived.

@@ -89,6 +89,7 @@ impl OciClient {
             apply_auth(repository_url(repository, &blob_path(digest)), auth.as_ref());
         let request = DownloadRequest {
             url,
+            renewal: None,
             digest: Some(digest),
             expected_size: Some(size),
             bearer: bearer.cloned(),

@@ -15,10 +15,10 @@ use provender_foundation::secret::{RedactedUrl, sanitize_server_text};
 use crate::credentials::Credentials;
 use crate::http::{
     Client, DocumentRequest, Response, RetryPolicy, SpecifiedBy, allow_host_hint, host_and_port,
-    is_same_origin,
+    is_same_origin, may_be_expired,
 };
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
-use crate::registry::providers::{protocol_violation, token_hint};
+use crate::registry::providers::{ProviderRegistryError, protocol_violation, token_hint};
 
 /// Calls registries of one kind.
 #[derive(Debug)]
@@ -114,13 +114,18 @@ impl ApiClient {
         url: &Url,
         description: &str,
         max_size: u64,
-    ) -> Result<Vec<u8>, Diagnostic> {
+    ) -> Result<Vec<u8>, ProviderRegistryError> {
         let request = DocumentRequest::new(url.clone(), max_size);
         let response = self.get(request, SpecifiedBy::ThirdParty, description).await?;
-        match response.status {
-            200 => Ok(response.body),
-            _ => Err(unexpected_status(&response, description, &[200])),
+        if response.status == 200 {
+            return Ok(response.body);
         }
+
+        let error = unexpected_status(&response, description, &[200]);
+        if may_be_expired(response.status) {
+            return Err(ProviderRegistryError::UrlRefused(error));
+        }
+        Err(error.into())
     }
 
     async fn get(

@@ -8,6 +8,7 @@ use md5::Md5;
 use sha1::Sha1;
 use sha2::{Digest, Sha512};
 
+use crate::address::{query_pairs, split_query};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::{ReadBuffer, open_file};
 use crate::hash::Sha256Hasher;
@@ -61,6 +62,16 @@ impl ChecksumSource {
 }
 
 impl ModuleChecksum {
+    /// The digest in the `checksum` parameter of a source's URL; `None` if it has no valid one.
+    pub fn from_url(url: &str) -> Option<Self> {
+        let (_, query) = split_query(url);
+        let (_, text) = query_pairs(query)?.into_iter().find(|(key, _)| key == "checksum")?;
+        match ChecksumSource::parse(&text) {
+            Ok(ChecksumSource::Digest(checksum)) => Some(checksum),
+            Ok(ChecksumSource::File(_)) | Err(_) => None,
+        }
+    }
+
     fn with_algorithm(name: &str, hex: &str) -> Result<Self, Diagnostic> {
         let Some((algorithm, _, length)) =
             ALGORITHMS.into_iter().find(|(_, known, _)| known.eq_ignore_ascii_case(name))
@@ -158,6 +169,20 @@ mod tests {
     use super::*;
 
     const SHA1: &str = "da39a3ee5e6b4b0d3255bfef95601890afd80709";
+
+    #[test]
+    fn only_an_inline_checksum_pins_the_archive() {
+        for (query, expected) in [
+            ("", false),
+            ("?archive=zip", false),
+            ("?checksum=file:https://h/SUMS", false),
+            ("?checksum=nonsense", false),
+            ("?checksum=md5:d41d8cd98f00b204e9800998ecf8427e", true),
+        ] {
+            let checksum = ModuleChecksum::from_url(&format!("https://h/a.zip{query}"));
+            assert_eq!(checksum.is_some(), expected, "{query}");
+        }
+    }
 
     #[test]
     fn algorithm_is_detected_by_name_or_length() {

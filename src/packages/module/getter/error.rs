@@ -11,7 +11,7 @@ use provender_foundation::diagnostic::{
 };
 use provender_foundation::fs::DiskError;
 use provender_protocols::git::{GitError, source_errors};
-use provender_protocols::http::host_and_port;
+use provender_protocols::http::{host_and_port, may_be_expired};
 use provender_protocols::oci::OciError;
 
 /// Why a module package cannot be fetched.
@@ -22,6 +22,9 @@ pub enum ModuleFetchError {
     /// The package does not have exactly one directory that matches the subdirectory of the source.
     #[error(transparent)]
     Subdir(Diagnostic),
+    /// A web server refused the URL, perhaps because it has expired.
+    #[error(transparent)]
+    UrlRefused(Diagnostic),
     #[error(transparent)]
     Disk(#[from] DiskError),
     #[error(transparent)]
@@ -33,7 +36,7 @@ impl Classify for ModuleFetchError {
         match self {
             Self::Offline => GitError::Offline.classify(),
             Self::Disk(error) => error.classify(),
-            Self::Subdir(error) | Self::Other(error) => error.classify(),
+            Self::Subdir(error) | Self::UrlRefused(error) | Self::Other(error) => error.classify(),
         }
     }
 }
@@ -72,6 +75,12 @@ impl ModuleFetchError {
     /// Whether the package lacks the requested subdirectory, or that directory is outside it.
     pub(crate) fn is_subdir_error(&self) -> bool {
         matches!(self, Self::Subdir(_))
+    }
+
+    /// Wraps the `error` for a response with an unexpected `status`.
+    pub(crate) fn from_status(status: u16, error: impl Into<Diagnostic>) -> Self {
+        let error = error.into();
+        if may_be_expired(status) { Self::UrlRefused(error) } else { Self::Other(error) }
     }
 
     /// The error for a compressed file that is not an archive.

@@ -21,8 +21,8 @@ use provender_foundation::hash::Sha256Digest;
 use provender_foundation::secret::{RedactedUrl, Secret, excerpt, redact_url};
 use provender_protocols::git::source_errors;
 use provender_protocols::http::{
-    Client, DocumentRequest, DownloadRequest, HttpError, NoProgress, OverflowPolicy, RetryPolicy,
-    SpecifiedBy, is_safe_reference,
+    Client, DocumentRequest, DownloadRequest, HttpError, NoProgress, OverflowPolicy, Response,
+    RetryPolicy, SpecifiedBy, is_safe_reference,
 };
 use provender_protocols::registry::{DirectArchive, SpecifiedModule};
 
@@ -105,14 +105,11 @@ impl HttpGetter {
         let response = self.http.get(&request).await.map_err(source_errors::request_failed)?;
 
         if self.needs_forbidden_credentials(&response.final_url, response.status) {
-            return Err(ModuleFetchError::credentials_not_allowed(&response.final_url));
+            let error = ModuleFetchError::credentials_not_allowed(&response.final_url);
+            return Err(ModuleFetchError::from_status(response.status, error));
         }
         if !response.is_success() {
-            return Err(source_errors::unexpected_status(
-                &RedactedUrl::new(&response.final_url),
-                response.status,
-            )
-            .into());
+            return Err(status_error(&response));
         }
 
         let header_location =
@@ -224,6 +221,7 @@ impl HttpGetter {
 
         let request = DownloadRequest {
             url: url.clone(),
+            renewal: None,
             digest: None,
             expected_size: None,
             bearer,
@@ -238,7 +236,11 @@ impl HttpGetter {
             Err(HttpError::UnexpectedStatus { status, .. })
                 if self.needs_forbidden_credentials(url, status) =>
             {
-                Err(ModuleFetchError::credentials_not_allowed(url))
+                let error = ModuleFetchError::credentials_not_allowed(url);
+                Err(ModuleFetchError::from_status(status, error))
+            }
+            Err(error @ HttpError::UnexpectedStatus { status, .. }) => {
+                Err(ModuleFetchError::from_status(status, source_errors::request_failed(error)))
             }
             Err(error) => Err(source_errors::request_failed(error).into()),
         }
@@ -293,16 +295,18 @@ impl HttpGetter {
         };
         let response = self.http.get(&request).await.map_err(source_errors::request_failed)?;
         if !response.is_success() {
-            return Err(source_errors::unexpected_status(
-                &RedactedUrl::new(&response.final_url),
-                response.status,
-            )
-            .into());
+            return Err(status_error(&response));
         }
 
         ModuleChecksum::from_checksum_file(&String::from_utf8_lossy(&response.body), name)
             .ok_or_else(|| no_checksum().into())
     }
+}
+
+fn status_error(response: &Response) -> ModuleFetchError {
+    let url = RedactedUrl::new(&response.final_url);
+    let error = source_errors::unexpected_status(&url, response.status);
+    ModuleFetchError::from_status(response.status, error)
 }
 
 impl SourceUrl {

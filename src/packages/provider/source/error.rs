@@ -28,6 +28,9 @@ pub enum SourceError {
     /// None of several sources has the package, but one has the version for another platform.
     #[error(transparent)]
     PlatformNowhere(Diagnostic),
+    /// The URL of SHA256SUMS or its signature was refused, perhaps because it has expired.
+    #[error(transparent)]
+    UrlRefused(Diagnostic),
     /// The SHA256SUMS document is not authentic.
     #[error(transparent)]
     Signature(Diagnostic),
@@ -87,6 +90,7 @@ impl From<ProviderRegistryError> for SourceError {
             ProviderRegistryError::NotFound(error) => Self::NotFound(error),
             ProviderRegistryError::NoPlatform(error) => Self::NoPlatform(error),
             ProviderRegistryError::NoVersionDocument(error) => Self::NoVersionDocument(error),
+            ProviderRegistryError::UrlRefused(error) => Self::UrlRefused(error),
             ProviderRegistryError::Other(error) => Self::Other(error),
         }
     }
@@ -106,6 +110,7 @@ impl Classify for SourceError {
             | Self::NoVersionDocument(error)
             | Self::ProviderNotFound(error)
             | Self::PlatformNowhere(error)
+            | Self::UrlRefused(error)
             | Self::Signature(error)
             | Self::Other(error) => error.classify(),
             Self::Offline => ExitCode::NotFound.hint(

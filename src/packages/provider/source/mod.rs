@@ -27,7 +27,8 @@ pub(crate) use oci_mirror::OciMirrorSource;
 pub use offline::OfflineSource;
 pub use origin::{OriginPolicy, OriginSource};
 pub use package_meta::{
-    ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, SourceTrust, StoredArchive,
+    DownloadUrl, ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, SourceTrust,
+    StoredArchive,
 };
 pub use package_source::{MirrorUse, PackageSource};
 pub(crate) use policy_source::PolicySource;

@@ -3,15 +3,20 @@
 use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, FutureExt};
+use url::Url;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::hash::PackageHash;
+use provender_protocols::http::UrlRenewal;
 use provender_protocols::registry::{AvailableVersion, AvailableVersions, NetworkMirrorClient};
 use provender_protocols::signature::Verdict;
 
 use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::{
-    ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, SourceTrust, single_zh_digest,
+    DownloadUrl, ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, SourceTrust,
+    single_zh_digest,
 };
 use crate::provider::source::package_source::PackageSource;
 
@@ -21,14 +26,14 @@ const MAX_REPORTED_VERSIONS: usize = 5;
 /// A source that queries one network mirror.
 #[derive(Debug)]
 pub struct NetworkMirrorSource {
-    client: NetworkMirrorClient,
+    client: Arc<NetworkMirrorClient>,
     trust: HashTrust,
 }
 
 impl NetworkMirrorSource {
     /// `trust` decides which of the mirror's hashes may be locked.
     pub fn new(client: NetworkMirrorClient, trust: HashTrust) -> Self {
-        Self { client, trust }
+        Self { client: Arc::new(client), trust }
     }
 
     async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
@@ -52,6 +57,11 @@ impl NetworkMirrorSource {
     async fn meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
         let package = self.client.package(id).await?;
         let digest = single_zh_digest(&package.hashes);
+        let renewal = Arc::new(MirrorRenewal {
+            client: Arc::clone(&self.client),
+            id: id.clone(),
+            hashes: package.hashes.clone(),
+        });
 
         // With `trust_all_hashes`, the hashes of all platforms are combined (facts/providers 8.8).
         let hashes = match self.trust {
@@ -62,11 +72,25 @@ impl NetworkMirrorSource {
         Ok(PackageMeta {
             id: package.id,
             size: None,
-            location: PackageLocation::Url(package.url),
+            location: PackageLocation::Url(DownloadUrl { url: package.url, renewal }),
             protocols: Vec::new(),
             checksums: ExpectedChecksums::Mirror { hashes, digest, trust: self.trust },
             trust: SourceTrust::Trusted,
         })
+    }
+}
+
+/// Asks a network mirror again for an archive that it has listed.
+#[derive(Debug)]
+struct MirrorRenewal {
+    client: Arc<NetworkMirrorClient>,
+    id: PackageId,
+    hashes: Vec<PackageHash>,
+}
+
+impl UrlRenewal for MirrorRenewal {
+    fn renew(&self) -> BoxFuture<'_, Result<Url, Diagnostic>> {
+        self.client.renew_archive_url(&self.id, &self.hashes).boxed()
     }
 }
 

@@ -6,11 +6,13 @@ use std::time::SystemTime;
 
 use futures_util::future::{BoxFuture, FutureExt, TryFutureExt};
 use jiff::Timestamp;
+use url::Url;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr, Tool};
-use provender_foundation::diagnostic::ResultExt;
+use provender_foundation::diagnostic::{Diagnostic, ResultExt};
+use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::Version;
-use provender_protocols::http::SingleFlightCache;
+use provender_protocols::http::{SingleFlightCache, UrlRenewal};
 use provender_protocols::registry::{
     AvailableVersions, ProviderRegistryClient, RegistryPackageMeta,
 };
@@ -22,7 +24,7 @@ use provender_protocols::signature::{
 use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::{
-    ExpectedChecksums, PackageLocation, PackageMeta, SourceTrust,
+    DownloadUrl, ExpectedChecksums, PackageLocation, PackageMeta, SourceTrust,
 };
 use crate::provider::source::package_source::PackageSource;
 use crate::provider::source::release_checksums::ReleaseChecksums;
@@ -51,7 +53,7 @@ pub struct OriginPolicy {
 /// A source that queries the registry announced by each provider's host.
 #[derive(Debug)]
 pub struct OriginSource {
-    registry: ProviderRegistryClient,
+    registry: Arc<ProviderRegistryClient>,
     policy: OriginPolicy,
     metas: SingleFlightCache<PackageId, PackageMeta>,
     checksums: SingleFlightCache<ChecksumsKey, ReleaseChecksums>,
@@ -62,7 +64,7 @@ impl OriginSource {
     /// Starts with empty caches, and sends no request yet.
     pub fn new(registry: ProviderRegistryClient, policy: OriginPolicy) -> Self {
         Self {
-            registry,
+            registry: Arc::new(registry),
             policy,
             metas: SingleFlightCache::default(),
             checksums: SingleFlightCache::with_max_entries(MAX_CACHED_CHECKSUMS),
@@ -102,16 +104,31 @@ impl OriginSource {
         Ok(PackageId { addr: addr.clone(), version: version.clone(), platform })
     }
 
+    /// The URLs of SHA256SUMS and its signature can expire while their host limits requests.
     async fn fetch_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
+        let result = self.request_meta(id).boxed().await;
+        let Err(SourceError::UrlRefused(error)) = result else { return result };
+
+        tracing::info!("{error}; asking the registry for a new URL");
+        self.request_meta(id).boxed().await
+    }
+
+    async fn request_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
         let package = self.registry.package(id).await?;
         let shasums = self.release_checksums(&package).await?;
         let file_names = self.policy.file_names;
         let listed = shasums.parsed.digest_for(id, &package.filename, file_names);
 
+        let renewal = Arc::new(RegistryRenewal {
+            registry: Arc::clone(&self.registry),
+            id: id.clone(),
+            digest: package.digest,
+        });
+
         Ok(PackageMeta {
             id: id.clone(),
             size: reported_size(&package),
-            location: PackageLocation::Url(package.download_url),
+            location: PackageLocation::Url(DownloadUrl { url: package.download_url, renewal }),
             protocols: package.protocols,
             checksums: ExpectedChecksums::Registry {
                 listed: Box::new(listed),
@@ -175,6 +192,20 @@ impl OriginSource {
             signing_keys: package.signing_keys.clone(),
             is_own_release: package.is_own_release,
         })
+    }
+}
+
+/// Asks a registry again for the archive that it has announced.
+#[derive(Debug)]
+struct RegistryRenewal {
+    registry: Arc<ProviderRegistryClient>,
+    id: PackageId,
+    digest: Sha256Digest,
+}
+
+impl UrlRenewal for RegistryRenewal {
+    fn renew(&self) -> BoxFuture<'_, Result<Url, Diagnostic>> {
+        self.registry.renew_download_url(&self.id, self.digest).boxed()
     }
 }
 

@@ -14,6 +14,7 @@ use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
 use provender_foundation::fs::TempFile;
 use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
 use provender_foundation::secret::RedactedUrl;
+use provender_protocols::http::UrlRenewal;
 use provender_protocols::registry::ReportedPackage;
 use provender_protocols::signature::ShasumsError;
 
@@ -27,13 +28,21 @@ use crate::provider::source::release_checksums::ReleaseChecksums;
 #[derive(Debug, Clone)]
 pub enum PackageLocation {
     /// An archive to download.
-    Url(Url),
+    Url(DownloadUrl),
     /// An archive on this machine's disk.
     Archive(PathBuf),
     /// An archive that its source reads itself.
     Stored(Arc<dyn StoredArchive>),
     /// A directory with the unpacked files.
     Directory(PathBuf),
+}
+
+/// The URL of an archive. It may expire before the download starts or ends.
+#[derive(Debug, Clone)]
+pub struct DownloadUrl {
+    pub(crate) url: Url,
+    /// Supplies only a new URL. The archive still has to match the checksums that came with `url`.
+    pub(crate) renewal: Arc<dyn UrlRenewal>,
 }
 
 /// An archive in a mirror or an OCI registry. `Display` gives its location, without secrets.
@@ -49,7 +58,7 @@ impl fmt::Display for PackageLocation {
     /// Formats the location for messages and records, with secrets masked.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Url(url) => RedactedUrl::new(url).fmt(f),
+            Self::Url(download) => RedactedUrl::new(&download.url).fmt(f),
             Self::Stored(archive) => fmt::Display::fmt(archive, f),
             Self::Archive(path) | Self::Directory(path) => path.user_display().fmt(f),
         }

@@ -24,6 +24,7 @@ const TAG: &str = "ETag: \"one\"";
 fn request(server: &Server, retries: u32) -> DownloadRequest {
     DownloadRequest {
         url: server.url("/package.zip"),
+        renewal: None,
         digest: None,
         expected_size: None,
         bearer: None,

@@ -60,6 +60,7 @@ fn stalling_response(body: &[u8], others: u32) -> ScriptedResponse {
 fn request(server: &Server) -> DownloadRequest {
     DownloadRequest {
         url: server.url("/package.zip"),
+        renewal: None,
         digest: Some(Sha256Digest(Sha256::digest(&*PACKAGE).into())),
         expected_size: None,
         bearer: None,

@@ -16,6 +16,7 @@ const BODY: &[u8] = b"0123456789";
 fn request(server: &Server, retries: u32) -> DownloadRequest {
     DownloadRequest {
         url: server.url("/package.zip"),
+        renewal: None,
         digest: Some(Sha256Digest(Sha256::digest(BODY).into())),
         expected_size: None,
         bearer: None,

@@ -17,6 +17,7 @@ use jiff::Timestamp;
 use url::Url;
 
 use provender_foundation::address::{ModuleAddr, ModuleSource, RemoteModule, Tool};
+use provender_foundation::archive::ModuleChecksum;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::{RedactedUrl, Secret, excerpt, redact_url};
@@ -47,6 +48,32 @@ pub enum ModuleLocation {
     Source(SpecifiedModule),
     /// An archive that the registry itself serves (OpenTofu, facts/modules 2.4).
     Direct(DirectArchive),
+}
+
+impl ModuleLocation {
+    /// Whether this location can take the place of `first`. A signature can be anywhere in a URL,
+    /// so only the module's directory and the archive's checksum are compared.
+    fn can_replace(&self, first: &Self) -> bool {
+        let keeps_checksum = first.checksum().is_none() || first.checksum() == self.checksum();
+        keeps_checksum && self.subdir() == first.subdir()
+    }
+
+    fn subdir(&self) -> &str {
+        match self {
+            Self::Source(source) => source.module.subdir(),
+            Self::Direct(_) => "",
+        }
+    }
+
+    /// The checksum that the archive is verified with. Other getters would ignore it.
+    fn checksum(&self) -> Option<ModuleChecksum> {
+        let Self::Source(SpecifiedModule { module, .. }) = self else { return None };
+        if !matches!(module.getter().as_str(), "http" | "https") {
+            return None;
+        }
+
+        ModuleChecksum::from_url(module.url())
+    }
 }
 
 /// An archive at a plain URL. Its content determines the format.
@@ -108,6 +135,29 @@ impl ModuleRegistryClient {
         let key = (addr.clone(), version.to_string(), tool);
         let fetch = || self.fetch_location(addr, version, tool);
         self.locations.get_or_try_init(key, fetch).await
+    }
+
+    /// Requests the location again, because the known one was refused.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::location`], and if the new location has another directory or checksum.
+    pub async fn renew_location(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+        tool: Tool,
+    ) -> Result<Arc<ModuleLocation>, Diagnostic> {
+        let first = self.location(addr, version, tool).await?;
+        let renewed = self.fetch_location(addr, version, tool).await?;
+        if !renewed.can_replace(&first) {
+            let message =
+                format!("the registry now names another package for module `{addr}` {version}");
+            let hint = "ask the publisher why the release changed";
+            return Err(ExitCode::Verification.error(message).hint(hint));
+        }
+
+        Ok(self.locations.replace((addr.clone(), version.to_string(), tool), renewed))
     }
 
     /// When a version was published; `None` if the registry does not report it. Requested once per

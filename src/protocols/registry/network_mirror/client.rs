@@ -102,6 +102,20 @@ impl NetworkMirrorClient {
         })
     }
 
+    /// Requests a new URL for the archive of package `id`. The caller verifies the archive with the
+    /// `hashes` of the first response, so only these can make a plain http URL acceptable.
+    pub async fn renew_archive_url(
+        &self,
+        id: &PackageId,
+        hashes: &[PackageHash],
+    ) -> Result<Url, Diagnostic> {
+        let (document, final_url) = self.fetch_version_document(id).await?;
+        let entry = document.archives.get(&id.platform);
+        let entry = entry.ok_or_else(|| self.no_platform(id, &document))?;
+
+        archive_url(id, &final_url, &ArchiveEntry::new(&entry.url, hashes.iter().cloned()))
+    }
+
     fn no_platform(&self, id: &PackageId, document: &VersionDocument) -> ProviderRegistryError {
         let PackageId { addr, version, platform } = id;
         let mirror = RedactedUrl::new(&self.base);

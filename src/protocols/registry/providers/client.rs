@@ -131,6 +131,26 @@ impl ProviderRegistryClient {
         Ok(validate_package(id, parsed, &response.response.final_url)?)
     }
 
+    /// Requests a new URL for the archive of package `id`, which was announced with `digest`.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::package`], and if the registry now announces another archive (promise 3).
+    pub async fn renew_download_url(
+        &self,
+        id: &PackageId,
+        digest: Sha256Digest,
+    ) -> Result<Url, Diagnostic> {
+        let package = self.package(id).await?;
+        if package.digest == digest {
+            return Ok(package.download_url);
+        }
+
+        let got = package.digest;
+        let message = format!("the registry first announced SHA-256 {digest}, and now {got}");
+        Err(ExitCode::Verification.error(message).hint("ask the publisher why the release changed"))
+    }
+
     /// When a version was published; `None` if the registry does not report it.
     pub async fn published_at(
         &self,
@@ -157,7 +177,7 @@ impl ProviderRegistryClient {
         url: &Url,
         description: &str,
     ) -> Result<Vec<u8>, ProviderRegistryError> {
-        Ok(self.api.fetch_document(url, description, Shasums::MAX_BYTES).await?)
+        self.api.fetch_document(url, description, Shasums::MAX_BYTES).await
     }
 
     async fn fetch_versions(

@@ -19,6 +19,9 @@ pub enum ProviderRegistryError {
     /// A network mirror has the provider, but not the version.
     #[error(transparent)]
     NoVersionDocument(Diagnostic),
+    /// A URL in the response was refused, perhaps because it has expired.
+    #[error(transparent)]
+    UrlRefused(Diagnostic),
     /// The request failed, or the response is invalid.
     #[error(transparent)]
     Other(#[from] Diagnostic),
@@ -30,6 +33,7 @@ impl Classify for ProviderRegistryError {
             Self::NotFound(error)
             | Self::NoPlatform(error)
             | Self::NoVersionDocument(error)
+            | Self::UrlRefused(error)
             | Self::Other(error) => error.classify(),
         }
     }

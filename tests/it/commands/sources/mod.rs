@@ -3,6 +3,7 @@
 mod agreement;
 mod aws_profiles;
 mod buckets;
+mod expired_urls;
 #[cfg(unix)]
 mod git_settings;
 #[cfg(unix)]

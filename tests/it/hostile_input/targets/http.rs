@@ -150,6 +150,7 @@ async fn package(server: &ScriptedServer) {
 
     let request = DownloadRequest {
         url: server.url.clone(),
+        renewal: None,
         digest: None,
         expected_size: None,
         bearer: None,

@@ -1,0 +1,24 @@
+//! Download URLs that expire.
+//!
+//! Some sources sign each URL for a short time, Artifactory for 90 seconds. The tools ask for a URL
+//! just before they use it, but ours can wait in a queue. So a source is asked again if its URL is
+//! refused.
+
+use std::fmt;
+
+use futures_util::future::BoxFuture;
+use url::Url;
+
+use provender_foundation::diagnostic::Diagnostic;
+
+/// The source that named the URL of a download.
+pub trait UrlRenewal: fmt::Debug + Send + Sync {
+    /// Requests the URL of the same package again, without using a cached response.
+    fn renew(&self) -> BoxFuture<'_, Result<Url, Diagnostic>>;
+}
+
+/// Whether a server may respond with `status` because the signature of a URL has expired. Servers
+/// differ: S3 and Azure send 403, Google Cloud Storage 400, and others 401, 404 or 410.
+pub fn may_be_expired(status: u16) -> bool {
+    matches!(status, 400 | 401 | 403 | 404 | 410)
+}
