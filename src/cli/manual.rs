@@ -539,7 +539,8 @@ const JSON_RESULTS: &[(&str, &str)] = &[
         "mirror, mirror copy, mirror import",
         "`dry_run`, `packages` and `summary`. If the project file denies, holds back or allows \
          versions, `policy` is a list of objects with `address`, `version`, `decision` (`denied`, \
-         `held_back`, `allowed` or `reserved`) and `message`.",
+         `held_back`, `allowed` or `reserved`) and `message`. If `mirror` skips versions that neither \
+         tool can run, `unsupported` is a list of objects with `address` and `version`.",
     ),
     (
         "mirror list",

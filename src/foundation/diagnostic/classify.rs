@@ -13,6 +13,21 @@ pub struct Classification {
     /// The exit code if this is the only failure.
     pub(crate) exit_code: ExitCode,
     pub hints: Vec<Hint>,
+    is_permanent: bool,
+}
+
+impl Classification {
+    /// See [`Diagnostic::with_permanence`].
+    #[must_use]
+    pub fn with_permanence(self, is_permanent: bool) -> Self {
+        Self { is_permanent, ..self }
+    }
+
+    /// A diagnostic with the message and the causes of `error`.
+    pub fn into_diagnostic(self, error: &dyn Error) -> Diagnostic {
+        let diagnostic = Diagnostic::from_error(self.exit_code, error);
+        diagnostic.with_hints(self.hints).with_permanence(self.is_permanent)
+    }
 }
 
 impl ExitCode {
@@ -23,14 +38,14 @@ impl ExitCode {
 
     /// This exit code with any number of hints.
     pub fn hints(self, hints: impl IntoIterator<Item: Into<Hint>>) -> Classification {
-        Classification { exit_code: self, hints: hints.into_iter().map(Into::into).collect() }
+        Classification { hints: hints.into_iter().map(Into::into).collect(), ..self.into() }
     }
 }
 
 /// Without hints.
 impl From<ExitCode> for Classification {
     fn from(exit_code: ExitCode) -> Self {
-        Self { exit_code, hints: Vec::new() }
+        Self { exit_code, hints: Vec::new(), is_permanent: false }
     }
 }
 
@@ -52,8 +67,7 @@ pub trait Classify: Error {
     /// Copies message, causes, exit code and hints. Override it to add a location, or to keep the
     /// location of a [`Diagnostic`] in a transparent variant.
     fn to_diagnostic(&self) -> Diagnostic {
-        let Classification { exit_code, hints } = self.classify();
-        Diagnostic::from_error(exit_code, &self).with_hints(hints)
+        self.classify().into_diagnostic(&self)
     }
 }
 
@@ -80,7 +94,7 @@ impl<E: Classify> Classify for Arc<E> {
 impl Diagnostic {
     /// Exit code and hints, for a typed error that wraps this one.
     pub fn classify(&self) -> Classification {
-        self.exit_code().hints(self.hints())
+        self.exit_code().hints(self.hints()).with_permanence(self.is_marked_permanent())
     }
 }
 

@@ -24,6 +24,7 @@ struct Inner {
     /// The exit code. Like the hints, it is ignored if this error is the cause of another.
     kind: ExitCode,
     hints: Vec<Hint>,
+    is_permanent: bool,
     /// The message without its location.
     message: String,
     cause: Option<Diagnostic>,
@@ -91,6 +92,7 @@ impl ExitCode {
         Diagnostic(Box::new(Inner {
             kind: self,
             hints: Vec::new(),
+            is_permanent: false,
             message: message.into(),
             cause: None,
             problems: Vec::new(),
@@ -130,6 +132,7 @@ impl Diagnostic {
     pub fn context(mut self, message: impl Into<String>) -> Self {
         let mut outer = self.0.kind.error(message);
         outer.0.hints = std::mem::take(&mut self.0.hints);
+        outer.0.is_permanent = self.0.is_permanent;
         outer.0.cause = Some(self);
         outer
     }
@@ -169,6 +172,13 @@ impl Diagnostic {
         self
     }
 
+    /// Sets whether a server will respond in the same way later, as with status 404 but not 503.
+    #[must_use]
+    pub fn with_permanence(mut self, is_permanent: bool) -> Self {
+        self.0.is_permanent = is_permanent;
+        self
+    }
+
     /// Sets the location, without changing the message.
     #[must_use]
     pub(crate) fn at(mut self, location: &Location) -> Self {
@@ -200,6 +210,16 @@ impl Diagnostic {
     /// The exit code if this is the only failure.
     pub fn exit_code(&self) -> ExitCode {
         self.0.kind
+    }
+
+    /// Whether a later run will fail too, because of what a source offers.
+    pub fn is_permanent(&self) -> bool {
+        self.0.is_permanent || matches!(self.0.kind, ExitCode::Verification | ExitCode::NotFound)
+    }
+
+    /// What [`Self::with_permanence`] has set.
+    pub(crate) fn is_marked_permanent(&self) -> bool {
+        self.0.is_permanent
     }
 
     /// The hints as they were written; the printer completes their commands.

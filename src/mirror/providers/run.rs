@@ -17,7 +17,7 @@ use provender_foundation::version::Prereleases;
 use provender_packages::package::TrustSource;
 use provender_packages::provider::{
     MissingPlatformPolicy, PackageSource, PlatformChoice, Prepared, ProviderFetcher,
-    ProviderRequirement, Resolution, resolve, run_largest_first,
+    ProviderRequirement, Resolution, SourceError, resolve, run_largest_first,
 };
 use provender_packages::report::{
     Action, PackageOutcome, Summary, WriteMode, package_span, provider_span,
@@ -141,7 +141,13 @@ impl ProviderMirror<'_> {
         let warned = warn_about_typos(self.mirror, rules, &resolution.offered).await;
         resolution.failures.extend(warned.err());
 
-        Run::new(self, requirements).run(resolution).await
+        let unsupported = std::mem::take(&mut resolution.unsupported);
+        let optional = std::mem::take(&mut resolution.optional);
+        let (summary, signers) = Run::new(self, requirements).run(resolution).await;
+
+        let mut summary = Summary { unsupported, optional, ..summary };
+        summary.suggest_denials();
+        (summary, signers)
     }
 
     /// Mirrors exactly these packages, unless the mirror has them.
@@ -476,8 +482,11 @@ impl<'a> Run<'a> {
             } else {
                 let take = |left: usize| left.checked_sub(1);
                 let may_ask = sizes_left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take);
-                let size = if may_ask.is_ok() { self.announced_size(&job.id).await } else { None };
-                PackageOutcome::new(job.id, Action::WouldFetch, None, size)
+                if may_ask.is_ok() {
+                    self.preview_download(job.id).await
+                } else {
+                    PackageOutcome::new(job.id, Action::WouldFetch, None, None)
+                }
             };
             self.report(outcome);
         };
@@ -485,14 +494,20 @@ impl<'a> Run<'a> {
         stream::iter(requested).for_each_concurrent(self.context.options.jobs, preview).await;
     }
 
-    async fn announced_size(&self, id: &PackageId) -> Option<u64> {
-        match self.context.source.package_meta(id).instrument(package_span(id)).await {
+    async fn preview_download(&self, id: PackageId) -> PackageOutcome {
+        let meta = self.context.source.package_meta(&id).instrument(package_span(&id)).await;
+        let size = match meta {
             Ok(meta) => self.context.fetcher.announced_size(&meta).await,
+            Err(SourceError::Unsupported(error)) => {
+                return PackageOutcome::failed("mirror", id, error);
+            }
             Err(error) => {
                 tracing::info!("cannot find the size of {id}: {error}");
                 None
             }
-        }
+        };
+
+        PackageOutcome::new(id, Action::WouldFetch, None, size)
     }
 
     /// The outcome for a package that does not exist according to the registry's own list.

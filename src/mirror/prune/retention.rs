@@ -98,13 +98,15 @@ impl Retention<'_> {
         let newest_first: Vec<Version> =
             listed.filter(|version| self.rules.check_provider(addr, version).is_ok()).collect();
 
-        let select = |requirement: &ProviderRequirement| match &requirement.choice {
-            VersionChoice::Exactly(version) => vec![version.clone()],
-            VersionChoice::Newest(latest) => {
-                let mut quota = latest.quota();
-                let matching =
-                    requirement.constraints.matching(&newest_first, Prereleases::ExactOnly);
-                matching.filter(|version| quota.try_take(*version)).cloned().collect()
+        let select = |requirement: &ProviderRequirement| {
+            let matching = requirement.constraints.matching(&newest_first, Prereleases::ExactOnly);
+            match &requirement.choice {
+                VersionChoice::Exactly(version) => vec![version.clone()],
+                VersionChoice::Newest => matching.take(1).cloned().collect(),
+                VersionChoice::Latest(latest) => {
+                    let mut quota = latest.quota();
+                    matching.filter(|version| quota.try_take(*version)).cloned().collect()
+                }
             }
         };
 

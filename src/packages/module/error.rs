@@ -90,7 +90,7 @@ impl Classify for ModuleInstallError {
         match self {
             Self::Call(error) => error.clone(),
             Self::Fetch(_) | Self::LockMismatch(_) | Self::Other(_) => {
-                Diagnostic::from_error(self.exit_code(), self).with_hints(self.hints())
+                self.classify().into_diagnostic(self)
             }
         }
     }

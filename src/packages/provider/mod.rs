@@ -58,6 +58,6 @@ pub(crate) use source::{OciMirrorSource, PolicySource};
 pub use streaming_unpack::UnpackMode;
 pub(crate) use version_selection::with_min_age_hint;
 pub use version_selection::{
-    VersionCandidates, VersionChoice, VersionSelection, select_latest, versions_error,
+    Eligibility, VersionCandidates, VersionChoice, VersionSelection, select_latest, versions_error,
 };
 pub use versions::{list_versions, report_registry_warnings};

@@ -37,8 +37,8 @@ impl VersionLimit {
     /// The versions to select if there is no lock.
     pub fn choice(self) -> VersionChoice {
         match self {
-            Self::Default => VersionChoice::Newest(LatestVersions::ONE),
-            Self::Latest(latest) => VersionChoice::Newest(latest),
+            Self::Default => VersionChoice::Newest,
+            Self::Latest(latest) => VersionChoice::Latest(latest),
         }
     }
 }

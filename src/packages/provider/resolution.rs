@@ -15,10 +15,10 @@ use provender_protocols::registry::{AvailableVersion, AvailableVersions};
 use crate::provider::requirement::ProviderRequirement;
 use crate::provider::source::PackageSource;
 use crate::provider::version_selection::{
-    ChoiceError, VersionCandidates, VersionChoice, versions_error,
+    ChoiceError, ChosenVersions, VersionCandidates, VersionChoice, versions_error,
 };
 use crate::provider::versions::report_registry_warnings;
-use crate::report::{NAME_PLATFORMS_HINT, provider_span};
+use crate::report::{NAME_PLATFORMS_HINT, Releases, deny_hint, provider_span};
 
 /// Versions by provider.
 pub type RetainedVersions = BTreeMap<ProviderAddr, BTreeSet<Version>>;
@@ -50,6 +50,11 @@ pub struct Resolution {
     pub by: BTreeMap<String, RetainedVersions>,
     /// Packages that do not exist according to the registry's own list.
     pub unlisted: BTreeSet<PackageId>,
+    /// The releases that a selection of many versions has skipped, because neither tool can run them.
+    pub unsupported: Releases,
+    /// The releases that are selected only as older ones of many, so that the run can do without
+    /// them.
+    pub optional: Releases,
     /// Addresses without a matching version, and registries that do not respond.
     pub failures: Vec<Diagnostic>,
 }
@@ -86,6 +91,8 @@ pub async fn resolve(
             resolution.by.entry(name).or_default().extend(versions);
         }
         resolution.unlisted.extend(part.unlisted);
+        resolution.unsupported.extend(part.unsupported);
+        resolution.optional.extend(part.optional);
         resolution.failures.extend(part.failures);
     }
 
@@ -140,16 +147,20 @@ async fn resolve_provider(
     };
 
     let mut refusals = Vec::new();
+    let mut choices = Vec::new();
     for requirement in requirements {
         let candidates =
             VersionCandidates::new(source, addr, &response, requirement.previous.as_ref());
         match candidates.select(&requirement.constraints, &requirement.choice, prereleases).await {
-            Ok(versions) => {
+            Ok(chosen) => {
                 if let Some(name) = &requirement.by {
                     let retained = resolution.by.entry(name.clone()).or_default();
-                    retained.entry(addr.clone()).or_default().extend(versions.iter().cloned());
+                    retained
+                        .entry(addr.clone())
+                        .or_default()
+                        .extend(chosen.versions.iter().cloned());
                 }
-                resolution.add(addr, versions, platforms, &response);
+                choices.push(chosen);
             }
             Err(ChoiceError::Refused(mut refused)) => {
                 refused.needed_by.extend(requirement.by.clone());
@@ -159,6 +170,7 @@ async fn resolve_provider(
         }
     }
 
+    resolution.add_choices(addr, &choices, platforms, &response);
     resolution
 }
 
@@ -176,32 +188,53 @@ impl Resolution {
         }
     }
 
-    fn add(
+    /// Adds the versions that the requirements of one provider have chosen.
+    fn add_choices(
         &mut self,
         addr: &ProviderAddr,
-        versions: Vec<Version>,
+        choices: &[ChosenVersions],
         platforms: &PlatformChoice,
         response: &AvailableVersions,
     ) {
-        for version in versions {
-            let entry = response.get(&version);
-            let listed = entry.map(|entry| entry.platforms.as_slice()).unwrap_or_default();
-            let selected: Vec<Platform> = match platforms {
-                PlatformChoice::Listed(platforms) => platforms.iter().cloned().collect(),
-                PlatformChoice::All => listed.to_vec(),
-            };
-            if selected.is_empty() {
-                self.failures.push(no_platforms(addr, &version, entry));
-            }
+        let newest: BTreeSet<_> =
+            choices.iter().filter_map(|chosen| chosen.versions.first()).collect();
+        let versions: BTreeSet<_> = choices.iter().flat_map(|chosen| &chosen.versions).collect();
+        let skipped: BTreeSet<_> = choices.iter().flat_map(|chosen| &chosen.unsupported).collect();
 
-            for platform in selected {
-                let unlisted = !listed.is_empty() && !listed.contains(&platform);
-                let id = PackageId { addr: addr.clone(), version: version.clone(), platform };
-                if unlisted {
-                    self.unlisted.insert(id.clone());
-                }
-                self.packages.insert(id);
+        let release = |version: &&Version| (addr.clone(), Version::clone(version));
+        self.optional.extend(versions.difference(&newest).map(release));
+        self.unsupported.extend(skipped.difference(&versions).map(release));
+
+        for version in versions {
+            self.add_version(addr, version, platforms, response.get(version));
+        }
+    }
+
+    fn add_version(
+        &mut self,
+        addr: &ProviderAddr,
+        version: &Version,
+        platforms: &PlatformChoice,
+        entry: Option<&AvailableVersion>,
+    ) {
+        let listed = entry.map(|entry| entry.platforms.as_slice()).unwrap_or_default();
+        let selected: Vec<Platform> = match platforms {
+            PlatformChoice::Listed(platforms) => platforms.iter().cloned().collect(),
+            PlatformChoice::All => listed.to_vec(),
+        };
+        if selected.is_empty() {
+            let is_optional = self.optional.contains(&(addr.clone(), version.clone()));
+            let hint = is_optional.then(|| deny_hint(addr, version));
+            self.failures.push(no_platforms(addr, version, entry).with_hints(hint));
+        }
+
+        for platform in selected {
+            let unlisted = !listed.is_empty() && !listed.contains(&platform);
+            let id = PackageId { addr: addr.clone(), version: version.clone(), platform };
+            if unlisted {
+                self.unlisted.insert(id.clone());
             }
+            self.packages.insert(id);
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Selects versions among those that a source has (facts/providers 11.9).
 
-use provender_foundation::address::ProviderAddr;
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_foundation::settings::BlockedRelease;
 use provender_foundation::version::{
@@ -10,12 +10,15 @@ use provender_protocols::registry::AvailableVersions;
 
 use crate::provider::release_policy::ReleasePolicy;
 use crate::provider::source::{PackageSource, SourceError};
-use crate::report::Warnings;
+use crate::report::{Warnings, deny_hint};
 
 /// Which of the matching versions to take.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum VersionChoice {
-    Newest(LatestVersions),
+    /// The version that the tools select, even if they cannot run it.
+    Newest,
+    /// The newest versions that the tools can run.
+    Latest(LatestVersions),
     /// This version, whatever else is available.
     Exactly(Version),
 }
@@ -36,6 +39,33 @@ pub struct VersionSelection<V> {
     versions: Vec<V>,
     /// Newer releases that the rules do not allow, newest first.
     rejected: Vec<BlockedRelease>,
+    /// The releases that were passed over because neither tool can run them, newest first.
+    unsupported: Vec<V>,
+}
+
+/// Whether a release may be chosen.
+#[derive(Debug)]
+pub enum Eligibility {
+    Eligible,
+    /// The rules do not allow it.
+    Blocked(Box<BlockedRelease>),
+    /// Neither tool supports its plugin protocol.
+    Unsupported,
+}
+
+impl From<Option<Box<BlockedRelease>>> for Eligibility {
+    fn from(blocked: Option<Box<BlockedRelease>>) -> Self {
+        blocked.map_or(Self::Eligible, Self::Blocked)
+    }
+}
+
+/// The result of a [`VersionChoice`].
+#[derive(Debug)]
+pub(crate) struct ChosenVersions {
+    /// Newest first, and never empty.
+    pub(crate) versions: Vec<Version>,
+    /// The releases that were passed over because neither tool can run them.
+    pub(crate) unsupported: Vec<Version>,
 }
 
 /// Why no version can be chosen.
@@ -73,20 +103,22 @@ const MAX_REJECTED: usize = 1000;
 /// How many releases may be refused for being too new. Each needs a request for its date.
 const MAX_HELD_BACK: usize = 100;
 
-/// Chooses among `candidates`, which are sorted from newest to oldest. `check_release` says why the
-/// rules do not allow a release. It is only called as long as more versions are needed, because it
-/// may have to request a date.
-pub async fn select_latest<'v, V, E>(
+/// Chooses among `candidates`, which are sorted from newest to oldest. `check_release` says whether a
+/// release may be chosen. It is only called as long as more versions are needed, because it may
+/// have to request a date.
+pub async fn select_latest<'v, V, R, E>(
     candidates: impl IntoIterator<Item = &'v V>,
     latest: LatestVersions,
-    check_release: impl AsyncFn(&'v V) -> Result<Option<Box<BlockedRelease>>, E>,
+    check_release: impl AsyncFn(&'v V) -> Result<R, E>,
 ) -> Result<VersionSelection<V>, E>
 where
     V: Clone + 'v,
+    R: Into<Eligibility>,
     MajorMinor: From<&'v V>,
 {
     let mut quota = latest.quota();
-    let mut selection = VersionSelection { versions: Vec::new(), rejected: Vec::new() };
+    let mut selection =
+        VersionSelection { versions: Vec::new(), rejected: Vec::new(), unsupported: Vec::new() };
     let mut held_back = 0;
 
     for version in candidates {
@@ -94,12 +126,13 @@ where
             continue;
         }
 
-        match check_release(version).await? {
-            None => {
+        match check_release(version).await?.into() {
+            Eligibility::Eligible => {
                 quota.try_take(version);
                 selection.versions.push(version.clone());
             }
-            Some(rejected) => {
+            Eligibility::Unsupported => selection.unsupported.push(version.clone()),
+            Eligibility::Blocked(rejected) => {
                 held_back += usize::from(!rejected.is_denied());
                 if selection.versions.is_empty() {
                     selection.rejected.push(*rejected);
@@ -150,45 +183,48 @@ impl<'a> VersionCandidates<'a> {
         Self { source, policy: source.policy(), addr, available, locked }
     }
 
-    /// The newest of the matching versions that the rules allow.
-    pub(crate) async fn select_latest(
-        &self,
-        constraints: &VersionConstraints,
-        latest: LatestVersions,
-        prereleases: Prereleases,
-    ) -> Result<VersionSelection<Version>, Diagnostic> {
-        let newest_first = self.available.versions.iter().rev().map(|entry| &entry.version);
-        let matching = constraints.matching(newest_first, prereleases);
-        select_latest(matching, latest, async |version| self.check_release(version).await).await
-    }
-
-    /// The versions that match `choice`, newest first. Fails if no version matches.
+    /// The versions that match `choice`. Fails if no version matches.
     pub(crate) async fn select(
         &self,
         constraints: &VersionConstraints,
         choice: &VersionChoice,
         prereleases: Prereleases,
-    ) -> Result<Vec<Version>, ChoiceError> {
-        let latest = match choice {
-            VersionChoice::Newest(latest) => *latest,
-            VersionChoice::Exactly(version) => {
-                self.policy.rules.check_provider(self.addr, version)?;
-                let denial = self.source.denial_reason(self.addr, version).await;
+    ) -> Result<ChosenVersions, ChoiceError> {
+        let newest_first = self.available.versions.iter().rev().map(|entry| &entry.version);
+        let matching = constraints.matching(newest_first, prereleases);
 
-                return match denial.map_err(|error| versions_error(self.addr, error))? {
-                    Some(denied) => Err(denied.into()),
-                    None => Ok(vec![version.clone()]),
-                };
+        let mut selection = match choice {
+            VersionChoice::Newest => {
+                let check = async |version| self.check_release(version).await;
+                select_latest(matching, LatestVersions::ONE, check).await?
             }
+            VersionChoice::Latest(latest) => {
+                let check = async |version| self.check_one_of_many(version).await;
+                select_latest(matching, *latest, check).await?
+            }
+            VersionChoice::Exactly(version) => return self.select_exactly(version).await,
         };
 
-        let selection = self.select_latest(constraints, latest, prereleases).await?;
+        let unsupported = std::mem::take(&mut selection.unsupported);
         let versions = selection.into_versions(self.policy.warnings())?;
-        if versions.is_empty() {
-            return Err(no_matching_version(self.addr, constraints, self.available).into());
+        if !versions.is_empty() {
+            return Ok(ChosenVersions { versions, unsupported });
         }
 
-        Ok(versions)
+        Err(ChoiceError::Other(match unsupported.first() {
+            Some(newest) => only_unsupported_versions(self.addr, newest),
+            None => no_matching_version(self.addr, constraints, self.available),
+        }))
+    }
+
+    async fn select_exactly(&self, version: &Version) -> Result<ChosenVersions, ChoiceError> {
+        self.policy.rules.check_provider(self.addr, version)?;
+        let denial = self.source.denial_reason(self.addr, version).await;
+
+        match denial.map_err(|error| versions_error(self.addr, error))? {
+            Some(denied) => Err(denied.into()),
+            None => Ok(ChosenVersions { versions: vec![version.clone()], unsupported: Vec::new() }),
+        }
     }
 
     /// The newest version that constraints and rules allow, by the tools' rule for prereleases.
@@ -196,9 +232,41 @@ impl<'a> VersionCandidates<'a> {
         &self,
         constraints: &VersionConstraints,
     ) -> Result<Version, Diagnostic> {
-        let choice = VersionChoice::Newest(LatestVersions::ONE);
-        let mut selection = self.select(constraints, &choice, Prereleases::ExactOnly).await?;
-        Ok(selection.remove(0))
+        let choice = VersionChoice::Newest;
+        let mut chosen = self.select(constraints, &choice, Prereleases::ExactOnly).await?;
+        Ok(chosen.versions.remove(0))
+    }
+
+    /// The protocol is checked before the age, because an unsupported release has no date.
+    async fn check_one_of_many(&self, version: &Version) -> Result<Eligibility, Diagnostic> {
+        if let Err(denied) = self.policy.rules.check_provider(self.addr, version) {
+            return Ok(Eligibility::Blocked(denied));
+        }
+        if self.is_unsupported(version).await {
+            return Ok(Eligibility::Unsupported);
+        }
+
+        match self.check_release(version).await {
+            Ok(blocked) => Ok(blocked.into()),
+            Err(error) if error.is_permanent() && self.locked != Some(version) => {
+                Err(error.hint(deny_hint(self.addr, version)))
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Whether neither tool can run a version. A registry may leave the plugin protocols out of its
+    /// list, and name them only for each package. Mirrors do not name them at all.
+    async fn is_unsupported(&self, version: &Version) -> bool {
+        let Some(entry) = self.available.get(version) else { return false };
+        if !entry.protocols.is_empty() || self.available.mirror.is_some() {
+            return entry.is_unsupported();
+        }
+
+        let platform = entry.platforms.first().cloned().unwrap_or_else(Platform::current);
+        let id = PackageId { addr: self.addr.clone(), version: version.clone(), platform };
+        // Other errors are reported for the packages that have them.
+        matches!(self.source.package_meta(&id).await, Err(SourceError::Unsupported(_)))
     }
 
     /// Why the rules do not allow a version.
@@ -242,6 +310,15 @@ pub(crate) fn with_min_age_hint(error: impl Into<Diagnostic>) -> Diagnostic {
     }
 
     error.hint("to select releases of any age, pass `--min-age 0d`")
+}
+
+/// The error for constraints whose matches all have an unsupported plugin protocol.
+fn only_unsupported_versions(addr: &ProviderAddr, newest: &Version) -> Diagnostic {
+    let message = format!(
+        "`{addr}` {newest} is the newest match, but neither `terraform` nor `tofu` supports its plugin protocol"
+    );
+    let hint = hint!("allow another version; run ", ["versions", addr], " to list them");
+    ExitCode::NotFound.error(message).hint(hint)
 }
 
 /// The error for constraints that match no available version, with hints for the likely cause.
@@ -324,15 +401,15 @@ mod tests {
             candidates.select(&constraints, choice, prereleases).now_or_never().unwrap();
         let selection = selection.map_err(Diagnostic::from);
         selection
-            .map(|versions| versions.iter().map(ToString::to_string).collect())
+            .map(|chosen| chosen.versions.iter().map(ToString::to_string).collect())
             .unwrap_or_default()
     }
 
     #[test]
     fn select_returns_newest_all_or_exact_versions() {
         let newest =
-            |count| VersionChoice::Newest(LatestVersions::new(NonZeroUsize::new(count).unwrap()));
-        let all = VersionChoice::Newest(LatestVersions::ALL);
+            |count| VersionChoice::Latest(LatestVersions::new(NonZeroUsize::new(count).unwrap()));
+        let all = VersionChoice::Latest(LatestVersions::ALL);
 
         assert_eq!(select("", &newest(1), Prereleases::ExactOnly), ["1.2.0"]);
         assert_eq!(select("< 1.2", &newest(2), Prereleases::ExactOnly), ["1.1.0", "1.0.0"]);

@@ -1,9 +1,11 @@
 //! The results of a run: for each package, and for the run as a whole.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
 
-use provender_foundation::address::PackageId;
+use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::settings::PROJECT_FILE_NAME;
 use provender_foundation::version::Version;
 use provender_protocols::signature::Verdict;
 
@@ -14,6 +16,17 @@ use crate::report::policy_outcome::PolicyOutcome;
 /// The hint for a version whose platforms cannot be chosen automatically.
 pub(crate) const NAME_PLATFORMS_HINT: &str =
     "name the platforms instead, e.g. `--platform linux_amd64`";
+
+/// Versions of providers.
+pub type Releases = BTreeSet<(ProviderAddr, Version)>;
+
+/// The hint for a release that would fail in every run, and that the run can do without. The block
+/// goes to the end because the last matching block counts.
+pub fn deny_hint(addr: &impl Display, version: &impl Display) -> String {
+    format!(
+        "to leave this release out, add `deny \"{addr}@{version}\" {{}}` to the end of `{PROJECT_FILE_NAME}`"
+    )
+}
 
 /// The result for one provider package.
 #[derive(Debug)]
@@ -76,6 +89,10 @@ pub struct Summary {
     pub modules: Vec<ModuleOutcome>,
     /// The versions that a mirror denies, holds back or allows again.
     pub policy: BTreeSet<PolicyOutcome>,
+    /// The releases that a selection of many versions has skipped, because neither tool can run them.
+    pub unsupported: Releases,
+    /// The releases that were selected only as older ones of many.
+    pub optional: Releases,
     /// Failures that concern no single package, such as an address without a matching version.
     pub failures: Vec<Diagnostic>,
     /// The names of the lock files that were written.
@@ -128,6 +145,8 @@ impl Summary {
         self.failures.extend(errors);
 
         self.policy.extend(other.policy);
+        self.unsupported.extend(other.unsupported);
+        self.optional.extend(other.optional);
         self.failures.extend(other.failures);
         self.written_lock_files.extend(other.written_lock_files);
         self.differences.extend(other.differences);
@@ -144,12 +163,31 @@ impl Summary {
         let absent = skipped.difference(&present).cloned();
 
         // Without `--platform`, a mirror gets only the platforms that it has.
-        let error = |(addr, version)| {
+        let error = |release: (ProviderAddr, Version)| {
+            let (addr, version) = &release;
             let message =
                 format!("`{addr}` {version} is not published for any platform of the mirror");
-            ExitCode::NotFound.error(message).hint(NAME_PLATFORMS_HINT)
+            let deny = self.optional.contains(&release).then(|| deny_hint(addr, version));
+            ExitCode::NotFound.error(message).hint(NAME_PLATFORMS_HINT).with_hints(deny)
         };
         absent.map(error).collect()
+    }
+
+    /// Adds the `deny` block to the permanent failures of optional releases. If all packages of a
+    /// provider have failed, the cause is not one release.
+    pub fn suggest_denials(&mut self) {
+        let succeeded = self.packages.iter().filter(|package| package.error.is_none());
+        let working: BTreeSet<_> = succeeded.map(|package| package.id.addr.clone()).collect();
+
+        for PackageOutcome { id, error, .. } in &mut self.packages {
+            let release = (id.addr.clone(), id.version.clone());
+            if self.optional.contains(&release)
+                && working.contains(&id.addr)
+                && let Some(failure) = error.take_if(|error| error.is_permanent())
+            {
+                *error = Some(failure.hint(deny_hint(&id.addr, &id.version)));
+            }
+        }
     }
 
     /// Sorts the provider packages by id. Modules keep their order.

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use provender_foundation::address::{PackageId, Platform, ProviderRequest};
 use provender_foundation::fs::{RootedPath, run_blocking};
-use provender_foundation::version::{LatestVersions, Prereleases};
+use provender_foundation::version::Prereleases;
 use provender_packages::provider::{
     CachedFetcher, LockedHashes, PackageError, PackageSource, PlatformChoice, Prepared,
     ProviderFetcher, ProviderRequirement, ProvidersDir, UnpackMode, VersionChoice, WorkerSlot,
@@ -37,7 +37,7 @@ pub(crate) async fn install_into_directory(
     let requirement = |request: &ProviderRequest| ProviderRequirement {
         addr: request.addr.clone(),
         constraints: request.constraints.clone(),
-        choice: VersionChoice::Newest(LatestVersions::ONE),
+        choice: VersionChoice::Newest,
         previous: None,
         locked: Vec::new(),
         by: None,

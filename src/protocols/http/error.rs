@@ -11,6 +11,7 @@ use provender_foundation::fs::DiskError;
 use provender_foundation::secret::RedactedUrl;
 
 use crate::http::renewal::may_be_expired;
+use crate::http::retry_policy::is_permanent_status;
 use crate::http::transport_error::{TransportError, TransportErrorKind};
 
 /// A failed request, or invalid client settings. All URLs in it are redacted.
@@ -112,7 +113,7 @@ pub enum HttpError {
 
 impl HttpError {
     /// Whether the server may have refused the URL because its signature has expired.
-    pub fn may_be_expired(&self) -> bool {
+    pub(crate) fn may_be_expired(&self) -> bool {
         matches!(self, Self::UnexpectedStatus { status, .. } if may_be_expired(*status))
     }
 
@@ -148,10 +149,7 @@ impl Classify for HttpError {
             Self::Disk(error) => error.classify(),
             Self::Renewal(error) => error.classify(),
             Self::Transport { source, .. } => ExitCode::Remote.hints(transport_hint(source.kind())),
-            Self::UnexpectedStatus { status: status @ (401 | 403 | 407), .. } => {
-                ExitCode::Authentication.hint(status_hint(*status))
-            }
-            Self::UnexpectedStatus { status, .. } => ExitCode::Remote.hint(status_hint(*status)),
+            Self::UnexpectedStatus { status, .. } => classify_status(*status),
             Self::SizeMismatch { .. } => ExitCode::Verification
                 .hint("a proxy or an artifact store may have changed the package; if it keeps failing, contact the operator of the source"),
             Self::ContentEncoding { .. } => ExitCode::Remote
@@ -161,7 +159,7 @@ impl Classify for HttpError {
             | Self::InsecureRedirect { .. }
             | Self::BadRedirect { .. }
             | Self::UnsupportedScheme { .. } => {
-                ExitCode::Remote.hint("the server is misconfigured; contact its operator")
+                ExitCode::Remote.hint("the server is misconfigured; contact its operator").with_permanence(true)
             }
             Self::InsecureBucketUrl { .. } => ExitCode::Local
                 .hint("use its https address, or allow http with `AWS_ALLOW_HTTP=true`"),
@@ -219,6 +217,12 @@ fn transport_hint(kind: TransportErrorKind) -> Option<&'static str> {
         | TransportErrorKind::InvalidRequest
         | TransportErrorKind::Other => None,
     }
+}
+
+fn classify_status(status: u16) -> Classification {
+    let exit_code =
+        if matches!(status, 401 | 403 | 407) { ExitCode::Authentication } else { ExitCode::Remote };
+    exit_code.hint(status_hint(status)).with_permanence(is_permanent_status(status))
 }
 
 /// The hint for a status other than 200.

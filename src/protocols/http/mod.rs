@@ -90,6 +90,7 @@ pub use renewal::{UrlRenewal, may_be_expired};
 pub use request_body::RequestBody;
 pub use response::Response;
 pub use retry_policy::RetryPolicy;
+pub(crate) use retry_policy::is_permanent_status;
 pub use single_flight_cache::SingleFlightCache;
 pub(crate) use speed_monitor::SpeedMonitor;
 pub use tls_algorithms::crypto_provider;

@@ -94,6 +94,12 @@ pub(crate) fn is_transient_status(status: u16) -> bool {
     status == 429 || (500..=599).contains(&status) && status != 501
 }
 
+/// Whether a status refuses one URL, and will do so later too: 4xx, except for a proxy's login, a
+/// timeout and a rate limit.
+pub(crate) fn is_permanent_status(status: u16) -> bool {
+    (400..=499).contains(&status) && !matches!(status, 407 | 408 | 429)
+}
+
 /// The wait requested by `Retry-After` with status 429 or 503: seconds, or an HTTP date.
 pub(crate) fn parse_retry_after(
     status: u16,

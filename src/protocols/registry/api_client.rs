@@ -15,7 +15,7 @@ use provender_foundation::secret::{RedactedUrl, sanitize_server_text};
 use crate::credentials::Credentials;
 use crate::http::{
     Client, DocumentRequest, Response, RetryPolicy, SpecifiedBy, allow_host_hint, host_and_port,
-    is_same_origin, may_be_expired,
+    is_permanent_status, is_same_origin, may_be_expired,
 };
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
 use crate::registry::providers::{ProviderRegistryError, protocol_violation, token_hint};
@@ -176,7 +176,7 @@ impl ApiResponse {
     pub(crate) fn expect_status(&self, expected: &'static [u16]) -> Result<(), Diagnostic> {
         match self.response.status {
             status if expected.contains(&status) => Ok(()),
-            401 | 403 => Err(self.unauthorized()),
+            401 | 403 => Err(self.unauthorized().with_permanence(true)),
             _ => Err(unexpected_status(&self.response, &self.description, expected)),
         }
     }
@@ -236,10 +236,12 @@ fn unexpected_status(response: &Response, description: &str, expected: &[u16]) -
             .error(format!(
                 "the registry does not offer {description} (410 from `{url}`): {reason}"
             ))
-            .hint("ask the registry's operator");
+            .hint("ask the registry's operator")
+            .with_permanence(true);
     }
 
-    ExitCode::Remote.error(message).hint(match status {
+    let error = ExitCode::Remote.error(message).with_permanence(is_permanent_status(status));
+    error.hint(match status {
         429 => "the registry limits requests; try again later or with a lower `--jobs`",
         300..=499 => "check the registry's URL, and that the address exists there",
         _ => "the registry has a problem; try again later",

@@ -152,12 +152,15 @@ async fn fetch_release_dates(
         source.release_date(provider.addr, &version).await.map_err(Diagnostic::from)
     };
 
-    let ids: Vec<_> = upstream
-        .versions
-        .iter()
+    let ids: Vec<_> = supported_versions(upstream)
         .map(|offered| EntryId::Provider(offered.version.clone()))
         .collect();
     provider.state.policy.fetch_release_dates(&provider.catalog, ids, deadline, date).await;
+}
+
+/// Leaves out the releases that neither tool can run, as `mirror` does. The server cannot pull them.
+fn supported_versions(upstream: &AvailableVersions) -> impl Iterator<Item = &AvailableVersion> {
+    upstream.versions.iter().filter(|offered| !offered.is_unsupported())
 }
 
 /// Returns the allowed versions, and a copy of the catalog with an entry for each blocked version.
@@ -168,7 +171,7 @@ fn apply_rules<'v>(
     let mut allowed = Vec::new();
     let mut catalog = Catalog::clone(&provider.catalog);
 
-    for offered in &upstream.versions {
+    for offered in supported_versions(upstream) {
         let id = EntryId::Provider(offered.version.clone());
         match provider.state.policy.status(&provider.catalog, &id, None) {
             Status::Listed | Status::Pruned { .. } => allowed.push(offered),

@@ -40,6 +40,7 @@ impl SummaryFormat {
     /// The summary of a run, e.g. `mirrored 3 packages (12.0 MiB) and 1 module, 2 failures`.
     pub(crate) fn lines(self, summary: &Summary) -> Lines {
         let mut lines = policy_lines(summary);
+        lines.extend(unsupported_lines(summary));
         if summary.policy.is_empty() || !self.parts(&[summary]).is_empty() {
             lines.extend(self.lines_for_roots(&[(None, summary)]));
         }
@@ -204,6 +205,20 @@ fn policy_lines(summary: &Summary) -> Lines {
         format!("`{address}` {} {verb} {description}", format_list(&versions))
     };
     groups.into_iter().map(line).collect()
+}
+
+/// One line for each provider with releases that neither tool can run.
+fn unsupported_lines(summary: &Summary) -> Lines {
+    let mut counts = BTreeMap::new();
+    for (addr, _) in &summary.unsupported {
+        *counts.entry(addr).or_default() += 1;
+    }
+
+    let line = |(addr, count)| {
+        let versions = pluralize(count, "version");
+        format!("skipped {versions} of `{addr}` that neither `terraform` nor `tofu` can run")
+    };
+    counts.into_iter().map(line).collect()
 }
 
 fn join_parts(parts: &[String]) -> String {

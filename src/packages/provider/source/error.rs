@@ -28,6 +28,9 @@ pub enum SourceError {
     /// None of several sources has the package, but one has the version for another platform.
     #[error(transparent)]
     PlatformNowhere(Diagnostic),
+    /// Neither `terraform` nor `tofu` supports the plugin protocol of the package.
+    #[error(transparent)]
+    Unsupported(Diagnostic),
     /// The URL of SHA256SUMS or its signature was refused, perhaps because it has expired.
     #[error(transparent)]
     UrlRefused(Diagnostic),
@@ -90,6 +93,7 @@ impl From<ProviderRegistryError> for SourceError {
             ProviderRegistryError::NotFound(error) => Self::NotFound(error),
             ProviderRegistryError::NoPlatform(error) => Self::NoPlatform(error),
             ProviderRegistryError::NoVersionDocument(error) => Self::NoVersionDocument(error),
+            ProviderRegistryError::Unsupported(error) => Self::Unsupported(error),
             ProviderRegistryError::UrlRefused(error) => Self::UrlRefused(error),
             ProviderRegistryError::Other(error) => Self::Other(error),
         }
@@ -110,6 +114,7 @@ impl Classify for SourceError {
             | Self::NoVersionDocument(error)
             | Self::ProviderNotFound(error)
             | Self::PlatformNowhere(error)
+            | Self::Unsupported(error)
             | Self::UrlRefused(error)
             | Self::Signature(error)
             | Self::Other(error) => error.classify(),

@@ -302,7 +302,8 @@ fn not_found(description: &str, url: &Url) -> Diagnostic {
 }
 
 fn protocol_violation(message: String) -> Diagnostic {
-    ExitCode::Remote.error(message).hint("this is a bug in the mirror; report it to its operator")
+    let error = ExitCode::Remote.error(message).with_permanence(true);
+    error.hint("this is a bug in the mirror; report it to its operator")
 }
 
 fn malformed_error(response: &Response, description: &str, cause: &JsonError) -> Diagnostic {

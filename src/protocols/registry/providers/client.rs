@@ -102,9 +102,9 @@ impl ProviderRegistryClient {
     ///
     /// # Errors
     ///
-    /// Fails with `NotFound` if the provider or version is missing, and with `NoPlatform` if only
-    /// the platform is. A failed request, invalid metadata and unsupported plugin protocols are
-    /// errors too.
+    /// Fails with `NotFound` if the provider or version is missing, with `NoPlatform` if only the
+    /// platform is, and with `Unsupported` for its plugin protocols. A failed request and invalid
+    /// metadata are errors too.
     pub async fn package(
         &self,
         id: &PackageId,
@@ -211,7 +211,7 @@ impl ProviderRegistryClient {
         &self,
         id: &PackageId,
         protocols: &[String],
-    ) -> Result<(), Diagnostic> {
+    ) -> Result<(), ProviderRegistryError> {
         let is_supported = is_supported(protocols).map_err(|got| {
             protocol_violation(format!(
                 "the registry lists `{got}` as plugin protocol of {id}, which is not a version"
@@ -231,7 +231,7 @@ impl ProviderRegistryClient {
         let message = format!(
             "{id} uses plugin protocol {protocols}, but `terraform` and `tofu` support {SUPPORTED_PROTOCOLS}"
         );
-        Err(ExitCode::NotFound.error(message).hint(hint))
+        Err(ProviderRegistryError::Unsupported(ExitCode::NotFound.error(message).hint(hint)))
     }
 
     /// Explains a 404 for a package. The list of versions shows whether the provider, the version

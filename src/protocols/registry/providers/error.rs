@@ -19,6 +19,9 @@ pub enum ProviderRegistryError {
     /// A network mirror has the provider, but not the version.
     #[error(transparent)]
     NoVersionDocument(Diagnostic),
+    /// Neither `terraform` nor `tofu` supports the plugin protocol of the package.
+    #[error(transparent)]
+    Unsupported(Diagnostic),
     /// A URL in the response was refused, perhaps because it has expired.
     #[error(transparent)]
     UrlRefused(Diagnostic),
@@ -33,6 +36,7 @@ impl Classify for ProviderRegistryError {
             Self::NotFound(error)
             | Self::NoPlatform(error)
             | Self::NoVersionDocument(error)
+            | Self::Unsupported(error)
             | Self::UrlRefused(error)
             | Self::Other(error) => error.classify(),
         }
@@ -41,7 +45,8 @@ impl Classify for ProviderRegistryError {
 
 /// The error for a registry that violates the protocol.
 pub(crate) fn protocol_violation(message: impl Into<String>) -> Diagnostic {
-    ExitCode::Remote.error(message).hint("this is a bug in the registry; report it to its operator")
+    let error = ExitCode::Remote.error(message).with_permanence(true);
+    error.hint("this is a bug in the registry; report it to its operator")
 }
 
 /// The hint for setting a token for `host`.

@@ -18,6 +18,7 @@ use provender_foundation::json;
 use provender_foundation::json::JsonError;
 use provender_foundation::version::Version;
 
+use crate::registry::providers::plugin_protocol::is_supported;
 use crate::signature::SigningKey;
 
 /// The maximum number of warnings and invalid versions that are kept.
@@ -76,6 +77,13 @@ pub struct AvailableVersion {
     pub platforms: Vec<Platform>,
     /// When OpenTofu's registry found the release (facts/serving 5.2).
     pub discovered: Option<Timestamp>,
+}
+
+impl AvailableVersion {
+    /// Whether it lists only plugin protocols that neither `terraform` nor `tofu` supports.
+    pub fn is_unsupported(&self) -> bool {
+        is_supported(&self.protocols) == Ok(false)
+    }
 }
 
 /// The versions of a provider that a registry or mirror offers.

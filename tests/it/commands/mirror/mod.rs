@@ -25,6 +25,7 @@ pub(super) mod modules;
 mod newer_catalogs;
 #[cfg(unix)]
 mod oci;
+mod old_releases;
 mod policy;
 pub(super) mod prune;
 #[cfg(unix)]

@@ -1,0 +1,168 @@
+//! `mirror` of many versions, of which some are broken or run in neither tool.
+
+use serde_json::json;
+
+use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::support::registry::paths;
+use crate::support::serve::MirrorServer;
+use crate::support::{Fault, Outcome, ProviderSpec, Reply, Signing};
+
+const NET: &str = "registry.example.test/acme/net";
+
+/// Of these versions, the tools can run 2.0.0 and 3.0.0.
+fn with_unsupported_releases() -> Fixture {
+    let net = ProviderSpec::new("acme/net")
+        .version("1.0.0")
+        .protocols(["4"])
+        .version("2.0.0")
+        .protocols(["4.0", "5.0"])
+        .version("3.0.0")
+        .version("4.0.0")
+        .protocols(["7.0"]);
+    Fixture::with_providers([net])
+}
+
+/// The versions in the `index.json` of the mirror.
+fn listed(fixture: &Fixture) -> Vec<String> {
+    let index = fixture.cx.read(&format!("mirror/{NET}/index.json"));
+    versions_in(&index)
+}
+
+fn versions_in(index: &str) -> Vec<String> {
+    let index: serde_json::Value = serde_json::from_str(index).unwrap();
+    index["versions"].as_object().unwrap().keys().cloned().collect()
+}
+
+/// The `deny` block in the hints, if there is one.
+fn suggested_block(outcome: &Outcome) -> Option<&str> {
+    outcome.stderr.split('`').find(|literal| literal.starts_with("deny \""))
+}
+
+#[test]
+fn unsupported_releases_are_skipped_and_counted() {
+    let fixture = with_unsupported_releases();
+    let line = format!("skipped 2 versions of `{NET}` that neither `terraform` nor `tofu` can run");
+
+    let dry_run = fixture.mirror([NET, "--all-versions", "--dry-run"]).expect_code(0);
+    let run = fixture.mirror([NET, "--all-versions"]).expect_code(0);
+    let check = fixture.mirror([NET, "--all-versions", "--check"]).expect_code(0);
+    for outcome in [dry_run, run, check] {
+        assert_eq!(outcome.to_string().matches(&line).count(), 1, "{outcome}");
+    }
+    assert_eq!(listed(&fixture), ["2.0.0", "3.0.0"]);
+
+    let outcome = fixture.mirror([NET, "--all-versions", "--json"]).expect_code(0);
+    let release = |version| json!({ "address": NET, "version": version });
+    assert_eq!(outcome.result()["unsupported"], json!([release("1.0.0"), release("4.0.0")]));
+}
+
+#[test]
+fn unsupported_releases_do_not_count_towards_latest() {
+    for (latest, expected) in [("1", &["3.0.0"][..]), ("2", &["2.0.0", "3.0.0"])] {
+        let fixture = with_unsupported_releases();
+
+        let outcome = fixture.mirror([NET, "--latest", latest]).expect_code(0);
+
+        assert!(outcome.stdout.contains("skipped 1 version of"), "{outcome}");
+        assert_eq!(listed(&fixture), expected);
+    }
+}
+
+#[test]
+fn project_file_with_a_minimum_age_skips_unsupported_releases() {
+    let fixture = with_unsupported_releases();
+    let file = format!("not_after = \"2100-01-01\"\nprovider \"{NET}\" {{ latest = 9 }}\n");
+    fixture.cx.write("provender.hcl", file);
+
+    fixture.mirror([]).expect_code(0);
+
+    assert_eq!(listed(&fixture), ["2.0.0", "3.0.0"]);
+}
+
+#[test]
+fn protocols_that_the_list_omits_are_taken_from_the_packages() {
+    let fixture = with_unsupported_releases();
+    let platforms = json!([{ "os": "linux", "arch": "amd64" }]);
+    let versions = ["1.0.0", "2.0.0", "3.0.0", "4.0.0"]
+        .map(|version| json!({ "version": version, "platforms": platforms }));
+    let list = Reply::json(&json!({ "versions": versions }));
+    fixture.registry.route(&paths::versions("acme/net"), list);
+
+    fixture.mirror([NET, "--latest", "3"]).expect_code(0);
+
+    assert_eq!(listed(&fixture), ["2.0.0", "3.0.0"]);
+}
+
+#[test]
+fn unsupported_release_that_is_named_is_an_error() {
+    let fixture = with_unsupported_releases();
+    for options in ["", "--dry-run", "--all-versions", "--all-versions --dry-run"] {
+        let line = format!("mirror {NET}@1.0.0 --to mirror --platform {LINUX} {options}");
+
+        let outcome = fixture.cx.run(line.split_whitespace()).expect_code(12);
+
+        assert!(outcome.stderr.contains("plugin protocol"), "{outcome}");
+    }
+}
+
+#[test]
+fn server_does_not_list_unsupported_releases() {
+    let fixture = with_unsupported_releases();
+    let command = fixture.cx.command(["serve", "mirror", "--upstream", HOST]);
+    let server = MirrorServer::from_command(command);
+
+    let index = server.get(&format!("{NET}/index.json")).text();
+
+    assert_eq!(versions_in(&index), ["2.0.0", "3.0.0"]);
+}
+
+#[test]
+fn suggested_deny_block_makes_the_next_run_succeed() {
+    let old = || ProviderSpec::new("acme/net").version("1.0.0");
+    let archive = paths::archive("acme/net", "1.0.0", LINUX);
+    let sums = paths::sums("acme/net", "1.0.0");
+    let metadata = paths::download("acme/net", "1.0.0", LINUX);
+
+    for (old, refused, code) in [
+        (old().tampered(), None, 10),
+        (old().signing(Signing::UntrustedKey), None, 10),
+        (old().platforms(["darwin_arm64"]), None, 12),
+        (old(), Some((&archive, 404)), 13),
+        (old(), Some((&archive, 403)), 4),
+        (old(), Some((&sums, 404)), 13),
+        (old(), Some((&metadata, 410)), 13),
+    ] {
+        let fixture = Fixture::with_providers([old.version("2.0.0")]);
+        if let Some((path, status)) = refused {
+            fixture.registry.fault(path, Fault::status(status));
+        }
+
+        let outcome = fixture.mirror([NET, "--all-versions"]).expect_code(code);
+        let block = suggested_block(&outcome).unwrap_or_else(|| panic!("{outcome}"));
+        fixture.cx.write("provender.hcl", format!("{block}\n"));
+
+        fixture.mirror([NET, "--all-versions"]).expect_code(0);
+        assert_eq!(listed(&fixture), ["2.0.0"]);
+    }
+}
+
+#[test]
+fn deny_block_is_not_suggested_if_it_would_not_help() {
+    let named = format!("{NET}@1.0.0");
+    for (address, broken, status) in [
+        (NET, &["1.0.0"][..], 503),
+        (NET, &["1.0.0", "1.1.0", "2.0.0"], 403),
+        (named.as_str(), &["1.0.0"], 403),
+    ] {
+        let fixture = Fixture::standard();
+        for version in broken {
+            let archive = paths::archive("acme/net", version, LINUX);
+            fixture.registry.fault(&archive, Fault::status(status));
+        }
+
+        let outcome = fixture.mirror([address, "--all-versions"]);
+
+        assert_ne!(outcome.code, 0, "{outcome}");
+        assert_eq!(suggested_block(&outcome), None, "{outcome}");
+    }
+}
