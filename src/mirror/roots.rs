@@ -3,7 +3,7 @@
 use provender_foundation::address::{ModuleRequest, ModuleSource};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint, with_causes};
 use provender_foundation::settings::display_path_in_repository;
-use provender_foundation::version::{LatestVersions, Prereleases};
+use provender_foundation::version::Prereleases;
 use provender_packages::provider::VersionLimit;
 use provender_packages::report::{Action, ModuleOutcome, Summary};
 use provender_project::{NamedRoot, Needs, ResolvedCall};
@@ -61,27 +61,23 @@ impl RootOptions {
             if self.lock_files != LockFileRule::Ignore {
                 required.providers.extend(provider.requirements(&by));
             }
-            required
-                .providers
-                .extend(self.latest().and_then(|latest| provider.newest(latest, &by)));
+            if self.wants_newest() {
+                required.providers.extend(provider.newest(self.limit, &by));
+            }
         }
 
-        if self.stores_modules && self.latest().is_some() {
+        if self.stores_modules && self.wants_newest() {
             required
                 .modules
                 .extend(needs.modules.iter().filter_map(|module| self.newer(module, &by)));
         }
     }
 
-    /// How many of the newest versions the options ask for, besides those that are needed.
-    fn latest(self) -> Option<LatestVersions> {
-        let wants_newest =
-            self.prereleases == Prereleases::Included || self.lock_files == LockFileRule::Ignore;
-
-        match self.limit {
-            VersionLimit::Latest(latest) => Some(latest),
-            VersionLimit::Default => wants_newest.then_some(LatestVersions::ONE),
-        }
+    /// Whether the options ask for the newest versions, besides those that are needed.
+    fn wants_newest(self) -> bool {
+        self.limit != VersionLimit::Default
+            || self.prereleases == Prereleases::Included
+            || self.lock_files == LockFileRule::Ignore
     }
 
     /// The further versions of a registry module that has not failed.

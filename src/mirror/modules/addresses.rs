@@ -31,13 +31,7 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
 
         for module in modules {
             match self.select_versions(module).await {
-                Ok(selected) => {
-                    let new = selected
-                        .into_iter()
-                        .filter(|version| module.except.as_ref() != Some(version));
-                    self.trees
-                        .extend(new.map(|version| MirrorTree::new(module, version, options.tool)));
-                }
+                Ok(selected) => self.add_trees(module, selected),
                 Err(source) => {
                     let error = module_versions_error(&module.request.addr, source);
                     self.run.results.failures.push(error);
@@ -52,6 +46,17 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
 
             let results = &mut self.run.results;
             results.providers.extend(tree.into_requirements(options.limit, &mut results.failures));
+        }
+    }
+
+    fn add_trees(&mut self, module: &ModuleMirrorRequirement, versions: Vec<ModuleVersion>) {
+        for (index, version) in versions.into_iter().enumerate() {
+            if module.except.as_ref() != Some(&version) {
+                let mut tree = MirrorTree::new(module, version, self.run.options.tool);
+                // Versions for a root module are in addition to the one that it selects.
+                tree.is_optional = index > 0 || module.required_by.is_some();
+                self.trees.push(tree);
+            }
         }
     }
 
@@ -102,12 +107,13 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
     fn fail(&mut self, job: &ModuleJob, source: ModuleInstallError) {
         let label = self.run.packages.label(job, &self.trees);
         let error = Diagnostic::from(source).context(format!("cannot mirror {label}"));
+        let hint = if error.is_permanent() { self.trees[job.tree_index].deny_hint() } else { None };
 
         let key = self.trees.key(job);
         let source = job.call.source.redacted();
         let outcome = ModuleOutcome::new(key, source, job.version.as_ref(), Action::Failed);
 
-        self.run.results.outcomes.push(outcome.failed(error));
+        self.run.results.outcomes.push(outcome.failed(error.with_hints(hint)));
         self.trees[job.tree_index].walk.skip_call(&job.call.key);
     }
 }

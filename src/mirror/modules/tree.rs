@@ -9,6 +9,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::provider::{ProviderRequirement, VersionLimit};
+use provender_packages::report::deny_hint;
 use provender_protocols::http::SpecifiedBy;
 
 use crate::modules::request::ModuleMirrorRequirement;
@@ -27,6 +28,8 @@ pub(super) struct MirrorTree {
     seeds: BTreeMap<CallKey, RegistryModule>,
     /// The root module that needs the tree.
     pub(super) required_by: Option<String>,
+    /// Whether it is an older one of many versions.
+    pub(super) is_optional: bool,
 }
 
 impl MirrorTree {
@@ -42,10 +45,16 @@ impl MirrorTree {
             specified_by: module.specified_by,
             seeds: BTreeMap::new(),
             required_by: module.required_by.clone(),
+            is_optional: false,
         };
 
         tree.seed("");
         tree
+    }
+
+    /// How to leave out the version, if it is optional.
+    pub(super) fn deny_hint(&self) -> Option<String> {
+        self.is_optional.then(|| deny_hint(&self.addr, &self.version))
     }
 
     /// Adds a synthetic call of `addr//subdir` to the walk, and returns its key.

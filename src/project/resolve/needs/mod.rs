@@ -13,8 +13,8 @@ use std::sync::Arc;
 use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::version::{LatestVersions, VersionConstraints};
-use provender_packages::provider::{ProviderRequirement, VersionChoice};
+use provender_foundation::version::VersionConstraints;
+use provender_packages::provider::{ProviderRequirement, VersionChoice, VersionLimit};
 use provender_protocols::http::SpecifiedBy;
 
 use crate::resolve::resolved::{CallPackage, ResolvedCall};
@@ -75,15 +75,15 @@ impl ProviderNeed {
             requirements.push(self.requirement(VersionConstraints::default(), choice, by));
         }
         if self.needs_selection() {
-            requirements.extend(self.newest(LatestVersions::ONE, by));
+            requirements.extend(self.newest(VersionLimit::Default, by));
         }
 
         requirements
     }
 
-    /// The `latest` versions that the constraints allow, whatever is locked.
-    pub fn newest(&self, latest: LatestVersions, by: &str) -> Option<ProviderRequirement> {
-        Some(self.requirement(self.constraints.clone()?, VersionChoice::Newest(latest), by))
+    /// The newest versions that the constraints allow, whatever is locked.
+    pub fn newest(&self, limit: VersionLimit, by: &str) -> Option<ProviderRequirement> {
+        Some(self.requirement(self.constraints.clone()?, limit.choice(), by))
     }
 
     fn requirement(

@@ -61,7 +61,9 @@ fn versions(root: &ResolvedRoot) -> Vec<String> {
 
     let versions = requirements.map(|requirement| match requirement.choice {
         VersionChoice::Exactly(version) => version.to_string(),
-        VersionChoice::Newest(_) => format!("newest {}", requirement.constraints),
+        VersionChoice::Newest | VersionChoice::Latest(_) => {
+            format!("newest {}", requirement.constraints)
+        }
     });
     versions.collect()
 }

@@ -2,6 +2,7 @@
 
 use serde_json::json;
 
+use super::modules::{app, registry_with_modules};
 use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::support::registry::paths;
 use crate::support::serve::MirrorServer;
@@ -165,4 +166,16 @@ fn deny_block_is_not_suggested_if_it_would_not_help() {
         assert_ne!(outcome.code, 0, "{outcome}");
         assert_eq!(suggested_block(&outcome), None, "{outcome}");
     }
+}
+
+#[test]
+fn deny_block_is_suggested_for_an_old_module() {
+    let fixture = registry_with_modules();
+    fixture.registry.route("/v1/modules/acme/app/any/0.9.0/module.zip", Reply::status(404));
+
+    let outcome = fixture.mirror([&app(), "--all-versions"]).expect_code(12);
+    let block = suggested_block(&outcome).unwrap_or_else(|| panic!("{outcome}"));
+    fixture.cx.write("provender.hcl", format!("{block}\n"));
+
+    fixture.mirror([&app(), "--all-versions"]).expect_code(0);
 }
