@@ -37,6 +37,7 @@ async fn fill(dir: &TempDir) -> Result<(Mirror, Snapshot), Box<dyn Error>> {
 
             let package = ProviderPackage {
                 filename: id.archive_name(),
+                foreign_name: None,
                 sha256,
                 size: ARCHIVE.len() as u64,
                 h1: PackageHash::h1(sha256),

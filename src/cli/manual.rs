@@ -540,7 +540,9 @@ const JSON_RESULTS: &[(&str, &str)] = &[
         "`dry_run`, `packages` and `summary`. If the project file denies, holds back or allows \
          versions, `policy` is a list of objects with `address`, `version`, `decision` (`denied`, \
          `held_back`, `allowed` or `reserved`) and `message`. If `mirror` skips versions that neither \
-         tool can run, `unsupported` is a list of objects with `address` and `version`.",
+         tool can run, `unsupported` is a list of objects with `address` and `version`. If it adopts \
+         packages, `adopted` is a list of objects with `address`, `size` (bytes), and the numbers of \
+         `packages` and of `external` ones.",
     ),
     (
         "mirror list",
@@ -549,7 +551,8 @@ const JSON_RESULTS: &[(&str, &str)] = &[
          `denied`, `held_back` or `pruned`), `platforms`, `size` (bytes), `signed` (a time or \
          null), `requested` (the day on which a run of `provender mirror` last asked for it, or \
          null) and `required_by` (the root modules, lock files, project files and modules that \
-         need it).",
+         need it). A version that another program has added, and that no run has requested \
+         since, has `adopted: true`.",
     ),
     (
         "mirror prune",

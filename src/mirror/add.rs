@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::slice;
 
 use provender_configuration::has_configuration;
-use provender_foundation::address::Tool;
+use provender_foundation::address::{Platform, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::settings::PROJECT_FILE_NAME;
 use provender_foundation::version::Prereleases;
@@ -53,7 +53,8 @@ pub async fn add(
     let mut targets = request.targets;
     if targets.is_empty() && context.project.file().is_none() {
         if !has_configuration(&context.dir) {
-            return Err(no_targets_error(context));
+            let report = Box::pin(request.destination.only_adopt(context)).await;
+            return report.ok_or_else(|| no_targets_error(context));
         }
         targets.roots = slice::from_ref(&context.dir);
     }
@@ -61,17 +62,19 @@ pub async fn add(
 
     let mode = request.destination.mode;
     let mirror = request.destination.open(context).await?;
-    let default_selection = request.select_packages(context, &mirror).await?;
+    let adoption = Box::pin(mirror.adopt_all(context, mode.write_mode())).await;
+    let adopted = adoption.platforms.clone();
+    let default_selection = request.select_packages(context, &mirror, &adopted).await?;
     let policy = PolicyRun::start(&mirror, context.policy(), mode.write_mode()).await?;
 
     let TargetGroups { groups, unreadable } = targets.groups(context).await?;
-    let mut update = Update::default();
+    let mut update = Update::from_adoption(adoption);
     update.summary.failures.extend(unreadable);
 
     for group in groups {
         // A nested project file may name other platforms.
         let selection = if group.context.named_platforms().is_some() {
-            request.select_packages(&group.context, &mirror).await?
+            request.select_packages(&group.context, &mirror, &adopted).await?
         } else {
             default_selection.clone()
         };
@@ -98,6 +101,7 @@ impl AddRequest<'_> {
         &self,
         context: &RunContext<'_>,
         mirror: &Mirror,
+        adopted: &BTreeSet<Platform>,
     ) -> Result<PackageSelection, Diagnostic> {
         let selection = |platforms, if_missing| PackageSelection {
             platforms,
@@ -110,7 +114,7 @@ impl AddRequest<'_> {
         }
 
         if context.named_platforms().is_none() {
-            let present = mirrored_platforms(mirror).await?;
+            let present = &mirrored_platforms(mirror).await? | adopted;
             if !present.is_empty() {
                 return Ok(selection(PlatformChoice::Listed(present), MissingPlatformPolicy::Skip));
             }

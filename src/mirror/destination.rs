@@ -14,7 +14,8 @@ use provender_protocols::signature::{KnownSigners, KnownSignersFile};
 
 use crate::providers::{PresentCheck, ProviderMirror, ProviderOptions};
 use crate::trust::{NewKeyPolicy, TrustPolicy};
-use crate::{Mirror, MirrorContext, Overwrite, UpdateMode, open_mirror};
+use crate::update::Update;
+use crate::{Mirror, MirrorContext, Overwrite, UpdateMode, UpdateReport, open_mirror};
 
 /// The mirror to add to, and what it accepts.
 #[derive(Debug, Clone, Copy)]
@@ -59,6 +60,23 @@ impl Destination<'_> {
         let location = context.required_mirror(self.location, MirrorAccess::Write, "--to")?;
         context.reject_as_source(&location)?;
         open_mirror(context, &location).await
+    }
+
+    /// Adopts what another program has listed, and adds nothing. `None` if there is no such mirror, or
+    /// nothing to adopt.
+    pub(super) async fn only_adopt(&self, context: &MirrorContext<'_>) -> Option<UpdateReport> {
+        if !reads_registries(context) {
+            return None;
+        }
+
+        let mirror =
+            self.open(context).await.inspect_err(|error| tracing::info!("{error}")).ok()?;
+        let adoption = mirror.adopt_all(context, self.mode.write_mode()).await;
+        if adoption.providers.is_empty() && adoption.failures.is_empty() {
+            return None;
+        }
+
+        Some(Update::from_adoption(adoption).into_report(&mirror, self.mode).await)
     }
 
     fn purpose(&self) -> Purpose<'_> {

@@ -88,7 +88,8 @@ impl Mirror {
 
     /// Publishes what an interrupted writer has left unpublished (promise 10), and returns the
     /// evicted packages that still exist. Fails, and writes nothing, if an entry contradicts its
-    /// signature: the index files may have the only intact copy.
+    /// signature: the index files may have the only intact copy. Index files that list packages which
+    /// are not adopted yet stay as they are.
     pub async fn finish_publishing(
         &self,
         snapshot: &mut Snapshot,
@@ -101,7 +102,9 @@ impl Mirror {
         let check = IndexCheck::Entries(BTreeSet::new());
         let mut plan = self.backend().plan(&snapshot.catalog, &check).await?;
 
-        if !plan.is_published() {
+        let is_adopted = plan.is_published()
+            || !self.survey(snapshot.clone()).await?.is_some_and(|survey| survey.has_packages());
+        if !plan.is_published() && is_adopted {
             let catalog = Arc::clone(&snapshot.catalog);
             run_cpu_bound(move || {
                 check_consistency(&catalog, catalog.entries(), &TrustPolicy::default())

@@ -19,7 +19,9 @@ use crate::catalog::{
     Catalog, CatalogId, Checksums, Contents, Entry, EntryId, ModulePackage, ProviderPackage,
     ProviderRelease, Status,
 };
-use crate::layout::{ChecksumsPart, MODULE_ARCHIVE, MirrorPath, checksums_path, provider_archive};
+use crate::layout::{
+    ChecksumsPart, MODULE_ARCHIVE, MirrorPath, checksums_path, provider_archive, stored_archive,
+};
 
 /// A file that clients read.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -62,6 +64,17 @@ pub(crate) fn is_download_response(catalog: &Catalog, path: &MirrorPath) -> bool
     version.parse().is_ok_and(|version| catalog.get(&EntryId::Provider(version)).is_some())
 }
 
+/// Whether `path` is an index file that the tools have written under the Unicode form of a host, where
+/// no client looks for it, and whose contents `catalog` has adopted.
+pub(crate) fn is_misplaced_index(catalog: &Catalog, path: &MirrorPath) -> bool {
+    let dir = catalog.id.package_dir();
+    let name = path.as_str().strip_prefix(dir.as_str()).and_then(|name| name.strip_prefix('/'));
+    let Some(stem) = name.and_then(|name| name.strip_suffix(".json")) else { return false };
+
+    let is_known = |version| catalog.get(&EntryId::Provider(version)).is_some();
+    dir != catalog.id.index_dir() && (stem == "index" || stem.parse().is_ok_and(is_known))
+}
+
 /// The paths that [`list_files`] can have.
 pub(crate) fn list_paths(id: &CatalogId) -> [MirrorPath; 3] {
     [id.public_path(), id.index_dir().join("versions"), id.index_dir().join("index.json")]
@@ -98,7 +111,7 @@ pub fn listed_releases(catalog: &Catalog) -> impl Iterator<Item = &ProviderRelea
 
 /// `index.json` of the network mirror protocol; `None` if it would be empty.
 pub fn mirror_index(catalog: &Catalog) -> Option<Vec<u8>> {
-    let releases = listed_releases(catalog).filter(|release| !release.packages.is_empty());
+    let releases = listed_releases(catalog).filter(|release| release.has_archives());
     let mut index = MirrorIndex::default();
     index.versions.extend(releases.map(|release| release.version.clone()));
 
@@ -176,7 +189,7 @@ pub fn status_warnings(catalog: &Catalog) -> Vec<String> {
 }
 
 /// `VERSION.json` of the network mirror protocol.
-fn version_document(
+pub(crate) fn version_document(
     id: &CatalogId,
     addr: &ProviderAddr,
     release: &ProviderRelease,
@@ -184,7 +197,7 @@ fn version_document(
     let path = id.index_dir().join(format_args!("{}.json", release.version));
     let urls = RelativeUrls::new(id, "");
 
-    (!release.packages.is_empty()).then(|| file(path, archives(addr, release, &urls).render()))
+    release.has_archives().then(|| file(path, archives(addr, release, &urls).render()))
 }
 
 /// The contents of `VERSION.json`.
@@ -194,12 +207,16 @@ pub fn archives(
     urls: &dyn FileUrls,
 ) -> VersionDocument {
     let archives = release.packages.iter().map(|(platform, package)| {
-        let url = urls.file(&provider_archive(&package_id(addr, release, platform)));
+        let url = urls.archive(&package_id(addr, release, platform), package);
         let hashes = [package.h1.clone(), PackageHash::zh(package.sha256)];
         (platform.clone(), ArchiveEntry::new(url, hashes))
     });
 
-    VersionDocument { archives: archives.collect() }
+    let external = release.external.iter().map(|(platform, archive)| {
+        (platform.clone(), ArchiveEntry::new(&archive.url, archive.hashes.clone()))
+    });
+
+    VersionDocument { archives: external.chain(archives).collect() }
 }
 
 /// SHA256SUMS, its signature, and the registry's response about each package that it lists.
@@ -252,7 +269,7 @@ pub fn package_response(
         os: id.platform.os().to_owned(),
         arch: id.platform.arch().to_owned(),
         filename: package.filename.clone(),
-        download_url: urls.file(&provider_archive(id)),
+        download_url: urls.archive(id, package),
         shasums_url: checksums_url(ChecksumsPart::Document),
         shasums_signature_url: checksums_url(ChecksumsPart::Signature),
         shasum: package.sha256.to_string(),
@@ -269,6 +286,11 @@ fn package_id(addr: &ProviderAddr, release: &ProviderRelease, platform: &Platfor
 /// Makes the URLs with which a document refers to the files of a provider.
 pub trait FileUrls {
     fn file(&self, path: &MirrorPath) -> String;
+
+    /// The URL of a package. A server offers it under its standard name, wherever it is stored.
+    fn archive(&self, id: &PackageId, _package: &ProviderPackage) -> String {
+        self.file(&provider_archive(id))
+    }
 
     /// The URL of SHA256SUMS or of its signature.
     fn checksums(&self, path: &MirrorPath) -> String {
@@ -291,6 +313,10 @@ impl RelativeUrls {
 }
 
 impl FileUrls for RelativeUrls {
+    fn archive(&self, id: &PackageId, package: &ProviderPackage) -> String {
+        self.file(&stored_archive(id, package.foreign_name.as_ref()))
+    }
+
     fn file(&self, path: &MirrorPath) -> String {
         let (to_root, path) = match path.as_str().strip_prefix(&self.index_dir) {
             Some(name) => ("", name),

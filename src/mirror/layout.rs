@@ -16,7 +16,7 @@ use provender_foundation::address::{Hostname, PackageId, Platform, ProviderAddr}
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::{ModuleVersion, Version};
 
-use crate::catalog::{Catalog, CatalogId, Contents, Entry, EntryId};
+use crate::catalog::{Catalog, CatalogId, Contents, Entry, EntryId, ForeignName};
 
 /// The directory of all catalogs. Web servers must not serve it.
 pub const CATALOGS_DIR: &str = "catalogs";
@@ -75,6 +75,20 @@ impl AsRef<Path> for MirrorPath {
 }
 
 impl CatalogId {
+    /// The directories in the root of a mirror that are not named after the host of a provider.
+    pub(crate) const OTHER_DIRS: [&str; 4] = [CATALOGS_DIR, "modules", "git", "archives"];
+
+    /// The provider that has `dir` among its [`Self::dirs`].
+    pub(crate) fn from_dir(dir: &str) -> Option<Self> {
+        let [host, namespace, ty] = dir.split('/').collect::<Vec<_>>()[..] else { return None };
+
+        let id = match ProviderAddr::from_parts(host, namespace, ty) {
+            Ok(addr) => Self::Provider(addr),
+            Err(_) => format!("providers/{dir}").parse().ok()?,
+        };
+        id.dirs().iter().any(|known| known.0 == dir).then_some(id)
+    }
+
     /// The file of the catalog.
     pub(crate) fn path(&self) -> MirrorPath {
         MirrorPath(format!("{CATALOGS_DIR}/{self}.json"))
@@ -147,7 +161,7 @@ impl Catalog {
         if let Some(Entry { contents: Contents::Provider(release), .. }) = self.get_mut(&file.entry)
         {
             release.packages.retain(|platform, _| Some(platform) != file.platform.as_ref());
-            if !release.packages.is_empty() {
+            if release.has_archives() {
                 return;
             }
         }
@@ -178,7 +192,8 @@ impl Entry {
                         version: release.version.clone(),
                         platform: platform.clone(),
                     };
-                    file(archive_name(&id), Some(platform), package.sha256, package.size)
+                    let name = stored_name(&id, package.foreign_name.as_ref());
+                    file(name, Some(platform), package.sha256, package.size)
                 });
                 packages.collect()
             }
@@ -213,9 +228,18 @@ pub fn module_archive(catalog: &CatalogId, version: &ModuleVersion) -> MirrorPat
     catalog.package_dir().join(version).join(MODULE_ARCHIVE)
 }
 
-/// The path of a listed provider package.
+/// The path of a listed provider package, which may have been adopted with a foreign name.
+pub(crate) fn stored_archive(id: &PackageId, foreign_name: Option<&ForeignName>) -> MirrorPath {
+    CatalogId::Provider(id.addr.clone()).package_dir().join(stored_name(id, foreign_name))
+}
+
+fn stored_name(id: &PackageId, foreign_name: Option<&ForeignName>) -> String {
+    foreign_name.map_or_else(|| archive_name(id), ToString::to_string)
+}
+
+/// The standard path of a listed provider package.
 pub fn provider_archive(id: &PackageId) -> MirrorPath {
-    CatalogId::Provider(id.addr.clone()).package_dir().join(archive_name(id))
+    stored_archive(id, None)
 }
 
 /// The directory of a provider package in the unpacked layout of a filesystem mirror.

@@ -12,9 +12,11 @@
 //!
 //! Every command is one loop: read the catalog, observe, plan (`MirrorPlan`), apply, publish.
 //! Packages are written first and index files last, so clients can use the mirror at every moment.
+//! What another program has listed is added to the catalog first (`adopt`).
 //! Only `backend` knows where a mirror is stored.
 
 mod add;
+mod adopt;
 pub mod backend;
 pub mod catalog;
 mod destination;
@@ -46,6 +48,7 @@ mod update;
 pub mod verify;
 
 pub use add::{AddRequest, add};
+pub use adopt::AdoptedProvider;
 pub use catalog::{Catalog, CatalogId, Contents, Entry, EntryId, EntryOrigin, Status};
 pub use destination::Destination;
 pub use layout::{MirrorPath, PackageFile};

@@ -1,4 +1,4 @@
-//! `mirror list`: the contents of a mirror, according to its catalogs.
+//! `mirror list`: the contents of a mirror, according to its catalogs and the index files of other programs.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,8 @@ use provender_packages::report::{Action, ModuleOutcome, PackageOutcome, Summary}
 use provender_protocols::signature::Verdict;
 
 use crate::{
-    Catalog, CatalogId, Contents, Entry, Mirror, MirrorContext, Snapshot, Status, existing_mirror,
+    Catalog, CatalogId, Contents, Entry, EntryOrigin, Mirror, MirrorContext, Status,
+    existing_mirror,
 };
 
 /// Some entries of a mirror.
@@ -37,6 +38,9 @@ pub struct ListedEntry {
     /// Whether it came from `publish`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) published: bool,
+    /// Whether another program has added it, and no run has requested it since.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub adopted: bool,
     pub platforms: Vec<Platform>,
     /// The total size of its packages, in bytes.
     pub size: u64,
@@ -55,7 +59,7 @@ pub struct ListRequest<'a> {
     pub mirror: Option<&'a str>,
 }
 
-/// Lists all entries. Fails if there is no catalog.
+/// Lists all entries. Fails if there is neither a catalog nor an index.
 pub async fn list(
     context: &MirrorContext<'_>,
     request: &ListRequest<'_>,
@@ -65,8 +69,8 @@ pub async fn list(
 
     let mut listing = Listing::default();
     let mut is_mirror = false;
-    let mut catalogs = mirror.read_all().await?;
-    while let Some(Snapshot { catalog, .. }) = catalogs.try_next().await? {
+    let mut catalogs = mirror.preview_all().await?;
+    while let Some(catalog) = catalogs.try_next().await? {
         is_mirror = true;
         catalog.entries().for_each(|entry| listing.add(&catalog, entry, Action::Kept));
     }
@@ -74,13 +78,15 @@ pub async fn list(
     if is_mirror { Ok(listing) } else { Err(no_catalogs(&mirror)) }
 }
 
-/// The error for a location that `provender mirror` has not written.
+/// The error for a location that has neither catalogs nor index files.
 pub(super) fn no_catalogs(mirror: &Mirror) -> Diagnostic {
     let location = mirror.backend().location();
-    ExitCode::Local.error(format!("`{location}` is not a mirror: it has no catalogs")).hint(hint!(
-        "if another program made it, copy it with ",
-        ["mirror", "copy", "--from", &location, "--to", "DEST"]
-    ))
+    ExitCode::Local
+        .error(format!("`{location}` is not a mirror: it has no catalogs or index files"))
+        .hint(hint!(
+            "if it has only archives, copy it with ",
+            ["mirror", "copy", "--from", &location, "--to", "DEST"]
+        ))
 }
 
 impl Listing {
@@ -125,14 +131,18 @@ impl ListedEntry {
             Contents::Module(_) | Contents::Repository(_) | Contents::Archive(_) => None,
         };
         let files = entry.files(&catalog.id);
+        let stored = files.iter().filter_map(|file| file.platform.as_ref());
+        let external = release.into_iter().flat_map(|release| release.external.keys());
+        let platforms: BTreeSet<_> = stored.chain(external).cloned().collect();
 
         Self {
             name: catalog.name(),
             version: entry.id().version(),
             status: entry.status.clone(),
             published: entry.is_published(),
+            adopted: entry.origin == EntryOrigin::Adopted,
             size: files.iter().map(|file| file.size).fold(0, u64::saturating_add),
-            platforms: files.into_iter().filter_map(|file| file.platform).collect(),
+            platforms: platforms.into_iter().collect(),
             verdict: release
                 .and_then(|release| Some(release.packages.values().next()?.verdict.clone())),
             signed: release.and_then(|release| release.checksums.as_ref()?.signed_at),

@@ -5,9 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::hash::Sha256Digest;
 
-use crate::catalog::{Catalog, EntryId, ReservationState};
-use crate::index::{IndexFile, entry_files, is_download_response, list_files, list_paths};
-use crate::layout::{MirrorPath, PackageFile};
+use crate::catalog::{Catalog, Entry, EntryId, ProviderRelease, ReservationState};
+use crate::index::{
+    IndexFile, entry_files, is_download_response, is_misplaced_index, list_files, list_paths,
+};
+use crate::layout::{MirrorPath, PackageFile, provider_archive};
 
 /// The files in the directories of a catalog.
 pub(crate) type Observation = BTreeMap<MirrorPath, ObservedFile>;
@@ -78,6 +80,8 @@ impl MirrorPlan {
                 plan.compare_package(file, is_listed, &mut observed);
             }
 
+            plan.compare_duplicates(catalog, entry, &mut observed);
+
             for file in entry_files(catalog, entry) {
                 if is_listed {
                     plan.compare_index(Some(entry.id()), file, &mut observed);
@@ -99,8 +103,10 @@ impl MirrorPlan {
         plan.deletes.extend(lists.filter(|path| observed.remove(path).is_some()));
 
         // A replaced release may have lost platforms.
-        let (obsolete, strays): (Vec<_>, _) =
-            observed.into_keys().partition(|path| is_download_response(catalog, path));
+        let is_obsolete = |path: &MirrorPath| {
+            is_download_response(catalog, path) || is_misplaced_index(catalog, path)
+        };
+        let (obsolete, strays): (Vec<_>, _) = observed.into_keys().partition(is_obsolete);
         plan.deletes.extend(obsolete);
         plan.strays = strays;
         plan
@@ -130,6 +136,23 @@ impl MirrorPlan {
             let index_files = entry_files(catalog, entry).into_iter().map(|file| file.path);
             let all = index_files.chain(entry.files(&catalog.id).into_iter().flat_map(paths));
             self.deletes.extend(all.filter(|path| observed.remove(path).is_some()));
+        }
+    }
+
+    /// The tools store a package under its standard name, even if it is there under a foreign one. That
+    /// copy stays only while its version is listed, because a filesystem mirror would offer it.
+    fn compare_duplicates(&mut self, catalog: &Catalog, entry: &Entry, observed: &mut Observation) {
+        if !entry.release().is_some_and(ProviderRelease::has_foreign_names) {
+            return;
+        }
+
+        for file in entry.files(&catalog.id) {
+            let Some(path) = file.package_id().as_ref().map(provider_archive) else { continue };
+
+            if observed.get(&path).is_some_and(|found| found.size == file.size) {
+                observed.remove(&path);
+                self.deletes.extend((!entry.status.is_listed()).then_some(path));
+            }
         }
     }
 
@@ -176,7 +199,7 @@ mod tests {
     use provender_protocols::signature::Verdict;
 
     use super::*;
-    use crate::catalog::{Contents, Entry, ProviderPackage, ProviderRelease, Status};
+    use crate::catalog::{Contents, ProviderPackage, Status};
 
     const DIR: &str = "example.com/acme/net/";
     const ZIP: &str = "terraform-provider-net_1.0.0_linux_amd64.zip";
@@ -187,6 +210,7 @@ mod tests {
         let sha256 = Sha256Digest::compute(PACKAGE);
         let package = ProviderPackage {
             filename: ZIP.to_owned(),
+            foreign_name: None,
             sha256,
             size: PACKAGE.len() as u64,
             h1: PackageHash::h1(sha256),

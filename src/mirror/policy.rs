@@ -274,7 +274,8 @@ pub(super) fn apply_rules(catalog: &mut Catalog, rules: &ReleaseRules) -> Vec<Po
     let outcomes = changed.iter().map(|entry| outcome(catalog, entry)).collect();
 
     for entry in changed {
-        if entry.status.is_listed() && entry.files(&catalog.id).is_empty() {
+        if entry.status.is_listed() && entry.files(&catalog.id).is_empty() && !entry.has_external()
+        {
             catalog.remove(&entry.id());
         } else {
             catalog.insert(entry);

@@ -20,13 +20,17 @@ pub trait Quota: fmt::Debug + Send + Sync {
 pub(super) fn mark_pulled(catalog: &mut Catalog, earlier: &Catalog, now: Timestamp) {
     let has_packages = |entry: &Entry| !entry.files(&earlier.id).is_empty();
     let unmarked = catalog.entries().filter(|entry| {
-        entry.origin == EntryOrigin::Added && entry.status.is_listed() && has_packages(entry)
+        matches!(entry.origin, EntryOrigin::Added | EntryOrigin::Adopted)
+            && entry.status.is_listed()
+            && has_packages(entry)
     });
     let unmarked: Vec<EntryId> = unmarked.map(Entry::id).collect();
 
     for id in unmarked {
         let was_added = earlier.get(&id).is_some_and(|old| {
-            old.origin != EntryOrigin::Pulled && !old.status.is_pruned() && has_packages(old)
+            old.origin != EntryOrigin::Pulled
+                && !old.status.is_pruned()
+                && (has_packages(old) || old.has_external())
         });
         if !was_added && let Some(entry) = catalog.get_mut(&id) {
             entry.origin = EntryOrigin::Pulled;

@@ -11,7 +11,7 @@ use jiff::civil::Date;
 use jiff::tz::Offset;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::fs::TempFile;
+use provender_foundation::fs::{FileLock, TempFile};
 
 use crate::backend::MirrorWrite;
 use crate::catalog::{Catalog, CatalogId, EntryId};
@@ -35,6 +35,15 @@ pub struct Mirror {
     read_only: ReadOnlyMirror,
     /// Set only while a server pulls; see [`Self::for_pull`].
     quota: Option<Arc<dyn Quota>>,
+}
+
+/// A catalog that was stored, but is not published yet.
+pub(crate) struct Swapped<T> {
+    pub(crate) result: T,
+    /// The entries whose index files may have changed.
+    changed: BTreeSet<EntryId>,
+    /// Tells `mirror verify` that the files still differ from the catalog.
+    _lock: Option<FileLock>,
 }
 
 impl Deref for Mirror {
@@ -89,34 +98,56 @@ impl Mirror {
     /// packages first. `change` runs again if another writer came first, and `snapshot` is current
     /// afterwards. Each call takes time in proportion to the catalog, so collect changes.
     ///
+    /// `change` sees the packages that another program has listed, because they are adopted first.
+    ///
     /// # Errors
     ///
     /// Fails if `change` or the storage fails, the stored catalog is damaged or needs a newer
-    /// version of this program to be changed, or other writers come first in every attempt.
+    /// version of this program, a listed archive cannot be adopted, or other writers come first in
+    /// every attempt.
     pub async fn update<T>(
         &self,
         snapshot: &mut Snapshot,
         mut change: impl FnMut(&mut Catalog) -> Result<T, Diagnostic>,
     ) -> Result<T, Diagnostic> {
+        self.adopt(snapshot).await?;
+
+        let mut change = |catalog: &mut Catalog, earlier: &Catalog| {
+            let result = change(catalog)?;
+            if self.quota.is_some() {
+                mark_pulled(catalog, earlier, Timestamp::now());
+            }
+            Ok(result)
+        };
+        let swapped = self.swap(snapshot, &mut change).await?;
+
+        // The index files of a newer version's catalog are left to that version, too.
+        if snapshot.catalog.check_understood().is_ok() {
+            self.publish(snapshot, swapped.changed).await?;
+        }
+        Ok(swapped.result)
+    }
+
+    /// The compare-and-swap of [`Self::update`]. `change` also gets the stored catalog.
+    pub(crate) async fn swap<T>(
+        &self,
+        snapshot: &mut Snapshot,
+        change: &mut impl FnMut(&mut Catalog, &Catalog) -> Result<T, Diagnostic>,
+    ) -> Result<Swapped<T>, Diagnostic> {
         for attempt in 0..MAX_ATTEMPTS {
             self.refresh(snapshot).await?;
 
             let mut catalog = Catalog::clone(&snapshot.catalog);
-            let result = change(&mut catalog)?;
-            if let Err(error) = snapshot.catalog.check_understood() {
-                // Its index files are left to the newer version, too.
-                return if catalog == *snapshot.catalog { Ok(result) } else { Err(error) };
-            }
-
-            if self.quota.is_some() {
-                mark_pulled(&mut catalog, &snapshot.catalog, Timestamp::now());
+            let result = change(&mut catalog, &snapshot.catalog)?;
+            if catalog != *snapshot.catalog {
+                snapshot.catalog.check_understood()?;
             }
             self.forget_deleted_packages(&mut catalog, &snapshot.catalog).await?;
 
             let changed = catalog.changed_since(&snapshot.catalog);
-            let mut _lock = None;
+            let mut lock = None;
             if catalog != *snapshot.catalog {
-                _lock = self.backend.lock_for_writing().await?;
+                lock = self.backend.lock_for_writing().await?;
                 let catalog = Arc::new(catalog);
                 let written = self.backend.write_catalog(&catalog, snapshot.revision.as_ref());
                 let Some(revision) = written.await? else {
@@ -126,8 +157,7 @@ impl Mirror {
                 *snapshot = Snapshot { catalog, revision: Some(revision) };
             }
 
-            self.publish(snapshot, changed).await?;
-            return Ok(result);
+            return Ok(Swapped { result, changed, _lock: lock });
         }
 
         Err(self.contention_error(&snapshot.catalog))
@@ -188,7 +218,7 @@ impl Mirror {
 
     /// Makes the index files agree with a catalog, comparing the files of the `changed` entries by
     /// content. Repeats if another writer has changed the catalog meanwhile, so the last writer
-    /// leaves the latest state. Returns the last plan.
+    /// leaves the latest state. Returns the last plan. Call [`Self::adopt`] first.
     pub(crate) async fn publish(
         &self,
         snapshot: &mut Snapshot,

@@ -9,6 +9,7 @@ use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::report::{Action, Summary, WriteMode};
 
+use crate::adopt::{AdoptedProvider, Adoption};
 use crate::{CatalogId, EntryId, Mirror, Snapshot};
 
 /// Whether a command changes the mirror.
@@ -33,6 +34,9 @@ impl UpdateMode {
 #[derive(Debug, Serialize)]
 pub struct UpdateReport {
     pub dry_run: bool,
+    /// What another program had listed in the mirror.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub adopted: Vec<AdoptedProvider>,
     #[serde(flatten)]
     pub summary: Summary,
     /// The error of `--check`.
@@ -44,6 +48,7 @@ pub struct UpdateReport {
 #[derive(Default)]
 pub(super) struct Update {
     pub(crate) summary: Summary,
+    adopted: Vec<AdoptedProvider>,
     /// The entries that the requested modules need.
     pub(crate) module_entries: BTreeSet<(CatalogId, EntryId)>,
     /// Whether a version is newly denied or allowed.
@@ -51,6 +56,11 @@ pub(super) struct Update {
 }
 
 impl Update {
+    pub(super) fn from_adoption(adoption: Adoption) -> Self {
+        let summary = Summary { failures: adoption.failures, ..Summary::default() };
+        Self { summary, adopted: adoption.providers, ..Self::default() }
+    }
+
     /// The results of an importer, which reports only the statuses that it changes.
     pub(super) fn from_transfer(summary: Summary) -> Self {
         Self { changes_status: !summary.policy.is_empty(), summary, ..Self::default() }
@@ -63,7 +73,12 @@ impl Update {
             UpdateMode::Apply | UpdateMode::DryRun => None,
         };
 
-        UpdateReport { dry_run: mode != UpdateMode::Apply, summary: self.summary, difference }
+        UpdateReport {
+            dry_run: mode != UpdateMode::Apply,
+            adopted: self.adopted,
+            summary: self.summary,
+            difference,
+        }
     }
 
     async fn check(&self, mirror: &Mirror) -> Result<(), Diagnostic> {
@@ -72,6 +87,8 @@ impl Update {
 
         let reason = if missing > 0 {
             "it lacks packages"
+        } else if !self.adopted.is_empty() {
+            "it has packages that are not adopted"
         } else if self.changes_status {
             "versions would be denied, allowed or reserved"
         } else if self.keeps_unlisted(mirror).await? {

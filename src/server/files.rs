@@ -6,7 +6,8 @@ use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 
 use provender_mirror::backend::PULL_THROUGH_HEADER;
-use provender_mirror::{Catalog, CatalogId, Entry, EntryId, MirrorPath};
+use provender_mirror::layout::provider_archive;
+use provender_mirror::{Catalog, CatalogId, Entry, EntryId, MirrorPath, PackageFile};
 
 use crate::catalogs::DocumentKey;
 use crate::download::send_package;
@@ -26,7 +27,7 @@ pub(super) async fn get_catalog(
         if catalog.is_empty() {
             return Err(RequestError::not_found());
         }
-        Ok(catalog.render_public().into())
+        Ok(catalog.with_standard_names().render_public().into())
     });
     let reply = body.map(Reply::List);
 
@@ -58,7 +59,11 @@ pub(super) async fn send_listed(
     request: &Parts,
 ) -> Result<Response, RequestError> {
     let entry = listed_entry(catalog, id)?;
-    let file = entry.files(&catalog.id).into_iter().find(|file| file.path == *path);
+    // An adopted archive may be stored under another name than it is served with.
+    let is_requested = |file: &PackageFile| {
+        file.path == *path || file.package_id().is_some_and(|id| provider_archive(&id) == *path)
+    };
+    let file = entry.files(&catalog.id).into_iter().find(is_requested);
     let file = file.ok_or_else(RequestError::not_found)?;
 
     send_package(state, entry, &file, request).await

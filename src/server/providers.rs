@@ -29,6 +29,10 @@ pub(super) async fn get(
     urls: &Urls<'_>,
     request: &Parts,
 ) -> Result<Reply, RequestError> {
+    if let Some(pull) = &state.pull_through {
+        pull.adoptions.adopt(&state.mirror, addr).await;
+    }
+
     let stored = state.catalogs.get_or_empty(&CatalogId::Provider(addr.clone())).await?;
     if matches!(route, ProviderRoute::List(_)) {
         state.activity.record_list(&stored);

@@ -31,7 +31,7 @@ use provender_protocols::http::Client;
 
 use crate::backend::files::{FileStore, ListedFile, Listing};
 use crate::backend::local::ScratchDir;
-use crate::backend::{ByteStream, MAX_CONCURRENT_REQUESTS, MAX_PACKAGE_LEN, Revision};
+use crate::backend::{ByteStream, DirListing, MAX_CONCURRENT_REQUESTS, MAX_PACKAGE_LEN, Revision};
 use crate::catalog::MAX_CATALOG_LEN;
 use crate::index::IndexFile;
 use crate::layout::{CATALOGS_DIR, MirrorPath};
@@ -252,6 +252,35 @@ impl FileStore for BucketStore {
                     Some(served) => listing.insert(path, served),
                     None => listing.remove(&path),
                 };
+            }
+
+            Ok(listing)
+        })
+    }
+
+    fn list_dir<'a>(
+        &'a self,
+        dir: Option<&'a MirrorPath>,
+    ) -> BoxFuture<'a, Result<DirListing, Diagnostic>> {
+        Box::pin(async move {
+            let prefix =
+                dir.map_or_else(|| Ok(self.location.prefix.clone()), |dir| self.key(dir))?;
+            let listed = self.store.list_with_delimiter(Some(&prefix)).await.map_err(|error| {
+                let url = PathBuf::from(self.location()).join(dir.map_or("", MirrorPath::as_str));
+                store_error(self.location.kind, "list", &url, &error)
+            })?;
+
+            let name = |key: &Key| key.filename().unwrap_or_default().to_owned();
+            let dirs = listed.common_prefixes.iter().map(name).collect();
+            let mut listing = DirListing { dirs, ..DirListing::default() };
+
+            for object in &listed.objects {
+                let name = name(&object.location);
+                if DirListing::is_document(&name) {
+                    listing.documents.insert(name, object.size);
+                } else {
+                    listing.others.push(name);
+                }
             }
 
             Ok(listing)

@@ -19,7 +19,7 @@ use provender_foundation::hash::Sha256Digest;
 
 use crate::backend::files::{FileBackend, FileStore, ListedFile, Listing};
 use crate::backend::local::stream_file;
-use crate::backend::{ByteStream, Revision};
+use crate::backend::{ByteStream, DirListing, Revision};
 use crate::catalog::{CatalogId, MAX_CATALOG_LEN};
 use crate::index::IndexFile;
 use crate::layout::{CATALOGS_DIR, MirrorPath};
@@ -122,6 +122,28 @@ impl FileStore for DirectoryStore {
             }
 
             Ok(listing)
+        })
+    }
+
+    fn list_dir<'a>(
+        &'a self,
+        dir: Option<&'a MirrorPath>,
+    ) -> BoxFuture<'a, Result<DirListing, Diagnostic>> {
+        Box::pin(async move {
+            let Some(dir) = dir else {
+                // The root may be a symlink.
+                let root = self.root.root().to_owned();
+                return Ok(run_blocking(move || list_dir(&root)).await?);
+            };
+
+            self.with_file(dir, |dir| {
+                if dir.checked_exists()? {
+                    list_dir(dir.unchecked())
+                } else {
+                    Ok(DirListing::default())
+                }
+            })
+            .await
         })
     }
 
@@ -344,6 +366,27 @@ fn unless_missing<T>(result: Result<T, DiskError>) -> Result<Option<T>, DiskErro
 
 fn metadata(path: &Path) -> Result<Option<std::fs::Metadata>, DiskError> {
     unless_missing(path.symlink_metadata().map_err(DiskError::wrap("access", path)))
+}
+
+fn list_dir(dir: &Path) -> Result<DirListing, DiskError> {
+    let read_error = || DiskError::wrap("read the directory", dir);
+    let mut listing = DirListing::default();
+
+    for entry in unless_missing(std::fs::read_dir(dir).map_err(read_error()))?.into_iter().flatten()
+    {
+        let entry = entry.map_err(read_error())?;
+        let Ok(name) = entry.file_name().into_string() else { continue };
+
+        if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+            listing.dirs.push(name);
+        } else if !DirListing::is_document(&name) {
+            listing.others.push(name);
+        } else if let Some(metadata) = metadata(&entry.path())? {
+            listing.documents.insert(name, metadata.len());
+        }
+    }
+
+    Ok(listing)
 }
 
 /// The next files, with paths relative to `root`. A symlink or another special file is listed as

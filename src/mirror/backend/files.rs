@@ -15,7 +15,8 @@ use provender_foundation::fs::{FileLock, LocalCopy, RootedPath, TempFile, run_bl
 use provender_foundation::hash::Sha256Digest;
 
 use crate::backend::{
-    ByteStream, MAX_CONCURRENT_REQUESTS, MirrorRead, MirrorWrite, Revision, StoredFile, unpacked,
+    ByteStream, DirListing, MAX_CONCURRENT_REQUESTS, MirrorRead, MirrorWrite, Revision, StoredFile,
+    unpacked,
 };
 use crate::catalog::{Catalog, CatalogId, Entry};
 use crate::index::{IndexFile, entry_files, list_files, list_paths};
@@ -50,6 +51,11 @@ pub(crate) trait FileStore: fmt::Debug + Send + Sync {
 
     /// All files below `dir`, except temporary ones.
     fn list<'a>(&'a self, dir: &'a MirrorPath) -> BoxFuture<'a, Result<Listing, Diagnostic>>;
+
+    fn list_dir<'a>(
+        &'a self,
+        dir: Option<&'a MirrorPath>,
+    ) -> BoxFuture<'a, Result<DirListing, Diagnostic>>;
 
     /// The digests of small files. Leaves out those that no longer exist.
     fn digests(
@@ -239,6 +245,30 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
             ids.sort();
             Ok(ids)
         })
+    }
+
+    fn list_dir<'a>(
+        &'a self,
+        dir: Option<&'a MirrorPath>,
+    ) -> BoxFuture<'a, Result<DirListing, Diagnostic>> {
+        self.store.list_dir(dir)
+    }
+
+    fn list_files<'a>(
+        &'a self,
+        dir: &'a MirrorPath,
+    ) -> BoxFuture<'a, Result<BTreeMap<MirrorPath, u64>, Diagnostic>> {
+        Box::pin(async move {
+            let listing = self.store.list(dir).await?;
+            Ok(listing.into_iter().map(|(path, file)| (path, file.size)).collect())
+        })
+    }
+
+    fn read_file<'a>(
+        &'a self,
+        path: &'a MirrorPath,
+    ) -> BoxFuture<'a, Result<Option<Vec<u8>>, Diagnostic>> {
+        Box::pin(async move { Ok(self.store.read(path).await?.map(|(bytes, _)| bytes)) })
     }
 
     fn write_catalog<'a>(

@@ -16,6 +16,7 @@ mod pull_client;
 mod pull_target;
 mod unpacked;
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Range;
 use std::path::Path;
@@ -44,7 +45,7 @@ use crate::plan::{IndexCheck, MirrorPlan};
 const MAX_PACKAGE_LEN: u64 = 8 << 30;
 
 /// How many small requests a backend sends at once.
-const MAX_CONCURRENT_REQUESTS: usize = 16;
+pub(crate) const MAX_CONCURRENT_REQUESTS: usize = 16;
 
 /// The bytes of a package.
 pub type ByteStream = BoxStream<'static, Result<Bytes, Diagnostic>>;
@@ -55,6 +56,16 @@ pub struct Revision(pub(crate) String);
 
 /// The bytes of a file, and a revision that is not newer than them.
 pub(crate) type StoredFile = (Vec<u8>, Revision);
+
+/// The names in one directory.
+#[derive(Debug, Default)]
+pub struct DirListing {
+    pub(crate) dirs: Vec<String>,
+    /// The JSON files, with their sizes in bytes.
+    pub(crate) documents: BTreeMap<String, u64>,
+    /// The other files. Their sizes would cost a system call each.
+    pub(crate) others: Vec<String>,
+}
 
 /// Reads catalogs and packages by name. A mirror that does not exist yet is empty.
 pub trait MirrorRead: fmt::Debug + Send + Sync {
@@ -83,6 +94,12 @@ pub trait MirrorRead: fmt::Debug + Send + Sync {
     fn fetch<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>>;
 }
 
+impl DirListing {
+    fn is_document(name: &str) -> bool {
+        name.strip_suffix(".json").is_some()
+    }
+}
+
 /// Lists, serves and changes a mirror. Needs direct access to the storage, not just a web server.
 pub trait MirrorWrite: MirrorRead {
     /// The directory, if the mirror is on this machine.
@@ -95,6 +112,30 @@ pub trait MirrorWrite: MirrorRead {
 
     /// All catalogs, sorted.
     fn catalog_ids(&self) -> BoxFuture<'_, Result<Vec<CatalogId>, Diagnostic>>;
+
+    /// The names in `dir`, or in the root. Empty if it does not exist, or the storage has no files.
+    fn list_dir<'a>(
+        &'a self,
+        _dir: Option<&'a MirrorPath>,
+    ) -> BoxFuture<'a, Result<DirListing, Diagnostic>> {
+        Box::pin(async move { Ok(DirListing::default()) })
+    }
+
+    /// All files below `dir`, with their sizes in bytes. A symlink counts as an empty file.
+    fn list_files<'a>(
+        &'a self,
+        _dir: &'a MirrorPath,
+    ) -> BoxFuture<'a, Result<BTreeMap<MirrorPath, u64>, Diagnostic>> {
+        Box::pin(async move { Ok(BTreeMap::new()) })
+    }
+
+    /// The bytes of an index file, if it exists.
+    fn read_file<'a>(
+        &'a self,
+        _path: &'a MirrorPath,
+    ) -> BoxFuture<'a, Result<Option<Vec<u8>>, Diagnostic>> {
+        Box::pin(async move { Ok(None) })
+    }
 
     /// Compare-and-swap: stores `catalog` if the stored one has the `expected` revision, or if
     /// neither exists. Returns the new revision, or `None` if another writer came first.

@@ -4,11 +4,12 @@ use std::mem;
 
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::hash::PackageHash;
 use provender_protocols::signature::Shasums;
 
 use crate::Overwrite;
 use crate::catalog::{
-    Catalog, Contents, Entry, ModulePackage, ProviderRelease, Status, UpstreamChanges,
+    Catalog, Contents, Entry, ModulePackage, ProviderRelease, Status, UpstreamChanges, contradicts,
 };
 
 impl Catalog {
@@ -58,6 +59,9 @@ impl Catalog {
                 entry.upstream = UpstreamChanges::default();
             }
 
+            if let Some(release) = entry.release_mut() {
+                release.compare_with_checksums(&self.id);
+            }
             if matches!(entry.status, Status::HeldBack { .. }) && !entry.files(&self.id).is_empty()
             {
                 entry.status = Status::Listed;
@@ -134,6 +138,8 @@ fn add_release(old: &mut ProviderRelease, mut new: ProviderRelease) -> Option<St
         (got != expected).then(|| format!("the SHA-256 for {platform} is {got}, not {expected}"))
     });
 
+    let conflict = conflict.or(replace_external(old, &new));
+
     if !new.protocols.is_empty() {
         old.protocols = mem::take(&mut new.protocols);
     }
@@ -143,10 +149,28 @@ fn add_release(old: &mut ProviderRelease, mut new: ProviderRelease) -> Option<St
     conflict.or(contradiction)
 }
 
+/// Removes the external archives whose platforms `new` has. Returns the description of a conflict.
+fn replace_external(old: &mut ProviderRelease, new: &ProviderRelease) -> Option<String> {
+    let mut conflict = None;
+    for (platform, package) in &new.packages {
+        let Some(external) = old.external.remove(platform) else { continue };
+
+        if contradicts(&external.hashes, &[package.h1.clone(), PackageHash::zh(package.sha256)]) {
+            conflict = Some(format!("its external archive for {platform} has other hashes"));
+        }
+    }
+
+    conflict
+}
+
 /// A package that was verified before keeps its verdict, unless the new one comes with checksums. A
-/// computed `h1:` is never replaced by a reported one.
+/// computed `h1:` is never replaced by a reported one, and an archive keeps its name.
 fn add_packages(old: &mut ProviderRelease, new: ProviderRelease) {
     for (platform, mut package) in new.packages {
+        if let Some(stored) = old.packages.get(&platform) {
+            package.foreign_name.clone_from(&stored.foreign_name);
+        }
+
         let stored = old.packages.get(&platform).filter(|stored| stored.sha256 == package.sha256);
         if let Some(stored) = stored
             && package.h1_reported
@@ -237,6 +261,7 @@ mod tests {
         let package = |word: &str| {
             let package = ProviderPackage {
                 filename: word.to_owned(),
+                foreign_name: None,
                 sha256: digest(word),
                 size: 1,
                 h1: from_value(json!("h1:a")).unwrap(),

@@ -5,6 +5,7 @@
 //! are always verified, and only values that were parsed into types become paths.
 
 mod evicted;
+mod foreign;
 mod id;
 mod merge;
 mod module;
@@ -23,6 +24,8 @@ use jiff::civil::Date;
 use jiff::tz::Offset;
 use serde::{Deserialize, Serialize};
 
+pub(crate) use foreign::contradicts;
+pub use foreign::{ExternalArchive, ForeignName};
 pub use id::{CatalogId, EntryId};
 pub(crate) use module::Bundle;
 pub use module::{Archive, KEPT_TAG_PREFIX, ModulePackage, ModuleRelease, Repository};

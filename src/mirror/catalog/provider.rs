@@ -11,6 +11,7 @@ use provender_foundation::version::Version;
 use provender_protocols::signature::Verdict;
 
 use crate::catalog::unknown::StrictVerdict;
+use crate::catalog::{ExternalArchive, ForeignName};
 
 /// The packages of a provider version, and the publisher's documents about them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,6 +26,9 @@ pub struct ProviderRelease {
     /// The mirrored platforms, which may be fewer than the publisher offers.
     #[serde(default)]
     pub packages: BTreeMap<Platform, ProviderPackage>,
+    /// The other platforms that an adopted index lists.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub external: BTreeMap<Platform, ExternalArchive>,
 }
 
 /// The archive for one platform.
@@ -32,6 +36,9 @@ pub struct ProviderRelease {
 pub struct ProviderPackage {
     /// The registry's name for the archive, under which SHA256SUMS lists it. Never used as a path.
     pub filename: String,
+    /// Where an adopted archive is, unless it has its standard name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub foreign_name: Option<ForeignName>,
     /// The digest of the zip file, as in SHA256SUMS and in the `zh:` hash.
     pub sha256: Sha256Digest,
     /// In bytes.
@@ -73,7 +80,13 @@ pub struct PinnedKey {
 impl ProviderRelease {
     /// A version without packages.
     pub fn new(version: Version) -> Self {
-        Self { version, protocols: Vec::new(), checksums: None, packages: BTreeMap::new() }
+        Self {
+            version,
+            protocols: Vec::new(),
+            checksums: None,
+            packages: BTreeMap::new(),
+            external: BTreeMap::new(),
+        }
     }
 
     /// The packages that the SHA256SUMS document lists, which the registry protocol can serve.

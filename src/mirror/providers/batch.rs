@@ -15,7 +15,9 @@ use crate::catalog::{Checksums, PinnedKey, ProviderPackage, ProviderRelease};
 use crate::index::entry_files;
 use crate::policy::apply_rules;
 use crate::trust::{TrustPolicy, check_consistency};
-use crate::{Catalog, Contents, Entry, EntryId, Mirror, MirrorPath, Overwrite, Snapshot, today};
+use crate::{
+    Catalog, Contents, Entry, EntryId, EntryOrigin, Mirror, MirrorPath, Overwrite, Snapshot, today,
+};
 
 const MIN_BATCH_LEN: usize = 16;
 
@@ -57,8 +59,6 @@ pub(super) struct CatalogBatch {
     pending: Vec<Addition>,
     /// The number of pending packages that triggers a write of the catalog.
     batch_len: usize,
-    /// Whether the run adopts stray archives, which another program's index may list.
-    has_strays: bool,
     /// The keys that were pinned before the run, or have signed its packages.
     keys: BTreeMap<Sha256Digest, Arc<PinnedKey>>,
     /// Files to delete at the end, unless the catalog has them then.
@@ -84,6 +84,7 @@ impl Addition {
             protocols: self.protocols.clone(),
             checksums: self.checksums.as_deref().cloned(),
             packages: [(self.id.platform.clone(), self.package.clone())].into(),
+            external: BTreeMap::new(),
         };
         catalog.merge(Contents::Provider(release), overwrite)?;
 
@@ -115,16 +116,10 @@ impl CatalogBatch {
             damaged,
             overwrite,
             pending: Vec::new(),
-            has_strays: false,
             keys,
             obsolete,
             rejected: Vec::new(),
         }
-    }
-
-    /// Makes the batch write only at the end, so that no index omits an archive in the meantime.
-    pub(super) fn expect_strays(&mut self) {
-        self.has_strays = true;
     }
 
     /// Adds a package, and writes the catalog if the batch is full.
@@ -140,7 +135,6 @@ impl CatalogBatch {
 
         self.pending.push(new);
         if self.pending.len() >= self.batch_len
-            && !self.has_strays
             && let Err(error) = self.commit(context).await
         {
             // The packages stay pending, so `finish` tries again and reports the error.
@@ -167,12 +161,18 @@ impl CatalogBatch {
 
     async fn commit(&mut self, context: &BatchContext<'_>) -> Result<(), Diagnostic> {
         let BatchContext { mirror, source, trust } = context;
-        let Self { snapshot, requests, damaged, overwrite, pending, has_strays, keys, .. } = self;
+        let Self { snapshot, requests, damaged, overwrite, pending, keys, .. } = self;
+
+        let versions = pending.iter().map(|new| EntryId::Provider(new.id.version.clone()));
+        let unrequested: Vec<_> = versions.filter(|id| !requests.contains_key(id)).collect();
 
         let change = |catalog: &mut Catalog| {
             // Another writer may have pinned a key since the signers were checked.
             let has_new_key = catalog.keys.keys().any(|name| !keys.contains_key(name));
             let trust = has_new_key.then(|| trust.for_adding_to(catalog));
+            let is_new = |id: &&EntryId| catalog.get(id).is_none();
+            let adopted: Vec<&EntryId> = unrequested.iter().filter(is_new).collect();
+
             let add = |new: &Addition| {
                 if let Some(trust) = &trust {
                     trust.check_signer(&new.id.addr, new.signer.as_ref())?;
@@ -186,8 +186,13 @@ impl CatalogBatch {
 
             record_requests(catalog, requests);
             // Requested versions were checked against the rules, but stray archives were not.
-            if *has_strays {
+            if !unrequested.is_empty() {
                 apply_rules(catalog, &source.policy().rules);
+            }
+            for id in adopted {
+                if let Some(entry) = catalog.get_mut(id) {
+                    entry.origin = EntryOrigin::Adopted;
+                }
             }
 
             Ok(results)

@@ -6,7 +6,7 @@ use std::time::SystemTime;
 
 use jiff::Timestamp;
 
-use provender_foundation::address::PackageId;
+use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode};
 use provender_foundation::fs::{LocalCopy, run_cpu_bound, sha256_file};
 use provender_foundation::hash::{PackageHash, Sha256Digest};
@@ -22,12 +22,12 @@ use provender_protocols::signature::{
     GpgEnforcement, Signer, SigningKey, Verdict, verify_detached,
 };
 
-use crate::catalog::{Checksums, PinnedKey, ProviderPackage};
-use crate::layout::provider_archive;
+use crate::catalog::{Checksums, ForeignName, PinnedKey, ProviderPackage};
+use crate::layout::{provider_archive, stored_archive};
 use crate::providers::batch::{Addition, find_package};
 use crate::providers::run::{FileState, Job, PresentCheck, ProviderMirror, Run};
 use crate::trust::{TrustError, TrustPolicy, verify_release};
-use crate::{Catalog, CatalogId, EntryId, Overwrite, PackageFile};
+use crate::{Catalog, CatalogId, Entry, EntryId, Overwrite, PackageFile};
 
 /// The outcome for a package, and the addition to its catalog, if any.
 type Mirrored = (PackageOutcome, Option<Addition>);
@@ -40,26 +40,15 @@ impl Run<'_> {
         meta: &PackageMeta,
         slot: &WorkerSlot,
     ) -> Result<Mirrored, Diagnostic> {
-        let ProviderMirror { mirror, fetcher, .. } = self.context;
         let signer = meta.shasums().and_then(|sums| sums.verified.signer());
         job.provider.trust.check_signer(&job.id.addr, signer)?;
         if !matches!(meta.location, PackageLocation::Url(_)) {
             job.provider.trust.check_first_key(&job.provider.catalog, signer)?;
         }
 
-        let staging = mirror.backend().staging_path(&provider_archive(&job.id));
-        // Waits while another process downloads the package, which may then be there.
-        let partial = claim_download_file(meta, &staging, fetcher.reporter).await?;
-
-        let mirrored = if let Some(stored) = self.verify_stored(job, meta).await.transpose() {
-            partial.discard();
-            let is_known = job.state == FileState::Cataloged;
-            finished(stored?, if is_known { Action::Kept } else { Action::Mirrored })
-        } else {
-            let unpack_mode =
-                self.reported_h1(meta).map_or(UnpackMode::HashesOnly, |_| UnpackMode::Nothing);
-            let download = fetcher.fetch(meta, &staging, partial, slot, unpack_mode);
-            finished(self.store(job, meta, download.await?).await?, Action::Mirrored)
+        let mirrored = match self.compare_unauthenticated(job, meta)? {
+            Some(addition) => finished(addition, Action::Kept),
+            None => self.verify_or_download(job, meta, slot).await?,
         };
 
         // Another mirror cannot confirm a key.
@@ -68,6 +57,58 @@ impl Run<'_> {
         }
 
         Ok(mirrored)
+    }
+
+    /// Compares the digest of an adopted archive with its registry, so that it is not read again.
+    /// `None` if that does not settle it.
+    fn compare_unauthenticated(
+        &self,
+        job: &Job,
+        meta: &PackageMeta,
+    ) -> Result<Option<Addition>, Diagnostic> {
+        let ProviderMirror { fetcher, options, .. } = self.context;
+        let PackageExpectation::Registry(expected) = meta.expectation() else { return Ok(None) };
+        let Some((_, stored)) = find_package(&job.provider.catalog, &job.id) else {
+            return Ok(None);
+        };
+
+        let is_settled = job.state == FileState::Cataloged
+            && options.check == PresentCheck::Size
+            && stored.verdict == Verdict::Unauthenticated
+            && stored.sha256 == expected.announced;
+        if !is_settled {
+            return Ok(None);
+        }
+
+        let verdict = expected.verdict()?;
+        fetcher.enforce_verdict(&job.id, &verdict)?;
+
+        let addition = addition(meta, stored.sha256, stored.size, stored.h1.clone(), verdict);
+        self.check(job, meta, addition, stored.h1.clone()).map(Some)
+    }
+
+    async fn verify_or_download(
+        &self,
+        job: &Job,
+        meta: &PackageMeta,
+        slot: &WorkerSlot,
+    ) -> Result<Mirrored, Diagnostic> {
+        let ProviderMirror { mirror, fetcher, .. } = self.context;
+
+        let staging = mirror.backend().staging_path(&provider_archive(&job.id));
+        // Waits while another process downloads the package, which may then be there.
+        let partial = claim_download_file(meta, &staging, fetcher.reporter).await?;
+
+        Ok(if let Some(stored) = self.verify_stored(job, meta).await.transpose() {
+            partial.discard();
+            let is_known = job.state == FileState::Cataloged;
+            finished(stored?, if is_known { Action::Kept } else { Action::Mirrored })
+        } else {
+            let unpack_mode =
+                self.reported_h1(meta).map_or(UnpackMode::HashesOnly, |_| UnpackMode::Nothing);
+            let download = fetcher.fetch(meta, &staging, partial, slot, unpack_mode);
+            finished(self.store(job, meta, download.await?).await?, Action::Mirrored)
+        })
     }
 
     /// Handles a package whose source has failed with `error`. Keeps the mirror's copy if there is a
@@ -109,7 +150,7 @@ impl Run<'_> {
         }
 
         let trust = self.context.trust.with_pinned_keys(&provider.catalog);
-        let file = package_file(id, package.sha256, package.size);
+        let file = package_file(job, package.sha256, package.size);
         verify_release(&provider.catalog, release, &trust).is_ok()
             && self.context.mirror.digest(&file).await.is_ok_and(|digest| digest == package.sha256)
     }
@@ -121,7 +162,7 @@ impl Run<'_> {
         meta: &PackageMeta,
     ) -> Result<Option<Addition>, Diagnostic> {
         let Some(announced) = meta.announced_digest() else { return Ok(None) };
-        let Some((fetched, _copy)) = self.read_stored(&job.id, announced).await? else {
+        let Some((fetched, _copy)) = self.read_stored(job, announced).await? else {
             return Ok(None);
         };
         if fetched.digest != announced {
@@ -144,7 +185,7 @@ impl Run<'_> {
 
         // Backends that have stray archives find them by their paths.
         let unknown = Sha256Digest::compute(b"");
-        let Some((fetched, _copy)) = self.read_stored(&job.id, unknown).await? else {
+        let Some((fetched, _copy)) = self.read_stored(job, unknown).await? else {
             return Ok(None);
         };
 
@@ -162,18 +203,18 @@ impl Run<'_> {
     /// The archive in the mirror with its actual digest, and the guard of its local file.
     async fn read_stored(
         &self,
-        id: &PackageId,
+        job: &Job,
         expected: Sha256Digest,
     ) -> Result<Option<(FetchedPackage, LocalCopy)>, Diagnostic> {
         let backend = self.context.mirror.backend();
-        let Some(size) = backend.size(&package_file(id, expected, 0)).await? else {
+        let Some(size) = backend.size(&package_file(job, expected, 0)).await? else {
             return Ok(None);
         };
 
-        let copy = backend.fetch(&package_file(id, expected, size)).await?;
+        let copy = backend.fetch(&package_file(job, expected, size)).await?;
         let (digest, copy) = run_cpu_bound(move || (sha256_file(&copy), copy)).await;
         let path = copy.to_path_buf();
-        Ok(Some((FetchedPackage { id: id.clone(), path, digest: digest?, size }, copy)))
+        Ok(Some((FetchedPackage { id: job.id.clone(), path, digest: digest?, size }, copy)))
     }
 
     async fn store(
@@ -185,7 +226,7 @@ impl Run<'_> {
         let ProviderMirror { mirror, fetcher, options, .. } = self.context;
         fetcher.reporter.on_stage(&job.id, Stage::Verifying);
 
-        let file = package_file(&job.id, package.digest(), package.size());
+        let file = package_file(job, package.digest(), package.size());
         let addition = match self.inspect(job, meta, package).await {
             Ok(addition) => addition,
             Err(error) => {
@@ -213,7 +254,6 @@ impl Run<'_> {
         meta: &PackageMeta,
         package: VerifiedPackage,
     ) -> Result<Addition, Diagnostic> {
-        let ProviderMirror { source, options, .. } = self.context;
         let digest = package.digest();
         let size = package.size();
         let verdict = package.verdict().clone();
@@ -226,14 +266,57 @@ impl Run<'_> {
             (contents.h1_zip, contents.h1_directory)
         };
 
-        let hashes = [PackageHash::zh(digest), h1.clone(), h1_directory];
+        let mut addition = addition(meta, digest, size, h1, verdict);
+        addition.package.h1_reported = reported.is_some();
+        self.check(job, meta, addition, h1_directory)
+    }
+
+    /// Checks a package against the lock files, the project's rules and the catalog.
+    fn check(
+        &self,
+        job: &Job,
+        meta: &PackageMeta,
+        mut addition: Addition,
+        h1_directory: PackageHash,
+    ) -> Result<Addition, Diagnostic> {
+        let ProviderMirror { source, options, .. } = self.context;
+
+        let package = &addition.package;
+        let hashes = [PackageHash::zh(package.sha256), package.h1.clone(), h1_directory];
         self.locked.compare(&job.id, &hashes, options.tool);
         source.policy().check_package(meta, &hashes)?;
 
-        let mut addition = addition(meta, digest, size, h1, verdict);
-        addition.package.h1_reported = reported.is_some();
+        addition.package.foreign_name = foreign_name(job).cloned();
+        if self.has_own_build(job, meta) {
+            addition.checksums = None;
+            addition.package.verdict = Verdict::Unauthenticated;
+        }
+
         addition.check(&job.provider.catalog, options.overwrite)?;
         Ok(addition)
+    }
+
+    /// Whether the version has an adopted archive for a platform that its publisher does not offer. An
+    /// entry's SHA256SUMS lists all its packages, so the version stays unsigned, if it may.
+    fn has_own_build(&self, job: &Job, meta: &PackageMeta) -> bool {
+        let ProviderMirror { fetcher, options, trust, .. } = self.context;
+        let entry = job.provider.catalog.get(&EntryId::Provider(job.id.version.clone()));
+        let (Some(release), Some(sums)) = (entry.and_then(Entry::release), meta.shasums()) else {
+            return false;
+        };
+
+        let is_own_build = |(platform, package): (&Platform, &ProviderPackage)| {
+            let id = PackageId { platform: platform.clone(), ..job.id.clone() };
+            package.verdict == Verdict::Unauthenticated
+                && id != job.id
+                && sums.parsed.find_package_digest(&id).is_none()
+        };
+
+        release.checksums.is_none()
+            && options.overwrite == Overwrite::Refuse
+            && fetcher.accepts(&Verdict::Unauthenticated)
+            && trust.named.fingerprints(&job.id.addr).is_empty()
+            && release.packages.iter().any(is_own_build)
     }
 
     /// The `h1:` that `tofu` would take from the registry, so that the package need not be unpacked.
@@ -274,12 +357,17 @@ fn finished(addition: Addition, action: Action) -> Mirrored {
     (PackageOutcome::new(addition.id.clone(), action, verdict, size), Some(addition))
 }
 
-fn package_file(id: &PackageId, sha256: Sha256Digest, size: u64) -> PackageFile {
+fn foreign_name(job: &Job) -> Option<&ForeignName> {
+    find_package(&job.provider.catalog, &job.id)?.1.foreign_name.as_ref()
+}
+
+fn package_file(job: &Job, sha256: Sha256Digest, size: u64) -> PackageFile {
+    let id = &job.id;
     PackageFile {
         catalog: CatalogId::Provider(id.addr.clone()),
         entry: EntryId::Provider(id.version.clone()),
         platform: Some(id.platform.clone()),
-        path: provider_archive(id),
+        path: stored_archive(id, foreign_name(job)),
         sha256,
         size,
     }
@@ -298,7 +386,15 @@ fn addition(
     } else {
         id.archive_name()
     };
-    let package = ProviderPackage { filename, sha256, size, h1, h1_reported: false, verdict };
+    let package = ProviderPackage {
+        filename,
+        foreign_name: None,
+        sha256,
+        size,
+        h1,
+        h1_reported: false,
+        verdict,
+    };
 
     let signer = meta.shasums().and_then(|sums| sums.verified.signer());
     let key = meta.shasums().zip(signer).and_then(|(sums, signer)| pinned_key(sums, signer));

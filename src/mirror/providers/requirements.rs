@@ -16,6 +16,7 @@ use provender_packages::provider::{
 use provender_project::read_lock_file;
 use provender_protocols::http::SpecifiedBy;
 
+use crate::adopt::Survey;
 use crate::providers::batch::find_package;
 use crate::{CatalogId, Mirror};
 
@@ -81,26 +82,31 @@ pub(crate) fn requirements_from_lock_file(
     Ok(locks.providers.iter().map(requirement).collect())
 }
 
-/// The requirements for the packages in a directory that no catalog describes, such as those of
-/// `terraform providers mirror`. Fails if `source` has neither these nor catalogs.
+/// The requirements for the packages in a directory that neither a catalog nor an index file lists.
+/// Fails if `source` has no packages or catalogs.
 pub(crate) async fn requirements_without_catalog(
     source: &Mirror,
 ) -> Result<Vec<ProviderRequirement>, Diagnostic> {
+    let (surveys, failures) = source.survey_all().await;
+    let indexed: BTreeSet<_> = surveys.iter().flat_map(Survey::packages).collect();
+
     let packages = match source.backend().local_dir().map(Path::to_owned) {
         Some(root) => run_blocking(move || packages_in(&root)).await?,
         None => Vec::new(),
     };
-    if packages.is_empty() && source.backend().catalog_ids().await?.is_empty() {
+    let has_packages = !packages.is_empty() || !indexed.is_empty() || !failures.is_empty();
+    if !has_packages && source.backend().catalog_ids().await?.is_empty() {
         let location = source.backend().location();
         return Err(ExitCode::Local
             .error(format!("`{location}` is not a mirror: it contains no providers, modules or repositories"))
-            .hint("check the location; for a bucket or registry that another program has filled, name the providers"));
+            .hint("check the location; for a bucket without index files, or a registry that another program has filled, name the providers"));
     }
 
     let mut versions = BTreeSet::new();
     for ids in packages.chunk_by(|a, b| a.addr == b.addr) {
         let catalog = source.read(&CatalogId::Provider(ids[0].addr.clone())).await?.catalog;
-        let unknown = ids.iter().filter(|id| find_package(&catalog, id).is_none());
+        let unknown =
+            ids.iter().filter(|id| !indexed.contains(id) && find_package(&catalog, id).is_none());
         versions.extend(unknown.map(|id| (id.addr.clone(), id.version.clone())));
     }
 

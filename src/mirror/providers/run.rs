@@ -22,7 +22,7 @@ use provender_packages::provider::{
 use provender_packages::report::{
     Action, PackageOutcome, Summary, WriteMode, package_span, provider_span,
 };
-use provender_protocols::signature::KnownSigners;
+use provender_protocols::signature::{KnownSigners, Verdict};
 
 use crate::layout::provider_archive;
 use crate::policy::{check_denied, warn_about_typos};
@@ -121,7 +121,7 @@ pub(super) enum FileState {
     Missing,
     /// A file with the size in the catalog.
     Cataloged,
-    /// A file that the catalog lacks, left by a killed run or by `terraform providers mirror`.
+    /// A file that the catalog lacks, and that no index lists. A killed run leaves such files.
     Stray,
 }
 
@@ -226,7 +226,7 @@ impl<'a> Run<'a> {
         self.remove_denied(&snapshot.catalog, &mut requests);
         ids.retain(|id| requests.contains_key(&EntryId::Provider(id.version.clone())));
 
-        let (plan, damaged) = self.observe(addr, &mut snapshot, &requests).await?;
+        let (plan, damaged) = self.observe(&mut snapshot, &requests).await?;
         let needs_update = !damaged.is_empty() || !are_recorded(&snapshot.catalog, &requests);
         let provider = Arc::new(Provider {
             catalog: Arc::clone(&snapshot.catalog),
@@ -237,9 +237,6 @@ impl<'a> Run<'a> {
 
         let jobs = self.jobs(&provider, addr, ids, &plan);
         provider.open_jobs.store(jobs.len(), Ordering::Relaxed);
-        if jobs.iter().any(|job| job.state == FileState::Stray) {
-            provider.batch.lock().await.expect_strays();
-        }
 
         // A mirror that needs no changes may be read-only.
         if jobs.is_empty() && needs_update && options.mode == WriteMode::Write {
@@ -265,7 +262,6 @@ impl<'a> Run<'a> {
     /// entries, nothing is published, because the index files may have the only intact copy.
     async fn observe(
         &self,
-        addr: &ProviderAddr,
         snapshot: &mut Snapshot,
         requests: &Requests,
     ) -> Result<(MirrorPlan, Vec<EntryId>), Diagnostic> {
@@ -286,11 +282,12 @@ impl<'a> Run<'a> {
             PresentCheck::Bytes => requests.keys().cloned().collect(),
         };
         let check = IndexCheck::Entries(compared.clone());
-        let plan = mirror.backend().plan(&snapshot.catalog, &check).await?;
+        let mut plan = mirror.backend().plan(&snapshot.catalog, &check).await?;
+        if !plan.is_empty() {
+            self.adopt(snapshot, &check, &mut plan).await?;
+        }
 
-        // The index of another program may list stray archives, so it stays until they are adopted.
-        let has_strays = plan.strays.iter().any(|path| archive_at(addr, path).is_some());
-        if !may_write || plan.is_published() || (has_strays && compared.is_empty()) {
+        if options.mode == WriteMode::DryRun || snapshot.revision.is_none() || plan.is_published() {
             return Ok((plan, Vec::new()));
         }
 
@@ -308,6 +305,27 @@ impl<'a> Run<'a> {
         Ok((plan, damaged))
     }
 
+    /// Adopts what another program has listed, and updates `plan`. A dry run takes these packages for
+    /// strays, which need no download either.
+    async fn adopt(
+        &self,
+        snapshot: &mut Snapshot,
+        check: &IndexCheck,
+        plan: &mut MirrorPlan,
+    ) -> Result<(), Diagnostic> {
+        let ProviderMirror { mirror, options, .. } = self.context;
+
+        if options.mode == WriteMode::DryRun {
+            if let Some(survey) = mirror.survey(snapshot.clone()).await? {
+                plan.strays.extend(survey.stored_packages().map(provider_archive));
+            }
+        } else if mirror.adopt(snapshot).await? {
+            *plan = mirror.backend().plan(&snapshot.catalog, check).await?;
+        }
+
+        Ok(())
+    }
+
     fn jobs(
         &self,
         provider: &Arc<Provider>,
@@ -319,6 +337,7 @@ impl<'a> Run<'a> {
         let broken: BTreeSet<PackageId> = broken.filter_map(PackageFile::package_id).collect();
         let mut strays: BTreeSet<PackageId> =
             plan.strays.iter().filter_map(|path| archive_at(addr, path)).collect();
+        strays.retain(|id| find_package(&provider.catalog, id).is_none());
 
         let job = |id, state, is_requested| Job {
             provider: Arc::clone(provider),
@@ -344,6 +363,7 @@ impl<'a> Run<'a> {
         strays.retain(|id| {
             provider.catalog.evicted(&EntryId::Provider(id.version.clone())).is_none()
         });
+        strays.retain(|id| provider.catalog.external(id).is_none());
 
         let policy = self.context.source.policy();
         let denied = strays.iter().map(|id| policy.rules.check_provider(addr, &id.version));
@@ -366,7 +386,7 @@ impl<'a> Run<'a> {
             || collects_key;
 
         let is_verified = find_package(&provider.catalog, id).is_some_and(|(release, package)| {
-            release.checksums.is_some()
+            (release.checksums.is_some() && package.verdict != Verdict::Unauthenticated)
                 || source.accepts_cached_verdict(id, &package.verdict, &TrustSource::Mirror)
         });
         !must_ask && is_verified && self.is_acceptable(provider, id)
@@ -538,7 +558,7 @@ pub(crate) async fn mirrored_platforms(mirror: &Mirror) -> Result<BTreeSet<Platf
     while let Some(snapshot) = snapshots.try_next().await? {
         for entry in snapshot.catalog.entries() {
             if let Contents::Provider(release) = &entry.contents {
-                platforms.extend(release.packages.keys().cloned());
+                platforms.extend(release.packages.keys().chain(release.external.keys()).cloned());
             }
         }
     }

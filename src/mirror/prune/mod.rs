@@ -16,7 +16,7 @@ use serde::Serialize;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::context::MirrorAccess;
-use provender_packages::report::{Action, pluralize};
+use provender_packages::report::{Action, WriteMode, pluralize};
 
 use crate::index::entry_files;
 use crate::list::{ListedEntry, Listing, no_catalogs};
@@ -24,8 +24,8 @@ use crate::policy::is_old_enough;
 use crate::prune::needed::Needed;
 use crate::prune::retention::{Retention, Step};
 use crate::{
-    Catalog, CatalogId, Entry, EntryId, Mirror, MirrorContext, Snapshot, Status, Targets,
-    UpdateMode, existing_mirror,
+    Catalog, CatalogId, Entry, EntryId, Mirror, MirrorContext, Status, Targets, UpdateMode,
+    existing_mirror,
 };
 
 pub struct PruneRequest<'a> {
@@ -39,6 +39,8 @@ pub struct PruneRequest<'a> {
     pub grace: Duration,
     /// Whether the mirror may become empty.
     pub allow_empty: bool,
+    /// Whether to remove what another program has added, and no run has requested since.
+    pub include_adopted: bool,
     pub mode: UpdateMode,
     pub confirmation: Confirmation<'a>,
 }
@@ -64,6 +66,9 @@ pub struct PruneReport {
     pub listing: Listing,
     /// Whether no listed entry remains.
     pub(crate) empties_mirror: bool,
+    /// How many unused versions stay only because they are adopted.
+    #[serde(skip)]
+    pub kept_adopted: usize,
     /// Whether the previewed command would fail for lack of `--allow-empty`.
     #[serde(skip)]
     pub needs_allow_empty: bool,
@@ -109,12 +114,13 @@ pub async fn prune(
         rules: &context.policy().rules,
         unused_for: request.unused_for.try_into().unwrap_or(SignedDuration::MAX),
         grace: request.grace.try_into().unwrap_or(SignedDuration::MAX),
+        includes_adopted: request.include_adopted,
         now: Timestamp::now(),
         confirmed: None,
     };
 
     if is_applied {
-        apply(&mirror, retention, request).await
+        apply(context, &mirror, retention, request).await
     } else {
         preview(&mirror, &retention, request).await
     }
@@ -143,6 +149,7 @@ async fn preview(
 }
 
 async fn apply(
+    context: &MirrorContext<'_>,
     mirror: &Mirror,
     mut retention: Retention<'_>,
     request: &PruneRequest<'_>,
@@ -165,6 +172,9 @@ async fn apply(
         retention.confirmed = Some(entries);
     }
 
+    // This only shows the progress. Changing a catalog adopts as well, and reports the failures.
+    Box::pin(mirror.adopt_all(context, WriteMode::Write)).await;
+
     if let Err(error) = prune_catalogs(mirror, &catalogs, &retention).await {
         if !mirror.is_disk_full().await {
             return Err(error);
@@ -184,10 +194,11 @@ async fn plan(
     let mut plan = PrunePlan::default();
     let mut is_any_left = false;
 
-    let mut catalogs = mirror.read_all().await?;
-    while let Some(Snapshot { catalog, .. }) = catalogs.try_next().await? {
+    let mut catalogs = mirror.preview_all().await?;
+    while let Some(catalog) = catalogs.try_next().await? {
         for (entry, step) in retention.steps(&catalog) {
-            if step == Step::Keep {
+            plan.report.kept_adopted += usize::from(step == Step::KeepAdopted);
+            if matches!(step, Step::Keep | Step::KeepAdopted) {
                 is_any_left |= entry.status.is_listed();
                 continue;
             }

@@ -10,7 +10,7 @@ use provender_foundation::version::{Prereleases, Version};
 use provender_packages::provider::{ProviderRequirement, VersionChoice};
 
 use crate::policy::is_old_enough;
-use crate::{Catalog, CatalogId, Entry, EntryId, Status};
+use crate::{Catalog, CatalogId, Entry, EntryId, EntryOrigin, Status};
 
 /// What to keep in a mirror.
 #[derive(Debug)]
@@ -25,6 +25,8 @@ pub(super) struct Retention<'a> {
     pub(crate) unused_for: SignedDuration,
     /// How long the files of a pruned entry are kept.
     pub(crate) grace: SignedDuration,
+    /// Whether adopted entries may be pruned. Others may use them without our knowing.
+    pub(crate) includes_adopted: bool,
     pub(crate) now: Timestamp,
     /// If the user has confirmed a plan, its entries. All others stay.
     pub(crate) confirmed: Option<BTreeSet<(CatalogId, EntryId)>>,
@@ -34,6 +36,8 @@ pub(super) struct Retention<'a> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Step {
     Keep,
+    /// It stays only because it is adopted.
+    KeepAdopted,
     Hide,
     /// Its files are deleted, then the entry.
     Delete,
@@ -68,7 +72,10 @@ impl Retention<'_> {
         }
 
         match entry.status {
-            Status::Listed if !is_required && !self.is_recently_requested(entry) => Step::Hide,
+            Status::Listed if !is_required && !self.is_recently_requested(entry) => {
+                let is_protected = entry.origin == EntryOrigin::Adopted && !self.includes_adopted;
+                if is_protected { Step::KeepAdopted } else { Step::Hide }
+            }
             Status::Pruned { at } if !is_required && self.now.duration_since(at) >= self.grace => {
                 Step::Delete
             }
@@ -132,6 +139,7 @@ mod tests {
             rules: &ReleaseRules::none(),
             unused_for: SignedDuration::from_hours(10 * 24),
             grace: SignedDuration::from_hours(5 * 24),
+            includes_adopted: false,
             now: day(20),
             confirmed: None,
         };
@@ -173,6 +181,7 @@ mod tests {
             rules: &ReleaseRules::none(),
             unused_for: SignedDuration::ZERO,
             grace: SignedDuration::ZERO,
+            includes_adopted: false,
             now: Timestamp::UNIX_EPOCH,
             confirmed: Some([(catalog.id.clone(), shown.id())].into()),
         };

@@ -116,6 +116,7 @@ pub(super) fn check_provider(
         protocols: manifest.protocols.clone(),
         checksums: Some(checksums),
         packages,
+        external: BTreeMap::new(),
     };
     Ok(CheckedProvider { contents: Contents::Provider(release), signer, key })
 }
@@ -183,6 +184,7 @@ fn check_archive(
 
     Ok(ProviderPackage {
         filename,
+        foreign_name: None,
         sha256,
         size: path.metadata().map_err(DiskError::wrap("read", path))?.len(),
         h1: contents.h1_zip,

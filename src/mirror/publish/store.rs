@@ -53,6 +53,8 @@ impl CheckedRelease {
             self.check_spelling(mirror).await?;
         }
 
+        mirror.adopt(&mut snapshot).await?;
+
         // Copying comes first, so that a full disk reserves nothing.
         let planned = self.added_to(&snapshot.catalog, trust).map_err(StoreError::Conflict)?;
         let entry = planned.get(&id).unwrap_or(&self.entry);
@@ -129,6 +131,7 @@ impl CheckedRelease {
 
         let mut missing = Vec::new();
         for (file, path) in files.into_iter().zip(&self.files.archives) {
+            let file = stored.stored_file(&file);
             if let Some(found) = mirror.locate(&file).await? {
                 if mirror.digest(&found).await? == file.sha256 {
                     continue;

@@ -71,7 +71,7 @@ impl SourceBuilder<'_> {
         let locks_archive_hash = !matches!(location, MirrorLocation::Bucket(_));
         let options = SourceOptions { layouts, locks_archive_hash, locks_signed_hashes: true };
         Sources {
-            providers: self.mirror_source(&reader, Uncataloged::WithoutCatalog(others), options),
+            providers: self.mirror_source(&reader, Uncataloged::IfShared(others), options),
             modules: Some(Arc::new(MirrorModules::new(reader))),
         }
     }

@@ -175,10 +175,16 @@ fn available_versions(catalog: &Catalog, others: &AvailableVersions) -> Availabl
     let cataloged = releases().flat_map(|(_, release)| {
         release.packages.keys().map(|platform| (release.version.clone(), platform.clone()))
     });
-    let others = others.versions.iter().flat_map(|other| {
+    let other_packages = others.versions.iter().flat_map(|other| {
         other.platforms.iter().map(|platform| (other.version.clone(), platform.clone()))
     });
-    let mut available: AvailableVersions = cataloged.chain(others).collect();
+    let mut available: AvailableVersions = cataloged.chain(other_packages).collect();
+
+    // A network mirror lists versions without their platforms.
+    let without_platforms = others.versions.iter().filter(|other| other.platforms.is_empty());
+    available.versions.extend(without_platforms.cloned());
+    available.versions.sort_by(|a, b| a.version.cmp(&b.version));
+    available.versions.dedup_by(|a, b| a.version == b.version);
 
     available.versions.retain_mut(|AvailableVersion { version, protocols, .. }| {
         let entry = catalog.get(&EntryId::Provider(version.clone()));

@@ -17,7 +17,7 @@ use provender_protocols::http::SingleFlightCache;
 use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::Verdict;
 
-use crate::catalog::{Catalog, CatalogId, EntryId};
+use crate::catalog::{Catalog, CatalogId, EntryId, ProviderRelease};
 use crate::layout::{MirrorPath, PackageFile};
 use crate::plan::IndexCheck;
 use crate::source::reader::{MirrorReader, MirroredArchive};
@@ -28,8 +28,9 @@ use crate::store::Mirror;
 pub(crate) enum Uncataloged {
     /// Also for providers that have a catalog, since the tools can add packages to a directory.
     Always(Box<dyn PackageSource>),
-    /// Only for providers without a catalog, which saves requests.
-    WithoutCatalog(Box<dyn PackageSource>),
+    /// Only for providers without a catalog, or with one that shows traces of another program. That
+    /// saves requests.
+    IfShared(Box<dyn PackageSource>),
 }
 
 impl Uncataloged {
@@ -37,9 +38,17 @@ impl Uncataloged {
     pub(super) fn source(&self, catalog: &Catalog) -> Option<&dyn PackageSource> {
         match self {
             Self::Always(source) => Some(&**source),
-            Self::WithoutCatalog(source) => catalog.is_empty().then_some(&**source),
+            Self::IfShared(source) => {
+                (catalog.is_empty() || catalog.releases().any(is_adopted)).then_some(&**source)
+            }
         }
     }
+}
+
+/// The public form of a catalog does not say where an entry came from.
+fn is_adopted(release: &ProviderRelease) -> bool {
+    !release.external.is_empty()
+        || release.packages.values().any(|package| package.verdict == Verdict::Unauthenticated)
 }
 
 type Archives = BTreeMap<(Version, Platform), MirrorPath>;

@@ -50,13 +50,13 @@ pub(super) async fn write_export(
 
     let mut selection = Selection::default();
     let empty = Inventory::default();
-    let mut snapshots = mirror.read_all().await?;
-    while let Some(snapshot) = snapshots.try_next().await? {
-        snapshot.catalog.check_understood()?;
+    let read = |id| async move { mirror.read_for_transfer(&id, false).await };
+    let mut catalogs = stream::iter(mirror.all_ids().await?).map(read).buffered(jobs);
+    while let Some(stored) = catalogs.try_next().await? {
+        stored.check_understood()?;
 
-        let inventory =
-            since.and_then(|receipt| receipt.inventory(&snapshot.catalog.id)).unwrap_or(&empty);
-        let mut catalog = selection.add(&snapshot.catalog, inventory);
+        let inventory = since.and_then(|receipt| receipt.inventory(&stored.id)).unwrap_or(&empty);
+        let mut catalog = selection.add(&stored, inventory);
         selection.add_reservations(&mut catalog, inventory, since);
         if !catalog.is_empty() || catalog.has_own_releases() {
             writer = write(writer, move |writer| writer.add_catalog(&catalog)).await?;

@@ -23,12 +23,15 @@ use crate::policy::{apply_rules, outcome};
 use crate::transfer::export_file::ExportFile;
 use crate::transfer::receipt::Inventory;
 use crate::transfer::rules::{add_entry, deletion_advice, lift_denials, outgoing};
-use crate::trust::{TrustPolicy, verify_release};
+use crate::trust::{NewKeyPolicy, TrustPolicy, verify_release};
 use crate::{
-    Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, PackageFile, Snapshot, Status,
+    Catalog, CatalogId, Contents, Entry, EntryId, EntryOrigin, Mirror, Overwrite, PackageFile,
+    Snapshot, Status,
 };
 
 const DAMAGED_SOURCE_HINT: &str = "the other mirror is damaged or was changed; after finding the cause, its operator can run `provender mirror verify --mirror MIRROR --fix`";
+
+const ADOPTED_HINT: &str = "the other mirror has adopted this version; to get its signature, run `provender mirror ADDRESS@VERSION` there";
 
 /// Adds the entries of other mirrors to `mirror`.
 pub(crate) struct Importer<'a> {
@@ -76,6 +79,8 @@ struct Addition {
     snapshot: Snapshot,
     /// The entries that have not failed so far.
     incoming: Catalog,
+    /// The catalog as it came. Only its own storage has archives under its foreign names.
+    original: Catalog,
     /// The stored catalog with these entries.
     merged: Catalog,
     /// The packages that the mirror lacks.
@@ -111,11 +116,13 @@ impl Importer<'_> {
         source: &Mirror,
         filter: &CopyFilter,
     ) -> Result<Summary, Diagnostic> {
-        let mut ids = source.backend().catalog_ids().await?;
+        let mut ids = source.all_ids().await?;
         ids.retain(|id| !filter.providers_only || matches!(id, CatalogId::Provider(_)));
 
+        // `mirror copy` finds the other archives of a directory itself.
+        let is_directory = source.backend().local_dir().is_some();
         let read = |id| async move {
-            let catalog = source.read(&id).await?.catalog;
+            let catalog = source.read_for_transfer(&id, is_directory).await?;
             Ok(filter.select(&catalog))
         };
         Ok(self.run(Pass::Copy(source), ids.into_iter().map(read)).await)
@@ -155,8 +162,7 @@ impl Importer<'_> {
     ) -> Result<Summary, Diagnostic> {
         incoming.check_understood()?;
 
-        let mut addition = self.plan(pass, &incoming).await?;
-        drop(incoming);
+        let mut addition = self.plan(pass, incoming).await?;
 
         if !matches!(pass, Pass::Store(_)) {
             self.verify_signatures(&mut addition).await;
@@ -182,8 +188,14 @@ impl Importer<'_> {
         Ok(summary)
     }
 
-    async fn plan(&self, pass: Pass<'_>, incoming: &Catalog) -> Result<Addition, Diagnostic> {
-        let snapshot = self.mirror.read_for_update(&incoming.id).await?;
+    async fn plan(&self, pass: Pass<'_>, original: Catalog) -> Result<Addition, Diagnostic> {
+        // Another mirror does not choose the paths and addresses in this one (promise 2).
+        let incoming = &original.without_external().with_standard_names();
+
+        let mut snapshot = self.mirror.read_for_update(&incoming.id).await?;
+        if self.mode == WriteMode::Write {
+            self.mirror.adopt(&mut snapshot).await?;
+        }
         let inventory = Inventory::observe(self.mirror, &snapshot.catalog).await?;
 
         let now = Timestamp::now();
@@ -225,7 +237,7 @@ impl Importer<'_> {
             incoming.entries().filter(is_stored).flat_map(|entry| entry.files(&incoming.id));
         let needed = files.filter(|file| !inventory.has(file)).collect();
 
-        Ok(Addition { snapshot, incoming, merged, needed, summary })
+        Ok(Addition { snapshot, incoming, original, merged, needed, summary })
     }
 
     /// Finds the versions that the source has deleted and this mirror still has, even if only as
@@ -282,6 +294,7 @@ impl Importer<'_> {
         let merged = addition.merged.clone();
         let incoming = addition.incoming.clone();
         let trust = self.trust.for_adding_to(&stored);
+        let unpinned = self.trust.with_pinned_keys(&stored);
         let signatures = self.signatures;
 
         let verify = move |entry: &Entry, incoming: &Catalog| {
@@ -293,7 +306,15 @@ impl Importer<'_> {
                 return None;
             }
 
-            let error = verify_incoming(incoming, release, &stored, &trust, signatures).err()?;
+            // An adopted version has no signature. That is no worse than one by any key.
+            let is_adopted = entry.origin == EntryOrigin::Adopted && release.checksums.is_none();
+            let accepts_any_key = trust.new_keys == NewKeyPolicy::Accept;
+            let trust = if is_adopted && accepts_any_key { &unpinned } else { &trust };
+
+            let mut error = verify_incoming(incoming, release, &stored, trust, signatures).err()?;
+            if is_adopted {
+                error = error.hint_first(ADOPTED_HINT);
+            }
             Some((entry.id(), error))
         };
 
@@ -334,9 +355,12 @@ impl Importer<'_> {
             }
             Pass::Store(export) => extract(export, file, staging).await?,
             Pass::Copy(source) => {
-                verify_h1(download(source, file, staging).await?, claimed).await?
+                let original = addition.original.stored_file(file);
+                verify_h1(download(source, &original, staging).await?, claimed).await?
             }
         };
+
+        let file = &addition.merged.stored_file(file);
 
         // Replace a package that the catalog already has: it is damaged, or `merge` has accepted the change.
         let stored =

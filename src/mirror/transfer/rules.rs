@@ -9,7 +9,7 @@ use provender_foundation::diagnostic::{Diagnostic, hint};
 
 use crate::catalog::{ModuleRelease, ProviderRelease};
 use crate::policy::is_old_enough;
-use crate::{Catalog, CatalogId, Contents, Entry, EntryId, Overwrite, Status};
+use crate::{Catalog, CatalogId, Contents, Entry, EntryId, EntryOrigin, Overwrite, Status};
 
 /// The part of a catalog that is transferred, with the keys that it needs. `select` may change an
 /// entry, and returns whether to take it.
@@ -129,11 +129,10 @@ fn add_packages(
         contents,
         requested,
         required_by,
+        origin,
         // See `add_status`.
         status: _,
         denial_imported: _,
-        // Only an own release keeps its origin.
-        origin: _,
         // These describe the server of the other mirror.
         used: _,
         upstream: _,
@@ -142,6 +141,7 @@ fn add_packages(
     let id = entry.id();
     let stored = catalog.get(&id);
     let last_request = stored.and_then(|stored| stored.requested);
+    let is_new = stored.is_none_or(|stored| stored.files(&catalog.id).is_empty());
     if !stored.is_some_and(|stored| is_earlier_state(entry, stored)) {
         catalog.merge(contents.clone(), overwrite)?;
         copy_key(from, entry, catalog);
@@ -151,6 +151,18 @@ fn add_packages(
         catalog.mark_published(&id);
     }
     catalog.host_has_other_services |= from.host_has_other_services;
+
+    // No run has requested an adopted version, so `mirror prune` has to keep it here, too.
+    if *origin == EntryOrigin::Adopted {
+        if let Some(added) = catalog.get_mut(&id) {
+            if is_new || added.status.is_pruned() {
+                added.origin = EntryOrigin::Adopted;
+                added.status = Status::Listed;
+            }
+            added.requested = added.requested.max(*requested);
+        }
+        return Ok(());
+    }
 
     // Public catalogs have no request dates, so default to today.
     let day = requested.unwrap_or_else(|| Offset::UTC.to_datetime(now).date());

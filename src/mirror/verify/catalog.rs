@@ -19,6 +19,7 @@ use provender_packages::report::{
 use provender_project::VerifyResults;
 use provender_protocols::signature::{ExpiredKeyPolicy, Signer, Verdict};
 
+use crate::adopt::warn_about_external;
 use crate::catalog::{Catalog, CatalogId, Contents, Entry, EntryId, ProviderPackage};
 use crate::index::status_warnings;
 use crate::layout::{MirrorPath, PackageFile};
@@ -90,6 +91,7 @@ impl<'a> CatalogCheck<'a> {
         let request = self.request;
         let catalog = self.catalog;
 
+        warn_about_external(catalog);
         self.check_signatures().await;
         let files = files_to_read(catalog, &plan);
         self.report_plan(plan);

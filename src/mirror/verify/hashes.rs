@@ -7,16 +7,16 @@ use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, with_caus
 use provender_foundation::fs::sha256_file;
 use provender_foundation::hash::Sha256Digest;
 
-pub(super) struct ArchiveHashes {
-    pub(super) sha256: Sha256Digest,
+pub(crate) struct ArchiveHashes {
+    pub(crate) sha256: Sha256Digest,
     /// The hashes of a provider's files, or why the archive is not a valid package.
-    pub(super) contents: Option<Result<PackageContents, String>>,
+    pub(crate) contents: Option<Result<PackageContents, String>>,
 }
 
 impl ArchiveHashes {
     /// Reads the contents only if `provider_type` is given. An invalid archive is a result, and an
     /// unreadable one is an error. Blocks.
-    pub(super) fn compute(path: &Path, provider_type: Option<&str>) -> Result<Self, Diagnostic> {
+    pub(crate) fn compute(path: &Path, provider_type: Option<&str>) -> Result<Self, Diagnostic> {
         let sha256 = sha256_file(path)?;
         let contents = match provider_type.map(|ty| inspect(path, ty)) {
             Some(Err(error)) if error.exit_code() != ExitCode::Verification => {

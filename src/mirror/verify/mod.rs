@@ -20,5 +20,7 @@ mod roots;
 mod run;
 mod uncataloged;
 
+pub(crate) use hashes::ArchiveHashes;
+
 pub use input::VerifyMirrorRequest;
 pub use run::verify_mirror;

@@ -17,7 +17,7 @@ use crate::store::Mirror;
 use crate::verify::catalog::verify_catalog;
 use crate::verify::input::VerifyMirrorRequest;
 use crate::verify::repairs::Repairs;
-use crate::verify::uncataloged::verify_uncataloged;
+use crate::verify::uncataloged::{unverified_providers, verify_uncataloged};
 
 /// Verifies everything in a mirror, and says what `--fix` would do. Changes nothing, and asks no
 /// origin.
@@ -35,6 +35,7 @@ pub async fn verify_mirror(
     let mut results = VerifyResults::default();
     let mut repairs = Repairs::default();
     let has_uncataloged = verify_uncataloged(request, &ids, &mut results, &mut repairs).await;
+    results.failures.extend(unverified_providers(request).await);
     if ids.is_empty() && !has_uncataloged && results.failures.is_empty() {
         return Err(not_a_mirror(&request.mirror));
     }

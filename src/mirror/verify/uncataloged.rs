@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use futures_util::{StreamExt, stream};
 
 use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint, with_causes};
 use provender_foundation::fs::{
     WalkLimits, is_temp_file, read_capped, run_blocking, run_cpu_bound, walk,
 };
@@ -20,6 +20,7 @@ use provender_project::VerifyResults;
 use provender_protocols::registry::{MirrorIndex, VersionDocument};
 use provender_protocols::signature::Verdict;
 
+use crate::adopt::archive_path;
 use crate::catalog::{CatalogId, MAX_CATALOG_LEN};
 use crate::layout::CATALOGS_DIR;
 use crate::verify::hashes::ArchiveHashes;
@@ -97,6 +98,28 @@ pub(super) async fn verify_uncataloged(
 
     check_archives(request, archives, results).await;
     has_providers
+}
+
+/// Only a directory is compared with the index of another program, so a bucket fails for each
+/// provider that has no catalog.
+pub(super) async fn unverified_providers(request: &VerifyMirrorRequest) -> Vec<Diagnostic> {
+    let mirror = &request.mirror;
+    if mirror.backend().local_dir().is_some() {
+        return Vec::new();
+    }
+
+    let location = mirror.backend().location();
+    let (surveys, mut failures) = mirror.survey_all().await;
+    for survey in surveys {
+        if survey.snapshot.revision.is_none() && survey.has_packages() {
+            let error = ExitCode::Difference
+                .error(format!("cannot verify `{}`, which has no catalog", survey.addr))
+                .hint(hint!("adopt it with ", ["mirror", "--to", &location]));
+            failures.push(error);
+        }
+    }
+
+    failures
 }
 
 /// The directories below `root` that the catalogs explain.
@@ -186,11 +209,24 @@ impl ToolIndex {
             let document = self.parse(&format!("{version}.json"), subject, VersionDocument::parse);
             for (platform, entry) in document.unwrap_or_default().archives {
                 let id = PackageId { addr: self.addr.clone(), version: version.clone(), platform };
-                if let Some(path) = self.take(&id.archive_name(), (&id).into()) {
+                let Some(name) = self.archive_name(&entry.url) else {
+                    tracing::warn!("leaving out {id}, whose archive is external");
+                    continue;
+                };
+
+                if let Some(path) = self.take(&name, (&id).into()) {
                     self.archives.push(IndexedArchive { id, path, hashes: entry.hashes });
                 }
             }
         }
+    }
+
+    /// The path below the provider's directory that `url` leads to.
+    fn archive_name(&self, url: &str) -> Option<String> {
+        let dir = CatalogId::Provider(self.addr.clone()).package_dir();
+        let path = archive_path(&dir, url)?;
+
+        Some(path.as_str().strip_prefix(dir.as_str())?.strip_prefix('/')?.to_owned())
     }
 
     /// The path of a file that the index needs. Reports it if it is missing.

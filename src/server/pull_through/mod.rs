@@ -11,7 +11,9 @@
 //! - `packages` downloads a provider package, and sends it to clients while it arrives.
 //! - `modules` speaks the module registry protocol, and `git` fetches repositories.
 //! - `pull` is for `provender` as a client, and `lost` replaces deleted packages.
+//! - `adoptions` takes over what another program has stored of a requested provider.
 
+mod adoptions;
 mod cache;
 mod checksums;
 pub(super) mod git;
@@ -47,6 +49,7 @@ use provender_packages::module::ModuleResolver;
 
 use crate::error::RequestError;
 use crate::metrics::Metrics;
+use crate::pull_through::adoptions::Adoptions;
 use crate::pull_through::checksums::IssuedChecksums;
 use crate::pull_through::git::GitUpstream;
 use crate::pull_through::health::{Health, RequestKind};
@@ -70,6 +73,7 @@ pub(super) struct PullThrough {
     pub(super) upstreams: Upstreams,
     pub(super) health: Health,
     pub(super) checksums: IssuedChecksums,
+    pub(super) adoptions: Adoptions,
     origins: OriginFactory,
     providers: ProviderUpstream,
     modules: ModuleUpstream,
@@ -84,6 +88,7 @@ impl PullThrough {
             origins,
             health: Health::default(),
             checksums: IssuedChecksums::new(),
+            adoptions: Adoptions::new(),
             providers: ProviderUpstream::new(ttl),
             modules: ModuleUpstream::new(ttl),
             git: GitUpstream::new(),

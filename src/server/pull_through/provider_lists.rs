@@ -186,7 +186,7 @@ fn apply_rules<'v>(
 }
 
 fn mirror_index(allowed: &[&AvailableVersion], catalog: &Catalog) -> MirrorIndex {
-    let stored = index::listed_releases(catalog).filter(|release| !release.packages.is_empty());
+    let stored = index::listed_releases(catalog).filter(|release| release.has_archives());
     let offered = allowed.iter().map(|offered| &offered.version);
     let versions = stored.map(|release| &release.version).chain(offered);
 

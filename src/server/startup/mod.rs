@@ -51,6 +51,7 @@ pub async fn serve(
         check_pulling(&mirror, &options.git).await;
     } else {
         check_serving(&mirror, context.environment).await;
+        Box::pin(mirror.warn_about_unadopted()).await;
     }
 
     let access = options.access.current();

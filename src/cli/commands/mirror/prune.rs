@@ -41,6 +41,12 @@ pub(super) struct PruneArgs {
     #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "14d")]
     grace: Duration,
 
+    /// Also remove versions that another program has added, and that no run has requested since
+    ///
+    /// Other teams may use such versions. A mirror learns of that only through `provender serve`.
+    #[arg(long)]
+    include_adopted: bool,
+
     /// Remove without asking; required without a terminal
     #[arg(short, long)]
     yes: bool,
@@ -74,6 +80,7 @@ impl PruneArgs {
             unused_for: self.unused_for,
             grace: self.grace,
             allow_empty: self.allow_empty,
+            include_adopted: self.include_adopted,
             mode: update_mode(self.preview),
             confirmation,
         };

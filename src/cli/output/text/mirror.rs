@@ -8,8 +8,10 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::run_blocking;
 use provender_foundation::hash::Sha256Digest;
 use provender_mirror::list::{ListedEntry, Listing};
-use provender_mirror::{ExportReport, PruneReport, ReceiptReport, Status, UpdateReport};
-use provender_packages::report::{format_bytes, pluralize};
+use provender_mirror::{
+    AdoptedProvider, ExportReport, PruneReport, ReceiptReport, Status, UpdateReport,
+};
+use provender_packages::report::{Summary, format_bytes, pluralize};
 use provender_protocols::login::LoginDialog;
 use provender_server::SettingsReport;
 
@@ -23,12 +25,21 @@ use crate::output::{Printer, Report, TerminalDialog, format_list, stdout_width};
 impl Report for UpdateReport {
     fn print_text(&self, printer: &Printer) {
         if self.dry_run {
+            printer.output(adopted_lines("would adopt", &self.adopted));
             printer.output(plan_lines(&self.summary));
         }
     }
 
     fn print_summary(&self, printer: &Printer) {
-        printer.summary(SummaryFormat::Packages.lines(&self.summary));
+        if !self.dry_run {
+            printer.summary(adopted_lines("adopted", &self.adopted));
+        }
+
+        let Summary { packages, modules, policy, .. } = &self.summary;
+        let is_empty = packages.is_empty() && modules.is_empty() && policy.is_empty();
+        if self.adopted.is_empty() || !is_empty {
+            printer.summary(SummaryFormat::Packages.lines(&self.summary));
+        }
     }
 
     fn errors(&self) -> Vec<Diagnostic> {
@@ -44,6 +55,13 @@ impl Report for Listing {
 
 impl Report for PruneReport {
     fn print_text(&self, printer: &Printer) {
+        if self.kept_adopted > 0 {
+            let versions = pluralize(self.kept_adopted, "adopted version");
+            printer.note(&format!(
+                "note: keeping {versions} that others may use; to remove such versions, pass `--include-adopted`"
+            ));
+        }
+
         let Listing { entries, summary } = &self.listing;
         if entries.is_empty() {
             return printer.summary(SummaryFormat::Packages.lines(summary));
@@ -164,6 +182,19 @@ fn confirm(printer: &Printer, question: String) -> BoxFuture<'static, bool> {
     })
 }
 
+fn adopted_lines(verb: &str, providers: &[AdoptedProvider]) -> Lines {
+    let mut lines = Lines::default();
+    for AdoptedProvider { address, packages, external, size } in providers {
+        let packages = pluralize(*packages, "package");
+        let size = format_bytes(*size);
+        let external =
+            if *external == 0 { String::new() } else { format!(", {external} external") };
+        lines.push(format!("{verb} {packages} of `{address}` ({size}{external})"));
+    }
+
+    lines
+}
+
 /// One line for each entry that clients see, then a sentence for each of the others.
 fn mirror_lines(entries: &[ListedEntry]) -> Lines {
     let (listed, unlisted): (Vec<_>, Vec<_>) =
@@ -205,7 +236,8 @@ fn content_cells(entry: &ListedEntry) -> [String; 4] {
 
 fn request_cells(entry: &ListedEntry) -> [String; 2] {
     let required_by: Vec<_> = entry.required_by.iter().cloned().collect();
-    [or_dash(entry.requested), format_list(&required_by)]
+    let by = if entry.adopted { "(adopted)".to_owned() } else { format_list(&required_by) };
+    [or_dash(entry.requested), by]
 }
 
 fn status_sentence(entry: &ListedEntry) -> String {

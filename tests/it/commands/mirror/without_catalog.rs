@@ -1,11 +1,12 @@
-//! Mirrors of `terraform providers mirror`, which writes no catalogs. Nothing in them is fetched again.
+//! Mirrors that another program has filled, and that have no catalogs. Nothing in them is fetched again.
 
 use std::fs;
 
 use serde_json::{Value, json};
 
 use crate::commands::fixture::{Fixture, LINUX};
-use crate::support::{Outcome, ProviderSpec, archive, tree};
+use crate::support::serve::MirrorServer;
+use crate::support::{Outcome, ProviderSpec, TestBucket, archive, tree};
 
 const NET: &str = "registry.example.test/acme/net";
 const OTHER: &str = "darwin_arm64";
@@ -74,7 +75,7 @@ fn denied_version_can_come_back() {
 }
 
 #[test]
-fn archives_without_a_catalog_are_verified_by_their_registry() {
+fn adopted_version_is_unauthenticated_until_it_is_requested() {
     let mut fixture = mirrored();
     let healthy = files(&fixture);
     strip_to_terraform_layout(&fixture);
@@ -82,7 +83,15 @@ fn archives_without_a_catalog_are_verified_by_their_registry() {
     fs::remove_dir_all(fixture.cx.cache()).unwrap();
     fixture.registry.clear_requests();
 
-    fixture.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
+    let outcome = fixture.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
+    assert!(outcome.stdout.contains("adopted 4 packages"), "{outcome}");
+
+    // The signed SHA256SUMS also covers the platform that was not requested.
+    let listed = fixture.run(["mirror", "list", "--mirror", "mirror", "--json"]).result();
+    let verdicts = [0, 1, 2, 3].map(|index| listed["packages"][index]["verdict"].clone());
+    assert_eq!(verdicts, ["signed", "signed", "unauthenticated", "unauthenticated"]);
+
+    fixture.mirror([&format!("{NET}@1.1.0")]).expect_code(0);
     assert_eq!(archive_requests(&fixture), [""; 0]);
     assert_eq!(files(&fixture), healthy);
 
@@ -91,7 +100,7 @@ fn archives_without_a_catalog_are_verified_by_their_registry() {
 }
 
 #[test]
-fn archive_that_differs_from_its_registry_is_unlisted() {
+fn archive_that_contradicts_its_index_stops_its_provider() {
     let mut fixture = mirrored();
     strip_to_terraform_layout(&fixture);
     fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
@@ -99,15 +108,18 @@ fn archive_that_differs_from_its_registry_is_unlisted() {
     let path = fixture.mirrored("net").join(format!("terraform-provider-net_1.0.0_{LINUX}.zip"));
     fs::write(&path, &evil).unwrap();
 
+    let before = files(&fixture);
+
+    // The second run starts with a catalog that has only the other archives.
     for _ in 0..2 {
         let outcome = fixture.mirror([NET]).expect_code(10);
-        assert!(outcome.stderr.contains("differs from the package of its origin"), "{outcome}");
-        let archives = fixture.mirror_json("1.0.0.json")["archives"].clone();
-        assert_eq!(archives.as_object().unwrap().keys().collect::<Vec<_>>(), [OTHER]);
+        assert!(outcome.stderr.contains(&format!("net_1.0.0_{LINUX}.zip`")), "{outcome}");
+        assert_eq!(files(&fixture), before);
     }
-    assert!(fs::read(&path).unwrap() == evil);
 
-    fixture.mirror(["--all-versions", "--replace", NET]).expect_code(0);
+    fs::remove_file(&path).unwrap();
+    let outcome = fixture.mirror(["--all-versions", NET]).expect_code(0);
+    assert!(outcome.stderr.contains("does not exist"), "{outcome}");
     verify(&fixture).expect_code(0);
 }
 
@@ -120,10 +132,9 @@ fn archives_stay_listed_while_their_registry_cannot_be_reached() {
     fs::remove_dir_all(fixture.cx.cache()).unwrap();
     fixture.cx.write("lock.hcl", format!("provider \"{NET}\" {{\n  version = \"1.0.0\"\n}}\n"));
 
-    for warnings in [1, 0] {
+    for is_adopted in [true, false] {
         let outcome = fixture.mirror(["--offline", "--lock", "lock.hcl"]).expect_code(0);
-        let found = outcome.stderr.matches("they stay listed as `unauthenticated`");
-        assert_eq!(found.count(), warnings, "{outcome}");
+        assert_eq!(outcome.stdout.contains("adopted"), is_adopted, "{outcome}");
         let index = fixture.mirror_json("index.json");
         assert_eq!(index, json!({ "versions": { "1.0.0": {}, "1.1.0": {} } }));
         assert_eq!(fixture.mirror_json("1.1.0.json")["archives"].as_object().unwrap().len(), 2);
@@ -144,4 +155,205 @@ fn whole_directory_can_be_copied() {
         fixture.run(["mirror", "copy", "--from", "mirror", "--to", "copy"]).expect_code(0);
     assert!(outcome.stdout.starts_with("mirrored 4 packages"), "{outcome}");
     fixture.run(["mirror", "verify", "--mirror", "copy"]).expect_code(0);
+}
+
+/// Lists an archive of `acme/net` in the directory `dir`, as another program would.
+fn list_archive(fixture: &Fixture, dir: &str, version: &str, platform: &str, url: &str) {
+    let edit = |name: &str, outer: &str, inner: &str, value: Value| {
+        let name = format!("{dir}/{NET}/{name}");
+        let text = fs::read_to_string(fixture.cx.work_dir().join(&name));
+        let mut document = text.map_or_else(|_| json!({}), |text| text.parse().unwrap());
+        document[outer][inner] = value;
+        fixture.cx.write(&name, document.to_string());
+    };
+
+    let hashes = [fixture.registry.h1("acme/net", version, platform)];
+    let archive = json!({ "url": url, "hashes": hashes });
+    edit(&format!("{version}.json"), "archives", platform, archive);
+    edit("index.json", "versions", version, json!({}));
+}
+
+/// Stores an archive under `name`, and lists it.
+fn add_archive(fixture: &Fixture, dir: &str, version: &str, platform: &str, name: &str) {
+    let bytes = fixture.registry.archive_bytes("acme/net", version, platform);
+    fixture.cx.write(&format!("{dir}/{NET}/{name}"), bytes);
+    list_archive(fixture, dir, version, platform, name);
+}
+
+fn standard_name(version: &str, platform: &str) -> String {
+    format!("terraform-provider-net_{version}_{platform}.zip")
+}
+
+fn listed_versions(fixture: &Fixture) -> Vec<String> {
+    fixture.mirror_json("index.json")["versions"].as_object().unwrap().keys().cloned().collect()
+}
+
+/// A script's mirror: 1.0.0 has a foreign name, and 1.1.0 is outside the provider's directory.
+fn scripted() -> Fixture {
+    let fixture = Fixture::standard();
+    add_archive(&fixture, "mirror", "1.0.0", LINUX, "files/net.zip");
+    fixture.cx.write("outside.zip", "not ours");
+    list_archive(&fixture, "mirror", "1.1.0", LINUX, OUTSIDE);
+    fixture
+}
+
+const OUTSIDE: &str = "../../../../outside.zip";
+
+fn prune<const N: usize>(fixture: &Fixture, more: [&str; N]) -> Outcome {
+    let usual = ["mirror", "prune", "--mirror", "mirror", "--yes"];
+    fixture.cx.run(usual.into_iter().chain(more)).expect_code(0)
+}
+
+#[test]
+fn adopted_platforms_are_the_default_also_in_a_dry_run() {
+    let fixture = Fixture::standard();
+    add_archive(&fixture, "mirror", "1.0.0", OTHER, &standard_name("1.0.0", OTHER));
+    let before = fixture.names("mirror");
+
+    let plan = fixture.run(["mirror", NET, "--to", "mirror", "--dry-run", "--json"]).result();
+    assert_eq!(plan["adopted"][0]["packages"], 1);
+    assert_eq!(plan["packages"][0]["platform"], OTHER);
+    assert_eq!(fixture.names("mirror"), before);
+
+    fixture.run(["mirror", NET, "--to", "mirror"]).expect_code(0);
+    let archives = fixture.mirror_json("2.0.0.json")["archives"].clone();
+    assert_eq!(archives.as_object().unwrap().keys().collect::<Vec<_>>(), [OTHER]);
+}
+
+#[test]
+fn foreign_names_and_external_addresses_stay_listed() {
+    let fixture = scripted();
+    let url = |name: &str| fixture.mirror_json(name)["archives"][LINUX]["url"].clone();
+
+    fixture.run(["mirror", "--to", "mirror"]).expect_code(0);
+    fixture.mirror([NET, &format!("{NET}@1.0.0")]).expect_code(0);
+
+    assert_eq!(listed_versions(&fixture), ["1.0.0", "1.1.0", "2.0.0"]);
+    assert_eq!([url("1.0.0.json"), url("1.1.0.json")], ["files/net.zip", OUTSIDE]);
+    assert_eq!(fixture.downloads("acme/net", "1.0.0"), 0);
+    verify(&fixture).expect_code(0);
+}
+
+#[test]
+fn prune_removes_adopted_versions_only_on_request() {
+    let fixture = scripted();
+    fixture.mirror([NET]).expect_code(0);
+
+    let outcome = prune(&fixture, ["--grace", "0d"]);
+    assert!(outcome.stderr.contains("--include-adopted"), "{outcome}");
+    assert_eq!(listed_versions(&fixture), ["1.0.0", "1.1.0", "2.0.0"]);
+
+    prune(&fixture, ["--grace", "0d", "--include-adopted"]);
+    assert_eq!(listed_versions(&fixture), ["2.0.0"]);
+    assert!(!fixture.mirrored("net").join("files").exists());
+    assert_eq!(fixture.cx.read("outside.zip"), "not ours");
+    verify(&fixture).expect_code(0);
+}
+
+#[test]
+fn later_additions_of_the_tool_are_adopted_even_if_they_were_pruned() {
+    let fixture = scripted();
+    fixture.mirror([NET]).expect_code(0);
+    prune(&fixture, ["--include-adopted"]);
+
+    for (version, platform) in [("1.0.0", LINUX), ("2.0.0", OTHER)] {
+        add_archive(&fixture, "mirror", version, platform, &standard_name(version, platform));
+    }
+    let outcome = fixture.mirror([NET]).expect_code(0);
+
+    assert!(outcome.stdout.contains("adopted 2 packages"), "{outcome}");
+    assert_eq!(listed_versions(&fixture), ["1.0.0", "2.0.0"]);
+    assert!(fixture.mirror_json("2.0.0.json")["archives"][OTHER].is_object());
+    verify(&fixture).expect_code(0);
+}
+
+#[test]
+fn readers_include_unadopted_packages_and_name_external_ones() {
+    let fixture = scripted();
+    let before = fixture.names("mirror");
+
+    let listed = fixture.run(["mirror", "list", "--mirror", "mirror", "--json"]).result();
+    assert_eq!(listed["entries"].as_array().unwrap().len(), 2);
+    assert_eq!(listed["entries"][0]["adopted"], true);
+
+    let exported = fixture.run(["mirror", "export", "a.tar", "--mirror", "mirror"]).expect_code(0);
+    let digest = exported.stdout.trim();
+    fixture
+        .run(["mirror", "import", "a.tar", "--mirror", "imported", "--digest", digest])
+        .expect_code(0);
+    let copied = fixture.run(["mirror", "copy", "--from", "mirror", "--to", "copy"]).expect_code(0);
+
+    for (outcome, dir) in [(&exported, "imported"), (&copied, "copy")] {
+        assert!(outcome.stderr.contains("1.1.0"), "{outcome}");
+        let names = fixture.names(&format!("{dir}/{NET}"));
+        assert_eq!(
+            names,
+            ["1.0.0.json", "catalog.json", "index.json", &standard_name("1.0.0", LINUX)]
+        );
+
+        let listed = fixture.run(["mirror", "list", "--mirror", dir, "--json"]).result();
+        assert_eq!(listed["entries"][0]["adopted"], true);
+    }
+    assert_eq!(fixture.names("mirror"), before);
+}
+
+#[test]
+fn copy_into_a_foreign_mirror_drops_no_version() {
+    let fixture = scripted();
+    fixture.run(["mirror", NET, "--to", "source", "--platform", LINUX]).expect_code(0);
+
+    fixture.run(["mirror", "copy", "--from", "source", "--to", "mirror"]).expect_code(0);
+
+    assert_eq!(listed_versions(&fixture), ["1.0.0", "1.1.0", "2.0.0"]);
+    verify(&fixture).expect_code(0);
+}
+
+#[test]
+fn version_with_a_platform_that_its_publisher_lacks_stays_usable() {
+    let fixture = Fixture::standard();
+    add_archive(&fixture, "mirror", "1.0.0", LINUX, &standard_name("1.0.0", LINUX));
+
+    let built = archive::zip(&archive::release_entries("net", "1.0.0", "5", 7));
+    fixture.cx.write(&format!("mirror/{NET}/built.zip"), built);
+    let mut document = fixture.mirror_json("1.0.0.json");
+    document["archives"]["plan9_arm"] = json!({ "url": "built.zip" });
+    fixture.cx.write(&format!("mirror/{NET}/1.0.0.json"), document.to_string());
+
+    fixture.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
+
+    assert_eq!(fixture.mirror_json("1.0.0.json")["archives"]["plan9_arm"]["url"], "built.zip");
+    verify(&fixture).expect_code(0);
+}
+
+#[test]
+fn server_offers_an_adopted_archive_under_its_standard_name() {
+    let fixture = scripted();
+    let command = fixture.cx.command(["serve", "mirror", "--upstream", "other.example.test"]);
+    let server = MirrorServer::from_command(command);
+
+    // Only the requested provider is adopted.
+    assert_eq!(server.get("registry.example.test/acme/dns/index.json").status(), 404);
+    assert!(!fixture.mirrored("net").join("catalog.json").exists());
+
+    assert!(server.get(&format!("{NET}/index.json")).text().contains("1.1.0"));
+    let archive = server.get(&format!("{NET}/{}", standard_name("1.0.0", LINUX)));
+    assert!(archive.body == fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX));
+    assert!(!server.get(&format!("{NET}/catalog.json")).text().contains("files/net.zip"));
+}
+
+#[test]
+fn bucket_is_adopted() {
+    let mut fixture = scripted();
+    let bucket = TestBucket::start(&mut fixture.cx);
+    for name in ["index.json", "1.0.0.json", "1.1.0.json", "files/net.zip"] {
+        let bytes = fs::read(fixture.mirrored("net").join(name)).unwrap();
+        bucket.put(&format!("m/{NET}/{name}"), bytes);
+    }
+
+    let url = bucket.url("m");
+    fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(11);
+
+    let outcome = fixture.run(["mirror", "--to", &url]).expect_code(0);
+    assert!(outcome.stdout.contains("adopted 2 packages"), "{outcome}");
+    fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
 }

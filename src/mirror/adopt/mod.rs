@@ -1,0 +1,152 @@
+//! Adopts the provider packages that another program has listed in the index files of a mirror,
+//! such as `terraform providers mirror`.
+//!
+//! Index files are a function of a catalog, so publishing would drop what only they list. Therefore
+//! [`Mirror::update`] adopts a provider's packages first, and fails if it cannot. Adopting changes
+//! only the catalog, so the other program's index stays until the catalog has all of it.
+//!
+//! - `survey` compares a provider's index files with its catalog, and reads no archive.
+//! - `location` resolves the addresses in these files.
+//! - `archives` reads the archives, and adds them to the catalog.
+//! - `view` shows such packages to the commands that only read.
+
+mod archives;
+mod location;
+mod survey;
+mod view;
+
+use std::collections::BTreeSet;
+
+use futures_util::future::BoxFuture;
+use serde::Serialize;
+
+pub(crate) use location::archive_path;
+pub(crate) use survey::Survey;
+pub(crate) use view::warn_about_external;
+
+use provender_foundation::address::{Platform, ProviderAddr};
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_packages::context::RunContext;
+use provender_packages::report::{SilentReporter, WriteMode, pluralize};
+
+use crate::{CatalogId, Mirror, Snapshot};
+
+/// How many archives are read at once if no command says so.
+const DEFAULT_JOBS: usize = 4;
+
+/// The packages of one provider that a run has adopted, or would adopt.
+#[derive(Debug, Serialize)]
+pub struct AdoptedProvider {
+    pub address: String,
+    /// The number of packages, including the external ones.
+    pub packages: usize,
+    /// How many of them the mirror only lists.
+    pub external: usize,
+    /// In bytes.
+    pub size: u64,
+}
+
+/// The result of adopting all providers of a mirror.
+#[derive(Debug, Default)]
+pub(crate) struct Adoption {
+    pub(crate) providers: Vec<AdoptedProvider>,
+    /// The platforms of the packages that no catalog had.
+    pub(crate) platforms: BTreeSet<Platform>,
+    /// A provider that has failed keeps its index files as they are.
+    pub(crate) failures: Vec<Diagnostic>,
+}
+
+impl Mirror {
+    /// Adopts what the index files of all providers list, and publishes the catalogs whose index
+    /// files another program has rewritten. A failure does not stop the other providers.
+    pub(crate) async fn adopt_all(&self, context: &RunContext<'_>, mode: WriteMode) -> Adoption {
+        let mut adoption = Adoption::default();
+        let (surveys, failures) = self.survey_all().await;
+        adoption.failures = failures;
+        if surveys.is_empty() {
+            return adoption;
+        }
+
+        let reporter = context.reporter();
+        let archives = surveys.iter().map(|survey| survey.archives.len()).sum();
+        if mode == WriteMode::Write && archives > 0 {
+            reporter.on_plan(archives);
+        }
+
+        for survey in surveys {
+            survey.warn();
+            adoption.platforms.extend(survey.platforms());
+
+            if mode == WriteMode::Write {
+                let mut snapshot = survey.snapshot.clone();
+                let jobs = context.settings.jobs;
+                let failures = self.store(&survey, &mut snapshot, &*reporter, jobs).await;
+                if !failures.is_empty() {
+                    adoption.failures.extend(failures);
+                    continue;
+                }
+
+                adoption.failures.extend(self.republish(&survey, &mut snapshot).await.err());
+            }
+
+            adoption.providers.extend(survey.summary());
+        }
+
+        adoption
+    }
+
+    /// Adopts what the index files of one provider list, and publishes its catalog.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the storage fails, and with exit code 10 if an archive contradicts its index.
+    pub async fn adopt_provider(&self, addr: &ProviderAddr) -> Result<(), Diagnostic> {
+        let mut snapshot = self.read(&CatalogId::Provider(addr.clone())).await?;
+        if self.adopt(&mut snapshot).await? {
+            self.finish_publishing(&mut snapshot).await?;
+        }
+
+        Ok(())
+    }
+
+    /// Adds to a catalog what only its index files list, without publishing it. Returns whether there
+    /// was something. Does nothing for modules.
+    pub(crate) fn adopt<'a>(
+        &'a self,
+        snapshot: &'a mut Snapshot,
+    ) -> BoxFuture<'a, Result<bool, Diagnostic>> {
+        Box::pin(async move {
+            let Some(survey) = self.survey(snapshot.clone()).await? else { return Ok(false) };
+            survey.warn();
+
+            let Some(AdoptedProvider { address, packages, .. }) = survey.summary() else {
+                return Ok(false);
+            };
+
+            *snapshot = survey.snapshot.clone();
+            let failures = self.store(&survey, snapshot, &SilentReporter, DEFAULT_JOBS).await;
+            if let Some(error) = failures.into_iter().next() {
+                return Err(error);
+            }
+
+            let packages = pluralize(packages, "package");
+            tracing::warn!("adopted {packages} of `{address}` that another program has added");
+            Ok(true)
+        })
+    }
+
+    async fn republish(&self, survey: &Survey, snapshot: &mut Snapshot) -> Result<(), Diagnostic> {
+        if survey.has_packages() {
+            return self.finish_publishing(snapshot).await.map(drop);
+        }
+
+        // A catalog that contradicts its signature is left to the run that requests and repairs it.
+        if survey.is_stale
+            && let Err(error) = self.finish_publishing(snapshot).await
+        {
+            tracing::info!("{}", with_causes(&error));
+        }
+
+        Ok(())
+    }
+}

@@ -1,0 +1,199 @@
+//! Where the index of another program says that an archive is.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use provender_foundation::address::{PackageId, Platform};
+use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_protocols::signature::{Shasums, Verdict};
+
+use crate::catalog::{Catalog, CatalogId, Contents, Entry, EntryId, ProviderRelease};
+use crate::layout::{MirrorPath, PackageFile, UNLISTED_DIR};
+
+/// The name that another program has given an archive, relative to the provider's directory.
+///
+/// It stays in that directory, and is not the name of an index file or a hidden file (promise 2).
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(try_from = "String")]
+pub struct ForeignName(String);
+
+/// An archive that an index lists, but that the mirror does not manage. It is never read or deleted.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExternalArchive {
+    /// As in `VERSION.json`. Never used as a path.
+    pub(crate) url: String,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) hashes: Vec<PackageHash>,
+}
+
+impl TryFrom<String> for ForeignName {
+    type Error = &'static str;
+
+    fn try_from(name: String) -> Result<Self, Self::Error> {
+        let lower_case = name.to_lowercase();
+        let is_valid = MirrorPath::new(&name).is_some()
+            && lower_case.strip_suffix(".zip").is_some()
+            && !lower_case.starts_with(UNLISTED_DIR)
+            && !name.split('/').any(|part| part.starts_with('.'))
+            && !name.contains(|character: char| character == ':' || character.is_control());
+
+        if is_valid { Ok(Self(name)) } else { Err("the name of an archive is invalid") }
+    }
+}
+
+impl fmt::Display for ForeignName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+/// Whether the `listed` hashes of an index rule out an archive with the `actual` ones. One match is
+/// enough (facts/providers 8.7).
+pub(crate) fn contradicts(listed: &[PackageHash], actual: &[PackageHash]) -> bool {
+    listed.iter().any(|hash| hash.scheme() != HashScheme::Other)
+        && !listed.iter().any(|hash| actual.contains(hash))
+}
+
+impl Catalog {
+    /// The provider versions, whatever their status.
+    pub(crate) fn releases(&self) -> impl Iterator<Item = &ProviderRelease> {
+        self.entries().filter_map(Entry::release)
+    }
+
+    /// The external archive of a package.
+    pub(crate) fn external(&self, id: &PackageId) -> Option<&ExternalArchive> {
+        self.get(&EntryId::Provider(id.version.clone()))?.release()?.external.get(&id.platform)
+    }
+
+    /// The package of `file`, under its foreign name if this catalog has one for it.
+    pub(crate) fn stored_file(&self, file: &PackageFile) -> PackageFile {
+        let foreign_path = || {
+            let entry = self.get(&file.entry)?;
+            entry.release()?.packages.get(file.platform.as_ref()?)?.foreign_name.as_ref()?;
+
+            let mut files = entry.files(&self.id).into_iter();
+            files.find(|stored| stored.platform == file.platform).map(|stored| stored.path)
+        };
+
+        PackageFile { path: foreign_path().unwrap_or_else(|| file.path.clone()), ..file.clone() }
+    }
+
+    /// A copy in which every package has its standard name. Foreign names apply only to the storage
+    /// in which they were found.
+    #[must_use]
+    pub fn with_standard_names(&self) -> Self {
+        let mut catalog = self.clone();
+        for release in self.releases().filter(|release| release.has_foreign_names()) {
+            let Some(release) = catalog.release_mut(release) else { continue };
+            release.packages.values_mut().for_each(|package| package.foreign_name = None);
+        }
+
+        catalog
+    }
+
+    /// A copy without external archives, and without the listed versions that have nothing else.
+    pub(crate) fn without_external(&self) -> Self {
+        let mut catalog = self.clone();
+        for entry in self.entries().filter(|entry| entry.has_external()) {
+            let Some(release) = entry.release() else { continue };
+
+            if release.packages.is_empty() && entry.status.is_listed() {
+                catalog.remove(&entry.id());
+            } else if let Some(release) = catalog.release_mut(release) {
+                release.external.clear();
+            }
+        }
+
+        catalog
+    }
+
+    /// This catalog's release with the version of `other`.
+    fn release_mut(&mut self, other: &ProviderRelease) -> Option<&mut ProviderRelease> {
+        self.get_mut(&EntryId::Provider(other.version.clone()))?.release_mut()
+    }
+}
+
+impl Entry {
+    pub(crate) fn release(&self) -> Option<&ProviderRelease> {
+        if let Contents::Provider(release) = &self.contents { Some(release) } else { None }
+    }
+
+    pub(crate) fn release_mut(&mut self) -> Option<&mut ProviderRelease> {
+        if let Contents::Provider(release) = &mut self.contents { Some(release) } else { None }
+    }
+
+    pub(crate) fn has_external(&self) -> bool {
+        self.release().is_some_and(|release| !release.external.is_empty())
+    }
+}
+
+impl ProviderRelease {
+    /// Whether `VERSION.json` has something to list.
+    pub fn has_archives(&self) -> bool {
+        !self.packages.is_empty() || !self.external.is_empty()
+    }
+
+    pub(crate) fn has_foreign_names(&self) -> bool {
+        self.packages.values().any(|package| package.foreign_name.is_some())
+    }
+
+    /// Compares the unauthenticated packages with the publisher's SHA256SUMS, which covers all
+    /// platforms. Those that match get its name for them, and the verdict of the other packages.
+    pub(super) fn compare_with_checksums(&mut self, catalog: &CatalogId) {
+        let (CatalogId::Provider(addr), Some(checksums)) = (catalog, &self.checksums) else {
+            return;
+        };
+
+        let (unknown, known): (Vec<_>, Vec<_>) = (self.packages.iter_mut())
+            .partition(|(_, package)| package.verdict == Verdict::Unauthenticated);
+        let Some((_, known)) = known.first() else { return };
+        if unknown.is_empty() {
+            return;
+        }
+
+        let sums = Shasums::parse(&checksums.document);
+        let digests = sums.digests();
+        for (platform, package) in unknown {
+            let id = PackageId {
+                addr: addr.clone(),
+                version: self.version.clone(),
+                platform: Platform::clone(platform),
+            };
+
+            let name = (digests.iter())
+                .filter(|(_, digest)| **digest == package.sha256)
+                .map(|(name, _)| String::from_utf8_lossy(name).into_owned())
+                .find(|name| id.matches_filename(name));
+            if let Some(name) = name {
+                package.filename = name;
+                package.verdict = known.verdict.clone();
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn catalog_names_only_archives_below_the_provider() {
+        for (name, is_valid) in [
+            ("net.zip", true),
+            ("files/net 1.0.0.ZIP", true),
+            ("../dns/net.zip", false),
+            ("/net.zip", false),
+            ("files//net.zip", false),
+            ("files\\..\\net.zip", false),
+            ("c:net.zip", false),
+            (".git/net.zip", false),
+            ("unlisted/net.zip", false),
+            ("index.json", false),
+            ("1.0.0/download/linux/amd64", false),
+        ] {
+            let parsed = serde_json::from_value::<ForeignName>(name.into());
+            assert_eq!(parsed.is_ok(), is_valid, "{name}");
+        }
+    }
+}
