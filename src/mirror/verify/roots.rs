@@ -147,7 +147,7 @@ impl RootNeeds {
             // Another call of the same package has reported the reason.
             CallPackage::Failed { error, .. } if is_repeated(error) => {}
             CallPackage::Failed { error, .. } => {
-                outcome.error = Some(root.error(VERB, error.clone()))
+                outcome.error = Some(root.error(VERB, error.clone()));
             }
             CallPackage::Unread => self.findings.push(finding(FindingKind::Missing)),
         }
