@@ -9,13 +9,15 @@ use std::sync::Arc;
 use futures_util::TryStreamExt;
 use jiff::Timestamp;
 
-use provender_foundation::address::{ModuleAddr, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::settings::{
-    AgeLimit, BlockReason, BlockedRelease, KnownProviders, ReleaseRules, Rule, RuleAction,
+    AgeLimit, BlockReason, BlockedRelease, KnownProviders, ReleaseName, ReleaseRules, Rule,
+    RuleAction,
 };
 use provender_packages::provider::{ReleasePolicy, RetainedVersions};
-use provender_packages::report::{Action, PolicyDecision, PolicyOutcome, Summary, WriteMode};
+use provender_packages::report::{
+    Action, PackageOutcome, PolicyDecision, PolicyOutcome, Summary, WriteMode,
+};
 
 use crate::catalog::{ModuleRelease, ProviderRelease};
 use crate::{Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Snapshot, Status};
@@ -126,11 +128,11 @@ impl PolicyRun {
         }
 
         for release in self.policy.rejected_releases() {
-            let Some((id, entry)) = skipped_entry(&release) else { continue };
+            let (id, entry) = skipped_entry(&release);
             if !release.is_denied() && is_added(summary, &release) {
-                let BlockedRelease { addr, version, .. } = &release;
                 tracing::warn!(
-                    "a lock file needs `{addr}` {version}, so all clients of the mirror can select it, although it would be {}",
+                    "a lock file needs {}, so all clients of the mirror can select it, although it would be {}",
+                    release.name,
                     entry.status
                 );
             } else {
@@ -191,8 +193,16 @@ pub(crate) fn check_denied(
         return Ok(());
     }
 
+    let name = match (&catalog.id, id) {
+        (CatalogId::Provider(addr), EntryId::Provider(version)) => {
+            ReleaseName::provider(addr, version)
+        }
+        (CatalogId::Module(addr), EntryId::Module(version)) => ReleaseName::module(addr, version),
+        // No rule denies a repository or an archive.
+        (_, _) => return Ok(()),
+    };
     let reason = BlockReason::Denied { reason: reason.clone(), file: "in this mirror".to_owned() };
-    Err(BlockedRelease::new(&catalog.name(), &id.version().unwrap_or_default(), reason))
+    Err(BlockedRelease::new(name, reason))
 }
 
 /// Warns about `allow` and `deny` blocks that match nothing. `offered` has all versions of the
@@ -322,21 +332,20 @@ fn lists_a_version(catalog: &Catalog) -> bool {
 fn is_added(summary: &Summary, release: &BlockedRelease) -> bool {
     let is_new = |action| matches!(action, Action::Mirrored | Action::WouldFetch);
     let mut packages = summary.packages.iter().filter(|package| is_new(package.action));
-    packages.any(|package| {
-        package.id.version.to_string() == release.version
-            && package.id.addr.to_string() == release.addr
+    packages.any(|PackageOutcome { id, .. }| {
+        ReleaseName::provider(&id.addr, &id.version) == release.name
     })
 }
 
 /// The entry without packages that stands for a release.
-fn skipped_entry(release: &BlockedRelease) -> Option<(CatalogId, Entry)> {
-    let (id, contents) = if let Ok(addr) = ProviderAddr::parse_canonical(&release.addr) {
-        let release = ProviderRelease::new(release.version.parse().ok()?);
-        (CatalogId::Provider(addr), Contents::Provider(release))
-    } else {
-        let addr = ModuleAddr::parse(&release.addr, Tool::Tofu).ok()?;
-        let release = ModuleRelease { version: release.version.parse().ok()?, package: None };
-        (CatalogId::Module(addr), Contents::Module(release))
+fn skipped_entry(release: &BlockedRelease) -> (CatalogId, Entry) {
+    let (id, contents) = match release.name.clone() {
+        ReleaseName::Provider(addr, version) => {
+            (CatalogId::Provider(addr), Contents::Provider(ProviderRelease::new(version)))
+        }
+        ReleaseName::Module(addr, version) => {
+            (CatalogId::Module(addr), Contents::Module(ModuleRelease { version, package: None }))
+        }
     };
 
     let status = match &release.reason {
@@ -346,7 +355,7 @@ fn skipped_entry(release: &BlockedRelease) -> Option<(CatalogId, Entry)> {
         }
     };
 
-    Some((id, Entry { status, ..Entry::new(contents) }))
+    (id, Entry { status, ..Entry::new(contents) })
 }
 
 pub(super) fn outcome(catalog: &Catalog, entry: &Entry) -> PolicyOutcome {
@@ -362,6 +371,8 @@ pub(super) fn outcome(catalog: &Catalog, entry: &Entry) -> PolicyOutcome {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::address::{ModuleAddr, Tool};
+
     use provender_foundation::settings::ProjectFile;
 
     use super::*;

@@ -31,7 +31,8 @@ pub use implied_mirrors::implied_mirror_dirs;
 pub use netrc::{NetrcEntry, netrc_passwords, read_netrc};
 pub use project_file::{
     AgeLimit, BlockReason, BlockedRelease, KnownProviders, LoadedProjectFile, PROJECT_FILE_NAME,
-    ProjectFile, ProjectFiles, ProjectSettings, ReleaseRules, Rule, RuleAction, format_utc_minute,
+    ProjectFile, ProjectFiles, ProjectSettings, ReleaseName, ReleaseRules, Rule, RuleAction,
+    format_utc_minute,
 };
 pub use retry::{RetrySettings, find_invalid_duration_variable};
 pub use user_dirs::{default_cache_dir, home_dir, temp_dir, user_data_dir};

@@ -456,7 +456,11 @@ impl<'a> Run<'a> {
         let (outcome, addition) =
             result.unwrap_or_else(|error| (PackageOutcome::failed("mirror", id, error), None));
 
-        if is_requested || outcome.is_refused {
+        // The `deny` block for a broken release must end its failures.
+        let rules = &self.context.source.policy().rules;
+        let is_denied = rules.check_provider(&outcome.id.addr, &outcome.id.version).is_err();
+
+        if is_requested || (outcome.is_refused && !is_denied) {
             self.report(outcome);
         } else if let Some(error) = &outcome.error {
             let reason = provender_foundation::diagnostic::with_causes(error);

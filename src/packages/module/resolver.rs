@@ -13,7 +13,7 @@ use provender_foundation::address::{
 use provender_foundation::archive::ModuleLimits;
 use provender_foundation::diagnostic::{Citation, Diagnostic, ExitCode, hint};
 use provender_foundation::fs::RootedPath;
-use provender_foundation::settings::{BlockedRelease, Environment};
+use provender_foundation::settings::{BlockedRelease, Environment, ReleaseName};
 use provender_foundation::version::{
     LatestVersions, ModuleConstraints, ModuleVersion, PrereleaseSyntax, Prereleases,
 };
@@ -310,7 +310,7 @@ impl ModuleResolver {
             ModuleInstallError::Call(with_min_age_hint(error).context(message))
         })?;
 
-        Ok(self.policy.check_age((addr, addr.hostname(), version), limit, released))
+        Ok(self.policy.check_age(ReleaseName::module(addr, version), limit, released))
     }
 
     /// The location of a version's package, and the module's directory in it.

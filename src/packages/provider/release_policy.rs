@@ -1,7 +1,6 @@
 //! Applies the rules for releases: denied versions, minimum age and cut-off date.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use jiff::Timestamp;
@@ -9,7 +8,7 @@ use parking_lot::{Mutex, MutexGuard};
 
 use provender_foundation::address::{Hostname, ProviderAddr};
 use provender_foundation::hash::{HashScheme, PackageHash};
-use provender_foundation::settings::{AgeLimit, BlockedRelease, ReleaseRules};
+use provender_foundation::settings::{AgeLimit, BlockedRelease, ReleaseName, ReleaseRules};
 use provender_foundation::version::Version;
 
 use crate::provider::source::{PackageMeta, SourceError};
@@ -48,18 +47,18 @@ impl ReleasePolicy {
     /// Why a release is too new; `None` if it is not, or if it has no date.
     pub(crate) fn check_age(
         &self,
-        (addr, host, version): (&dyn fmt::Display, &Hostname, &dyn fmt::Display),
+        name: ReleaseName,
         limit: AgeLimit,
         released: Option<Timestamp>,
     ) -> Option<Box<BlockedRelease>> {
         let Some(released) = released else {
             let mut undated_hosts = self.undated_hosts.lock();
-            undated_hosts.insert(host.clone());
+            undated_hosts.insert(name.hostname().clone());
             return None;
         };
 
         let reason = limit.block_reason(released, Timestamp::now())?;
-        let rejected = BlockedRelease::new(addr, version, reason);
+        let rejected = BlockedRelease::new(name, reason);
         self.record_rejected(&rejected);
         Some(rejected)
     }
@@ -73,7 +72,7 @@ impl ReleasePolicy {
         limit: AgeLimit,
         released: Option<Timestamp>,
     ) -> Option<Box<BlockedRelease>> {
-        let rejected = self.check_age((addr, addr.hostname(), version), limit, released);
+        let rejected = self.check_age(ReleaseName::provider(addr, version), limit, released);
         if rejected.is_none() {
             self.lock_accepted().insert((addr.clone(), version.clone()), limit);
         }
@@ -123,7 +122,7 @@ impl ReleasePolicy {
 
         let limit = self.lock_accepted().get(&release).copied().or_else(unless_locked)?;
         let reason = limit.block_reason(meta.signed_at()?, Timestamp::now())?;
-        Some(BlockedRelease::new(&id.addr, &id.version, reason))
+        Some(BlockedRelease::new(ReleaseName::provider(&id.addr, &id.version), reason))
     }
 
     fn lock_accepted(&self) -> MutexGuard<'_, BTreeMap<(ProviderAddr, Version), AgeLimit>> {

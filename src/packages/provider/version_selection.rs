@@ -440,7 +440,9 @@ mod tests {
             let newest_first = all_versions.iter().rev().inspect(|_| seen.set(seen.get() + 1));
             let refusal = async |version: &Version| {
                 checked.set(checked.get() + 1);
-                let refusal = || BlockedRelease::new(&"net", version, refusal.clone());
+                let addr = ProviderAddr::parse_canonical("a.example/acme/net").unwrap();
+                let name = provender_foundation::settings::ReleaseName::provider(&addr, version);
+                let refusal = || BlockedRelease::new(name, refusal.clone());
                 Ok::<_, Diagnostic>((checked.get() <= rejected).then(refusal))
             };
 

@@ -6,16 +6,56 @@ use std::fmt;
 use jiff::Timestamp;
 use jiff::tz::Offset;
 
+use crate::address::{Hostname, ModuleAddr, ProviderAddr};
 use crate::diagnostic::{Classification, Classify, ExitCode, hint};
+use crate::version::{ModuleVersion, Version};
 
 /// A release that is denied or held back. It is also the error for requiring that release.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct BlockedRelease {
-    pub addr: String,
-    pub version: String,
+    pub name: ReleaseName,
     pub reason: BlockReason,
     /// The root modules and files that need it, as far as they are known.
     pub needed_by: BTreeSet<String>,
+}
+
+/// A version of a provider or of a registry module.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ReleaseName {
+    Provider(ProviderAddr, Version),
+    Module(ModuleAddr, ModuleVersion),
+}
+
+impl ReleaseName {
+    pub fn provider(addr: &ProviderAddr, version: &Version) -> Self {
+        Self::Provider(addr.clone(), version.clone())
+    }
+
+    pub fn module(addr: &ModuleAddr, version: &ModuleVersion) -> Self {
+        Self::Module(addr.clone(), version.clone())
+    }
+
+    pub fn hostname(&self) -> &Hostname {
+        match self {
+            Self::Provider(addr, _) => addr.hostname(),
+            Self::Module(addr, _) => addr.hostname(),
+        }
+    }
+
+    fn parts(&self) -> (&dyn fmt::Display, &dyn fmt::Display) {
+        match self {
+            Self::Provider(addr, version) => (addr, version),
+            Self::Module(addr, version) => (addr, version),
+        }
+    }
+}
+
+/// The address in backticks, then the version.
+impl fmt::Display for ReleaseName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (addr, version) = self.parts();
+        write!(f, "`{addr}` {version}")
+    }
 }
 
 /// The rule that blocks a release.
@@ -43,22 +83,13 @@ pub enum AgeScope {
 
 impl BlockedRelease {
     #[expect(clippy::unnecessary_box_returns, reason = "it keeps the results that carry it small")]
-    pub fn new(
-        addr: &dyn fmt::Display,
-        version: &dyn fmt::Display,
-        reason: BlockReason,
-    ) -> Box<Self> {
-        Box::new(Self {
-            addr: addr.to_string(),
-            version: version.to_string(),
-            reason,
-            needed_by: BTreeSet::new(),
-        })
+    pub fn new(name: ReleaseName, reason: BlockReason) -> Box<Self> {
+        Box::new(Self { name, reason, needed_by: BTreeSet::new() })
     }
 
     /// Whether `other` refuses the same release for the same reason.
     pub fn is_same(&self, other: &Self) -> bool {
-        (&self.addr, &self.version, &self.reason) == (&other.addr, &other.version, &other.reason)
+        self.name == other.name && self.reason == other.reason
     }
 
     /// Whether a `deny` block matches, as opposed to an age rule.
@@ -90,7 +121,7 @@ pub fn format_utc_minute(time: Timestamp) -> String {
 
 impl fmt::Display for BlockedRelease {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "`{}` {} is ", self.addr, self.version)?;
+        write!(f, "{} is ", self.name)?;
         match &self.reason {
             BlockReason::Denied { reason: Some(explanation), file } => {
                 write!(f, "denied: {explanation} ({file})")
@@ -113,7 +144,8 @@ impl std::error::Error for BlockedRelease {}
 
 impl Classify for BlockedRelease {
     fn classify(&self) -> Classification {
-        let allow = format!("`allow \"{}@{}\" {{}}`", self.addr, self.version);
+        let (addr, version) = self.name.parts();
+        let allow = format!("`allow \"{addr}@{version}\" {{}}`");
         let needed_by: Vec<String> =
             self.needed_by.iter().map(|name| format!("`{name}`")).collect();
         let needed_by = needed_by.join(", ");

@@ -16,7 +16,7 @@ mod release_rules;
 mod suggestion;
 
 pub use age_rules::AgeLimit;
-pub use blocked_release::{BlockReason, BlockedRelease, format_utc_minute};
+pub use blocked_release::{BlockReason, BlockedRelease, ReleaseName, format_utc_minute};
 pub use file::{PROJECT_FILE_NAME, ProjectFile};
 pub use find::ProjectFiles;
 pub use loaded::LoadedProjectFile;

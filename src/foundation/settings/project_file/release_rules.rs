@@ -1,10 +1,10 @@
 //! The `allow` and `deny` rules of a project file, and their precedence over its age rules.
 
-use std::{fmt, iter};
+use std::iter;
 
 use crate::address::{ModuleAddr, ProviderAddr};
 use crate::settings::project_file::age_rules::{AgeLimit, AgeRules};
-use crate::settings::project_file::blocked_release::{BlockReason, BlockedRelease};
+use crate::settings::project_file::blocked_release::{BlockReason, BlockedRelease, ReleaseName};
 use crate::settings::project_file::release_pattern::{KnownProviders, ReleasePattern};
 use crate::version::{ModuleVersion, Version};
 
@@ -94,7 +94,8 @@ impl ReleaseRules {
         addr: &ProviderAddr,
         version: &Version,
     ) -> Result<(), Box<BlockedRelease>> {
-        self.check(addr, version, |releases| releases.matches_provider(addr, version))
+        let name = || ReleaseName::provider(addr, version);
+        self.check(name, |releases| releases.matches_provider(addr, version))
     }
 
     /// Applies the rules to one version of a registry module.
@@ -107,7 +108,8 @@ impl ReleaseRules {
         addr: &ModuleAddr,
         version: &ModuleVersion,
     ) -> Result<(), Box<BlockedRelease>> {
-        self.check(addr, version, |releases| releases.matches_module(addr, version))
+        let name = || ReleaseName::module(addr, version);
+        self.check(name, |releases| releases.matches_module(addr, version))
     }
 
     /// Describes the blocks that seem to have a typo. `known` lists the providers of a mirror. It
@@ -143,15 +145,14 @@ impl ReleaseRules {
 
     fn check(
         &self,
-        addr: &dyn fmt::Display,
-        version: &dyn fmt::Display,
+        name: impl Fn() -> ReleaseName,
         is_match: impl Fn(&ReleasePattern) -> bool,
     ) -> Result<(), Box<BlockedRelease>> {
         for rules in self.files() {
             if let Some(rule) = rules.find_denial(&is_match) {
                 let reason =
                     BlockReason::Denied { reason: rule.reason.clone(), file: rules.file.clone() };
-                return Err(BlockedRelease::new(addr, version, reason));
+                return Err(BlockedRelease::new(name(), reason));
             }
         }
         Ok(())
