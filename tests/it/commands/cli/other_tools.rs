@@ -69,7 +69,7 @@ fn providers_commands_need_installed_modules() {
     assert_eq!(fixture.lock_file(), None);
 
     let outcome = fixture.run(["providers", "mirror", "mirror"]).expect_code(1);
-    assert!(outcome.stderr.contains("cannot use module `far`"), "{outcome}");
+    assert!(outcome.stderr.contains("module `far` is not available"), "{outcome}");
 }
 
 #[test]

@@ -22,6 +22,8 @@ mod module_lock;
 mod module_policy;
 pub(super) mod modules;
 #[cfg(unix)]
+mod needs;
+#[cfg(unix)]
 mod newer_catalogs;
 #[cfg(unix)]
 mod oci;

@@ -51,9 +51,7 @@ fn a_registrys_package_that_was_replaced_is_refused_and_the_rest_is_mirrored() {
     let outcome = mirror(&fixture, &[]).expect_code(10);
     let base = format!("`{HOST}/acme/base/any`");
     for message in [
-        format!(
-            "error: cannot mirror module `app.base` from {base} 1.1.0 (<package>/main.tf:1 in module `app`)"
-        ),
+        "error: cannot mirror module `app.base` (<package>/main.tf:1)".to_owned(),
         format!("{base} 1.1.0 {CHANGED}its files have the hash `h1:"),
         "; it is archive `sha256:".to_owned(),
         "hint: ask the publisher why it changed".to_owned(),
@@ -204,13 +202,12 @@ fn verify_names_locked_modules_that_the_mirror_does_not_have() {
     fixture.cx.run(["-C", "root", "lock"]).expect_code(0);
     mirror(&fixture, &[]).expect_code(0);
 
-    let verify = ["mirror", "verify", "--lock", "root/.terraform.lock.hcl", "--mirror", "mirror"];
-    let outcome = fixture.cx.run(verify).expect_code(0);
-    assert!(!outcome.stderr.contains("warning"), "{outcome}");
+    let verify = ["mirror", "verify", "--root", "root", "--mirror", "mirror"];
+    fixture.cx.run(verify).expect_code(0);
 
     fs::remove_dir_all(mirror_dir(&fixture).join(format!("modules/{HOST}/acme/base"))).unwrap();
     fs::remove_dir_all(mirror_dir(&fixture).join(format!("catalogs/modules/{HOST}/acme/base")))
         .unwrap();
-    let outcome = fixture.cx.run(verify).expect_code(0);
-    assert!(outcome.stderr.contains("hcl`: `app.base`; add them with"), "{outcome}");
+    let outcome = fixture.cx.run(verify).expect_code(11);
+    assert!(outcome.stdout.contains("app.base"), "{outcome}");
 }

@@ -181,14 +181,15 @@ fn root_module_is_mirrored_at_its_locked_versions() {
 }
 
 #[test]
-fn root_module_whose_lock_does_not_match_is_mirrored_by_its_constraints() {
+fn stale_lock_file_adds_to_the_new_selection() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
     fixture.install([]).expect_code(0);
     fixture.root([("acme/net", "~> 2.0")]);
 
-    fixture.mirror(["--root", "."]).expect_code(0);
-    assert_eq!(mirrored_packages(&fixture), ["2.0.0_linux_amd64"]);
+    let outcome = fixture.mirror(["--root", "."]).expect_code(0);
+    assert!(outcome.stderr.contains("is locked at 1.0.0, but `~> 2.0` is required"), "{outcome}");
+    assert_eq!(mirrored_packages(&fixture), ["1.0.0_linux_amd64", "2.0.0_linux_amd64"]);
 }
 
 #[test]

@@ -119,18 +119,17 @@ fn offline_fix_deletes_damaged_packages() {
 }
 
 #[test]
-fn locked_module_that_the_mirror_lacks_is_a_warning() {
+fn lock_file_alone_requires_no_modules_and_says_so() {
     let fixture = with_filled_mirror();
     fixture.run(["lock", "--chdir", "root", "--platform", LINUX]).expect_code(0);
     let lock = "root/.terraform.lock.hcl";
     let verify = || {
         fixture.run(["mirror", "verify", "--mirror", "mirror", "--platform", LINUX, "--lock", lock])
     };
-    assert_eq!(verify().expect_code(0).stderr, "");
 
     fs::remove_dir_all(mirror_dir(&fixture).join("catalogs/git")).unwrap();
     let outcome = verify().expect_code(0);
-    assert!(outcome.stderr.contains(".provender.lock.hcl`: `net`;"), "{outcome}");
+    assert!(outcome.stderr.contains("`--lock` checks no modules"), "{outcome}");
 }
 
 #[test]

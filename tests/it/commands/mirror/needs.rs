@@ -1,0 +1,246 @@
+//! `mirror`, `mirror verify` and `mirror prune` agree on what a root module needs.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+
+use super::modules::{app, registry_with_modules, repository};
+use super::prune::{expire_requests, prune};
+use crate::commands::fixture::{Fixture, HOST, LINUX, module};
+use crate::commands::lock::modules::LOCK;
+use crate::commands::module_fixture::{call, file};
+use crate::support::archive::zip;
+use crate::support::{Outcome, Reply};
+
+fn lock(fixture: &Fixture, more: &[&str]) {
+    fixture.cx.run(["lock", "--platform", LINUX].iter().chain(more)).expect_code(0);
+}
+
+fn verify(fixture: &Fixture, more: &[&str]) -> Outcome {
+    fixture
+        .cx
+        .run(["mirror", "verify", "--mirror", "mirror", "--platform", LINUX].iter().chain(more))
+}
+
+/// Installs from the mirror alone, as a fresh clone would.
+fn install(fixture: &Fixture, more: &[&str]) -> Outcome {
+    let usual = ["install", "--locked", "--no-cache", "--mirror", "mirror", "--platform", LINUX];
+    fixture.cx.run(usual.iter().chain(more))
+}
+
+fn has(fixture: &Fixture, end: &str) -> bool {
+    fixture.names("mirror").iter().any(|name| name.ends_with(end) && !name.contains("unlisted"))
+}
+
+fn app_call(version: &str) -> String {
+    format!("module \"app\" {{\n  source  = \"{}\"\n  version = \"{version}\"\n}}\n", app())
+}
+
+/// A root module for `tofu` whose module source needs `--var name=m`.
+fn with_variable_source() -> Fixture {
+    let mut fixture = Fixture::standard();
+    fixture.cx.env("PROVENDER_TOOL", "tofu");
+
+    let archive = zip(&[file("main.tf", &module([("acme/net", "1.0.0")]))]);
+    fixture.registry.route("/m.zip", Reply::body(archive));
+
+    let source = format!("{}${{var.name}}.zip", fixture.registry.url("/"));
+    fixture.cx.write("main.tf", "variable \"name\" {}\n".to_owned() + &call("m", &source));
+    fixture
+}
+
+#[test]
+fn latest_adds_to_the_locked_version_of_a_module() {
+    let fixture = registry_with_modules();
+    fixture.cx.write("main.tf", app_call("0.9.0"));
+    lock(&fixture, &[]);
+    fixture.cx.write("main.tf", app_call(">= 0.9.0"));
+
+    fixture.mirror(["--root", ".", "--latest", "1"]).expect_code(0);
+
+    assert!(has(&fixture, "app/any/1.0.0/module.zip"));
+    install(&fixture, &[]).expect_code(0);
+}
+
+#[test]
+fn stale_module_lock_adds_to_the_new_selection() {
+    let fixture = registry_with_modules();
+    fixture.cx.write("main.tf", app_call("0.9.0"));
+    lock(&fixture, &[]);
+    fixture.cx.write("main.tf", app_call("1.0.0"));
+
+    let outcome = fixture.mirror(["--root", "."]).expect_code(0);
+
+    assert!(outcome.stderr.contains("warning: the lock files in `.` are stale"), "{outcome}");
+    assert!(has(&fixture, "app/any/0.9.0/module.zip") && has(&fixture, "app/any/1.0.0/module.zip"));
+    verify(&fixture, &["--root", "."]).expect_code(0);
+}
+
+#[test]
+fn providers_mirror_refuses_a_stale_lock_file_unless_it_ignores_it() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    lock(&fixture, &[]);
+    fixture.root([("acme/net", "~> 2.0")]);
+    let platform = &format!("-platform={LINUX}");
+
+    let outcome = fixture.run(["providers", "mirror", platform, "mirror"]).expect_code(11);
+    assert!(outcome.stderr.contains("is locked at 1.0.0"), "{outcome}");
+
+    fixture.run(["providers", "mirror", platform, "-lock-file=false", "mirror"]).expect_code(0);
+    assert!(has(&fixture, "2.0.0_linux_amd64.zip") && !has(&fixture, "1.0.0_linux_amd64.zip"));
+}
+
+#[test]
+fn entry_that_a_remote_state_may_need_is_stored_required_and_kept() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    lock(&fixture, &[]);
+    fixture.cx.write("main.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+    fixture.mirror([&format!("{HOST}/acme/net@2.0.0")]).expect_code(0);
+
+    verify(&fixture, &["--root", "."]).expect_code(11);
+    fixture.mirror(["--root", ".", "--allow-host", "localhost"]).expect_code(0);
+    verify(&fixture, &["--root", "."]).expect_code(0);
+
+    expire_requests(&fixture);
+    prune(&fixture, ["--root", ".", "--yes"]).expect_code(0);
+    assert!(has(&fixture, "1.0.0_linux_amd64.zip") && !has(&fixture, "2.0.0_linux_amd64.zip"));
+}
+
+#[test]
+fn lock_files_stand_in_for_a_source_that_cannot_be_computed() {
+    let fixture = with_variable_source();
+    lock(&fixture, &["--var", "name=m"]);
+
+    let outcome = fixture.mirror(["--root", ".", "--allow-host", "localhost"]).expect_code(0);
+    assert!(outcome.stderr.contains("warning: using the lock files in `.`"), "{outcome}");
+    verify(&fixture, &["--root", "."]).expect_code(0);
+
+    expire_requests(&fixture);
+    prune(&fixture, ["--root", ".", "--yes", "--grace", "0d"]).expect_code(0);
+    install(&fixture, &["--var", "name=m"]).expect_code(0);
+}
+
+#[test]
+fn unknown_needs_fail_every_command_after_the_other_root_modules() {
+    let fixture = with_variable_source();
+    lock(&fixture, &["--var", "name=m"]);
+    fs::remove_file(fixture.cx.work_dir().join(LOCK)).unwrap();
+    fixture.root_in("other", [("acme/net", "1.1.0")]);
+    fixture.mirror([&format!("{HOST}/acme/net@2.0.0")]).expect_code(0);
+
+    let mirrored = fixture.mirror(["--root", ".", "other", "--allow-host", "localhost"]);
+    assert!(has(&fixture, "1.1.0_linux_amd64.zip"), "{mirrored}");
+
+    expire_requests(&fixture);
+    let pruned = prune(&fixture, ["--root", ".", "other", "--yes"]);
+    assert!(has(&fixture, "2.0.0_linux_amd64.zip"), "{pruned}");
+
+    for outcome in [mirrored, pruned, verify(&fixture, &["--root", ".", "other"])] {
+        assert!(outcome.stderr.contains("add it to `exclude`"), "{outcome}");
+        outcome.expect_code(1);
+    }
+}
+
+#[test]
+fn unreadable_directory_fails_prune_and_the_checks() {
+    let fixture = Fixture::standard();
+    for (dir, version) in [("a", "1.0.0"), ("b", "2.0.0")] {
+        fixture.root_in(dir, [("acme/net", version)]);
+        fixture.backend_in(dir);
+    }
+    lock(&fixture, &["--recursive"]);
+    fixture.mirror(["--recursive"]).expect_code(0);
+
+    let hidden = fixture.cx.work_dir().join("b");
+    fs::set_permissions(&hidden, fs::Permissions::from_mode(0o0)).unwrap();
+    let outcomes = [
+        "mirror prune -r --mirror mirror --unused-for 0 --dry-run",
+        "mirror verify -r --mirror mirror",
+        "mirror -r --to mirror --check",
+        "outdated -r --check",
+        "list -r --format cyclonedx",
+    ]
+    .map(|command| fixture.cx.run_unprivileged(&command.split(' ').collect::<Vec<_>>()));
+    fs::set_permissions(&hidden, fs::Permissions::from_mode(0o755)).unwrap();
+
+    for outcome in outcomes.into_iter().flatten() {
+        assert!(outcome.stderr.contains("some configuration cannot be checked"), "{outcome}");
+        assert_ne!(outcome.code, 0, "{outcome}");
+    }
+}
+
+#[test]
+fn prune_in_a_subdirectory_keeps_what_the_whole_project_needs() {
+    let fixture = Fixture::standard();
+    fixture.cx.write(".git/HEAD", "ref: refs/heads/main\n");
+    fixture.cx.write("provender.hcl", "mirror = \"mirror\"\n");
+    for (dir, version) in [("envs/a", "1.0.0"), ("envs/b", "2.0.0")] {
+        fixture.root_in(dir, [("acme/net", version)]);
+        fixture.backend_in(dir);
+    }
+    fixture.mirror(["--recursive", &format!("{HOST}/acme/net@1.1.0")]).expect_code(0);
+    expire_requests(&fixture);
+
+    fixture.run(["-C", "envs/a", "mirror", "prune", "--yes"]).expect_code(0);
+
+    let versions = ["1.0.0", "1.1.0", "2.0.0"];
+    let kept = versions.map(|version| has(&fixture, &format!("{version}_linux_amd64.zip")));
+    assert_eq!(kept, [true, false, true]);
+}
+
+#[test]
+fn verify_requires_the_modules_and_fix_adds_them() {
+    let fixture = registry_with_modules();
+    let url = repository(&fixture, "net", &[("main.tf", "")]);
+    fixture.cx.write("main.tf", app_call("1.0.0") + &call("net", &format!("{url}?ref=v1")));
+    lock(&fixture, &[]);
+
+    // Nothing is installed, and only a module requires the provider.
+    fixture.mirror(["--root", ".", "--providers-only"]).expect_code(0);
+    assert!(has(&fixture, "net_1.0.0_linux_amd64.zip") && !has(&fixture, "module.zip"));
+    fixture.registry.clear_requests();
+
+    verify(&fixture, &["--root", ".", "--providers-only"]).expect_code(0);
+    let outcome = verify(&fixture, &["--root", "."]).expect_code(11);
+    assert!(outcome.stderr.contains("found 3 problems"), "{outcome}");
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+
+    verify(&fixture, &["--root", ".", "--fix"]).expect_code(0);
+    install(&fixture, &[]).expect_code(0);
+}
+
+#[test]
+fn module_of_two_root_modules_is_downloaded_once() {
+    let fixture = registry_with_modules();
+    for dir in ["a", "b"] {
+        fixture.cx.write(&format!("{dir}/main.tf"), app_call("1.0.0"));
+    }
+    lock(&fixture, &["--root", "b"]);
+    fixture.registry.clear_requests();
+
+    fixture.mirror(["--no-cache", "--root", "a", "b"]).expect_code(0);
+
+    let mut downloads = fixture.registry.request_lines();
+    downloads.retain(|line| line.starts_with("GET") && line.contains("module.zip"));
+    assert_eq!(downloads.len(), 2, "{downloads:?}");
+}
+
+#[test]
+fn failure_in_a_second_group_is_reported() {
+    let fixture = Fixture::standard();
+    let publish =
+        |text| fixture.registry.route("/m.zip", Reply::body(zip(&[file("main.tf", text)])));
+    fixture.cx.write(".git/HEAD", "ref: refs/heads/main\n");
+    for dir in ["a", "b"] {
+        fixture.cx.write(&format!("{dir}/main.tf"), call("m", &fixture.registry.url("/m.zip")));
+    }
+    fixture.cx.write("b/provender.hcl", "tool = \"tofu\"\n");
+
+    publish("# old");
+    lock(&fixture, &["--root", "b"]);
+    publish("# new");
+
+    let outcome = fixture.mirror(["--root", "a", "b"]).expect_code(10);
+    assert!(outcome.stderr.contains("cannot mirror the root module `b`"), "{outcome}");
+}
