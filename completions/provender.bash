@@ -2069,7 +2069,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror)
-            opts="-r -j -C -q -v -h -V --mirror --to --require-signature --accept-new-keys --replace --keys --expired-keys --dry-run --check --recursive --root --lock --exclude --var --var-file --allow-env --latest --all-versions --platform --include-prereleases --from --missing-platform --providers-only --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version list verify prune delete copy export import receipt settings"
+            opts="-r -j -C -q -v -h -V --mirror --to --require-signature --accept-new-keys --replace --keys --expired-keys --dry-run --check --recursive --root --lock --exclude --var --var-file --allow-env --latest --all-versions --platform --include-prereleases --from --missing-platform --providers-only --lock-file --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version list verify prune delete copy export import receipt settings"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2129,6 +2129,10 @@ _provender() {
                     ;;
                 --missing-platform)
                     COMPREPLY=($(compgen -W "error skip" -- "${cur}"))
+                    return 0
+                    ;;
+                --lock-file)
+                    COMPREPLY=($(compgen -W "true false" -- "${cur}"))
                     return 0
                     ;;
                 --min-age)
@@ -2525,7 +2529,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror__subcmd__prune)
-            opts="-y -r -j -C -q -v -h -V --mirror --exclude --var --var-file --allow-env --unused-for --grace --yes --allow-empty --dry-run --check --recursive --root --lock --jobs --ca-file --client-cert --client-key --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
+            opts="-y -r -j -C -q -v -h -V --mirror --exclude --var --var-file --allow-env --unused-for --grace --include-adopted --yes --allow-empty --dry-run --check --recursive --root --lock --jobs --ca-file --client-cert --client-key --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2739,7 +2743,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror__subcmd__verify)
-            opts="-r -j -C -q -v -h -V --mirror --var --var-file --allow-env --platform --require-signature --keys --fix --expired-keys --recursive --root --lock --exclude --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
+            opts="-r -j -C -q -v -h -V --mirror --var --var-file --allow-env --platform --providers-only --require-signature --keys --fix --expired-keys --recursive --root --lock --exclude --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

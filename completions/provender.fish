@@ -150,11 +150,13 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fi
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l latest -d 'Mirror the N newest matching versions of each address [default: 1]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l latest -d 'Mirror the N newest matching versions, in addition to the locked ones [default: 1]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`, or `all` for every published one; repeatable [default: those of the project file, or else those that the mirror already has, or else the current one]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l from -d 'Take provider packages from this mirror instead of their registries: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or the URL of a network mirror' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l missing-platform -d 'What to do if a version is not published for a platform [default: `skip` for the platforms that the mirror already has, otherwise `error`]' -r -f -a "error\t'Continue with the other platforms and exit with 12'
 skip\t'Continue with the other platforms and print a note'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l lock-file -d 'Set for `providers mirror`: whether lock files must match, or are ignored' -r -f -a "true\t''
+false\t''"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
@@ -180,7 +182,7 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fi
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -s r -l recursive -d 'Mirror what all root modules in this directory and below require'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l all-versions -d 'Mirror every matching version'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l include-prereleases -d 'Let version constraints match prereleases'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l providers-only -d 'Do not mirror the modules of root modules; providers are found in the modules that are already installed'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l providers-only -d 'Do not mirror the modules of root modules, but still the providers that they require'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l offline -d 'Do not use the network'
@@ -229,8 +231,8 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
 warn\t'Accept them with a warning'
 reject\t'Reject them'"
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l root -d 'Compare the mirror with the lock files in these directories' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l lock -d 'Compare the mirror with these lock files' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l root -d 'Check that the mirror has what the root modules in these directories need' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l lock -d 'Check that the mirror has the providers in these lock files' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
@@ -248,9 +250,10 @@ json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l providers-only -d 'Do not require the modules of root modules'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l require-signature -d 'Report packages that have no verified signature'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l fix -d 'Repair what can be repaired, then verify again'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -s r -l recursive -d 'Compare the mirror with the lock files of all root modules in this directory and below'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -s r -l recursive -d 'Check that the mirror has what all root modules in this directory and below need'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l offline -d 'Do not use the network'
@@ -283,6 +286,7 @@ json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l include-adopted -d 'Also remove versions that another program has added, and that no run has requested since'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -s y -l yes -d 'Remove without asking; required without a terminal'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l allow-empty -d 'Continue even if nothing would remain in the mirror'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l dry-run -d 'Show what would change, and change nothing'
