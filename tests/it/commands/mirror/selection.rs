@@ -175,6 +175,14 @@ fn root_module_is_mirrored_at_its_locked_versions() {
 
     fixture.mirror(["--root", "."]).expect_code(0);
     assert_eq!(mirrored_packages(&fixture), ["1.0.0_linux_amd64"]);
+}
+
+#[test]
+fn latest_adds_to_the_locked_version_in_an_empty_mirror() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install([]).expect_code(0);
+    fixture.root([("acme/net", "~> 1.0")]);
 
     fixture.mirror(["--root", ".", "--latest", "1"]).expect_code(0);
     assert_eq!(mirrored_packages(&fixture), ["1.0.0_linux_amd64", "1.1.0_linux_amd64"]);
