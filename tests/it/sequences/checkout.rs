@@ -49,15 +49,22 @@ pub(super) type Snapshot = BTreeMap<String, (SystemTime, Vec<u8>)>;
 
 impl Checkout {
     pub(super) fn new(tool: &RealTool, registry: &Registry, repository: &GitRepository) -> Self {
+        let mut checkout = Self::without_origins(tool);
+        checkout.context.config(&registry.server.host_block(HOST));
+        fs::write(checkout.context.home().join(".gitconfig"), repository.git_config()).unwrap();
+
+        checkout
+    }
+
+    /// A copy on a machine that reaches neither the registry nor the git repository.
+    pub(super) fn without_origins(tool: &RealTool) -> Self {
         let mut context = TestContext::new(env!("CARGO_BIN_EXE_provender"));
-        context.config(&registry.server.host_block(HOST));
         context.env("PROVENDER_TOOL", tool.name);
         context.env("TF_DISABLE_PLUGIN_TLS", "1");
         // These save CPU time in short runs of the tools.
         context.env("GOGC", "off");
         context.env("GOMAXPROCS", "1");
 
-        fs::write(context.home().join(".gitconfig"), repository.git_config()).unwrap();
         symlink(&tool.program, context.path("bin").join(tool.name)).unwrap();
         context.write(".git/HEAD", "ref: refs/heads/main\n");
 
@@ -105,14 +112,23 @@ impl Checkout {
 
     /// Runs the real tool with `arguments`, which are separated by spaces.
     pub(super) fn tool(&self, root: Root, arguments: &str) -> Transcript {
-        let line = format!("-chdir={} {arguments}", root.name());
+        self.tool_in(root.name(), arguments)
+    }
+
+    /// Like [`Self::tool`], in a directory relative to the top of the repository.
+    pub(super) fn tool_in(&self, dir: &str, arguments: &str) -> Transcript {
+        let line = format!("-chdir={dir} {arguments}");
         let outcome = self.context.run_program(&self.tool.program, line.split_whitespace());
 
         Transcript(vec![(format!("{} {line}", self.tool.name), outcome)])
     }
 
     pub(super) fn provender(&self, root: Root, arguments: &str) -> Transcript {
-        let line = format!("-C {} {arguments}", root.name());
+        self.provender_in(root.name(), arguments)
+    }
+
+    pub(super) fn provender_in(&self, dir: &str, arguments: &str) -> Transcript {
+        let line = format!("-C {dir} {arguments}");
         let outcome = self.context.run(line.split_whitespace());
 
         Transcript(vec![(format!("provender {line}"), outcome)])
@@ -200,10 +216,13 @@ impl Transcript {
 
     /// A list in the JSON that the last command has printed; empty if there is no such list.
     pub(super) fn json_list(&self, field: &str) -> Vec<Value> {
-        let (_, outcome) = self.0.last().unwrap();
-        let document: Value = serde_json::from_str(&outcome.stdout).unwrap();
+        self.last().json()["result"][field].as_array().cloned().unwrap_or_default()
+    }
 
-        document["result"][field].as_array().cloned().unwrap_or_default()
+    /// How the last command has ended.
+    pub(super) fn last(&self) -> &Outcome {
+        let (_, outcome) = self.0.last().unwrap();
+        outcome
     }
 
     pub(super) fn append(&mut self, other: Self) {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 
-use super::checkout::Snapshot;
+use super::checkout::{Snapshot, Transcript};
 use super::fixture::{Fixture, Runs};
 use super::step::{Root, Step};
 use super::{lock_laws, upgrade_laws};
@@ -79,4 +79,12 @@ fn agree<T: Debug + PartialEq>(subject: &str, reference: &T, ours: &T) -> Result
     Err(format!(
         "the copies differ in {subject}\n  tool alone: {reference:?}\n  provender:  {ours:?}"
     ))
+}
+
+pub(super) fn succeeds(situation: &str, transcript: &Transcript) -> Result<(), String> {
+    if transcript.is_success() {
+        return Ok(());
+    }
+
+    Err(format!("a command fails {situation}\n{transcript}"))
 }

@@ -1,7 +1,7 @@
 //! What a successful `lock` promises to everybody who clones the repository.
 
 use super::checkout::{Checkout, Transcript};
-use super::laws::Transition;
+use super::laws::{Transition, succeeds};
 use super::origins::platforms;
 use super::step::{LockScope, Root, Step};
 
@@ -64,12 +64,4 @@ fn install_in_every_way(clone: &Checkout, root: Root) -> Transcript {
 fn successful_lock(transition: &Transition<'_>) -> Option<(Root, LockScope)> {
     let Step::Lock(root, scope) = transition.step else { return None };
     transition.runs.ours.is_success().then_some((root, scope))
-}
-
-fn succeeds(situation: &str, transcript: &Transcript) -> Result<(), String> {
-    if transcript.is_success() {
-        return Ok(());
-    }
-
-    Err(format!("a command fails {situation}\n{transcript}"))
 }

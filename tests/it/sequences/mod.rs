@@ -10,6 +10,7 @@
 //! | `configuration`, `checkout` | the repository's `.tf` files; one copy of the repository |
 //! | `origins`, `plugin` | the published packages; the provider that the tools start |
 //! | `runner` | seeds, shrinking, and the variables in `docs/development.md` |
+//! | `mirror` | sequences with other steps and laws, on one copy and a mirror |
 //!
 //! A new command adds a variant to `Step`, an arm to `Fixture::perform`, and its laws to `LAWS`.
 
@@ -19,13 +20,16 @@ mod differences;
 mod fixture;
 mod laws;
 mod lock_laws;
+mod mirror;
 mod origins;
 mod plugin;
 mod runner;
 mod step;
 mod upgrade_laws;
 
-use crate::support::terraform;
+use proptest::test_runner::TestCaseError;
+
+use crate::support::terraform::{self, RealTool};
 
 use fixture::Fixture;
 use origins::GitRepository;
@@ -34,7 +38,8 @@ use step::{Constraint, Dependency, InitOption, LockScope, Package, Root, Step, V
 
 #[test]
 fn random_sequences_agree_with_the_tool_alone() {
-    let failed_seeds = runner::run(&Settings::from_environment());
+    let settings = Settings::from_environment();
+    let failed_seeds = runner::run(&settings, &step::steps(settings.steps), check);
 
     assert!(failed_seeds.is_empty(), "these seeds failed, see above: {failed_seeds:?}");
 }
@@ -120,7 +125,13 @@ fn upgrade_keeps_the_version_of_a_module_that_is_not_called() {
 fn assert_laws_hold(steps: &[Step]) {
     let Some(tool) = terraform::all().into_iter().next() else { return };
 
-    if let Err(error) = runner::check(&tool, &GitRepository::create(), steps) {
+    if let Err(error) = check(&tool, &GitRepository::create(), steps) {
         panic!("{error}");
     }
+}
+
+fn check(tool: &RealTool, repository: &GitRepository, steps: &[Step]) -> Result<(), TestCaseError> {
+    let mut fixture = Fixture::new(tool, repository);
+
+    runner::take_steps(steps, |step| Ok(fixture.check(step)?.is_success()))
 }

@@ -1,16 +1,16 @@
 //! Turns seeds into sequences, runs them, and shrinks those that fail.
 
 use std::env;
+use std::fmt::Debug;
 use std::ops::Range;
 
+use proptest::collection;
 use proptest::strategy::Strategy;
 use proptest::test_runner::{
     Config, RngSeed, TestCaseError, TestError, TestRunner, basic_result_cache,
 };
 
-use super::fixture::Fixture;
 use super::origins::GitRepository;
-use super::step::{Step, sequences};
 use crate::support::terraform::{self, RealTool};
 
 const TOOLS: [&str; 2] = ["terraform", "tofu"];
@@ -18,7 +18,7 @@ const MAX_SHRINK_ATTEMPTS: u32 = 1000;
 
 pub(super) struct Settings {
     seeds: Range<usize>,
-    steps: usize,
+    pub(super) steps: usize,
     /// `None` if the tools take turns.
     tool: Option<String>,
     shrinks: bool,
@@ -54,8 +54,13 @@ fn number(variable: &str, default: usize) -> usize {
     text.parse().unwrap_or_else(|error| panic!("{variable} is not a number: {error}"))
 }
 
-/// Runs the sequence of each seed and prints its result. Returns the seeds that failed.
-pub(super) fn run(settings: &Settings) -> Vec<usize> {
+/// Draws a sequence from `steps` for each seed, checks it and prints its result. Returns the seeds
+/// that failed.
+pub(super) fn run<S: Debug>(
+    settings: &Settings,
+    steps: &impl Strategy<Value = Vec<S>>,
+    check: impl Fn(&RealTool, &GitRepository, &[S]) -> Result<(), TestCaseError>,
+) -> Vec<usize> {
     let repository = GitRepository::create();
 
     let mut failed_seeds = Vec::new();
@@ -69,7 +74,7 @@ pub(super) fn run(settings: &Settings) -> Vec<usize> {
             ..Config::default()
         });
 
-        let sequence = sequences(settings.steps).new_tree(&mut runner).unwrap();
+        let sequence = with_removable_steps(steps, settings.steps).new_tree(&mut runner).unwrap();
         let result = runner.run_one(sequence, |steps| check(&tool, &repository, &steps));
 
         let program = tool.program.display();
@@ -84,19 +89,30 @@ pub(super) fn run(settings: &Settings) -> Vec<usize> {
     failed_seeds
 }
 
-/// Fails with the steps up to the first one that breaks a law.
-pub(super) fn check(
-    tool: &RealTool,
-    repository: &GitRepository,
-    steps: &[Step],
-) -> Result<(), TestCaseError> {
-    let mut fixture = Fixture::new(tool, repository);
+/// Lets sequences of `len` steps shrink to shorter ones.
+fn with_removable_steps<S: Debug>(
+    steps: impl Strategy<Value = Vec<S>>,
+    len: usize,
+) -> impl Strategy<Value = Vec<S>> {
+    // A vector does not shrink below its minimum length, but `true` shrinks to `false`.
+    let kept = collection::vec(proptest::bool::weighted(1.0), len);
 
+    (kept, steps).prop_map(|(kept, steps)| {
+        kept.into_iter().zip(steps).filter_map(|(is_kept, step)| is_kept.then_some(step)).collect()
+    })
+}
+
+/// Fails with the steps up to the first one that breaks a law. `take` returns whether the commands
+/// of a step have succeeded, or else the violation.
+pub(super) fn take_steps<S: Copy + Debug>(
+    steps: &[S],
+    mut take: impl FnMut(S) -> Result<bool, String>,
+) -> Result<(), TestCaseError> {
     let mut history = Vec::new();
     for &step in steps {
-        match fixture.check(step) {
-            Ok(runs) if runs.is_success() => history.push(format!("\n  {step:?}")),
-            Ok(_) => history.push(format!("\n  {step:?}, which fails in both copies")),
+        match take(step) {
+            Ok(true) => history.push(format!("\n  {step:?}")),
+            Ok(false) => history.push(format!("\n  {step:?}, which fails")),
             Err(violation) => {
                 let history = history.concat();
                 return Err(TestCaseError::fail(format!("{history}\n  {step:?}\n{violation}")));

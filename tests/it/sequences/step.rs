@@ -122,15 +122,8 @@ impl Step {
     }
 }
 
-/// Sequences of exactly `len` steps, which shrink to shorter ones.
-pub(super) fn sequences(len: usize) -> impl Strategy<Value = Vec<Step>> {
-    // A vector does not shrink below its minimum length, but `true` shrinks to `false`.
-    let kept = collection::vec(proptest::bool::weighted(1.0), len);
-    let steps = collection::vec(prop_oneof![5 => changes(), 6 => commands()], len);
-
-    (kept, steps).prop_map(|(kept, steps)| {
-        kept.into_iter().zip(steps).filter_map(|(is_kept, step)| is_kept.then_some(step)).collect()
-    })
+pub(super) fn steps(len: usize) -> impl Strategy<Value = Vec<Step>> {
+    collection::vec(prop_oneof![5 => changes(), 6 => commands()], len)
 }
 
 fn commands() -> impl Strategy<Value = Step> {
@@ -183,7 +176,7 @@ fn roots() -> impl Strategy<Value = Root> {
     prop_oneof![6 => Just(Root::Dev), 2 => Just(Root::Prod), 1 => Just(Root::Stage)]
 }
 
-fn constraints() -> impl Strategy<Value = Constraint> {
+pub(super) fn constraints() -> impl Strategy<Value = Constraint> {
     prop_oneof![
         2 => Just(Constraint::Any),
         2 => Just(Constraint::FirstMajor),
