@@ -439,7 +439,7 @@ const MIRROR_FILES: &[(&str, &str)] = &[
     ),
     (
         "HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH.zip",
-        "The provider packages. If a version has upper-case letters, its archives are in `VERSION`, beside their unpacked files.",
+        "The provider packages. If a version has upper-case letters, its archives are in `VERSION`, beside their unpacked files. An adopted archive keeps its name.",
     ),
     (
         "HOST/NAMESPACE/TYPE/index.json, VERSION.json",

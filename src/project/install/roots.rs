@@ -10,7 +10,6 @@ use std::path::Path;
 use tokio::task::yield_now;
 
 use provender_configuration::RootModule;
-use provender_configuration::lockfile::NonCanonicalConstraints;
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs;
@@ -24,7 +23,9 @@ use crate::install::packages::{InstallResolution, install_packages};
 use crate::install::request::InstallRequest;
 use crate::install::root_install::RootInstall;
 use crate::install::units::cache_modules;
-use crate::resolve::{Pins, ProviderSelection, RootFiles, RootFilesReader, select_providers};
+use crate::resolve::{
+    Pins, ProviderSelection, ReadFor, RootFiles, RootFilesReader, select_providers,
+};
 use crate::roots::{RootContext, read_locks, warn_about_lost_platforms};
 
 /// Removes the temporary files that killed runs without a cache have left in data directories.
@@ -137,7 +138,7 @@ async fn prepare_roots<'a>(
     let mut hardlink_pools: BTreeMap<&Path, HardlinkPool> = BTreeMap::new();
 
     let modules = request.roots.iter().map(|root| root.module.clone()).collect();
-    let mut reader = RootFilesReader::new(modules, request.scope, NonCanonicalConstraints::Reject);
+    let mut reader = RootFilesReader::new(modules, request.scope, ReadFor::Install);
 
     for (index, root) in request.roots.iter().enumerate() {
         fetcher.reporter.on_root_start(index, request.roots.len());

@@ -39,5 +39,5 @@ pub(crate) use providers::{ProviderSelection, select_providers};
 pub use resolved::{CallPackage, ResolvedCall};
 pub(crate) use resolved::{ProviderConstraints, ResolvedRoot, RootLocks, Selection};
 pub(crate) use resolver::Resolver;
-pub(crate) use root_files::{RootFiles, RootFilesReader};
+pub(crate) use root_files::{ReadFor, RootFiles, RootFilesReader};
 pub use supplier::{CachedSupplier, ModuleSupplier, SuppliedPackage};

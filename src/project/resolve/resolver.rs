@@ -3,7 +3,6 @@
 use std::slice;
 
 use provender_configuration::ParsedPackages;
-use provender_configuration::lockfile::NonCanonicalConstraints;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::report::Warnings;
 
@@ -12,7 +11,7 @@ use crate::resolve::options::ResolveOptions;
 use crate::resolve::pins::Pins;
 use crate::resolve::providers::{ProviderSelection, select_providers};
 use crate::resolve::resolved::{ProviderConstraints, ResolvedRoot};
-use crate::resolve::root_files::{RootFiles, RootFilesReader};
+use crate::resolve::root_files::{ReadFor, RootFiles, RootFilesReader};
 use crate::resolve::supplier::{CachedSupplier, ModuleSupplier};
 use crate::roots::{RootContext, installed_requirements};
 
@@ -69,10 +68,8 @@ impl<'r> Resolver<'r> {
         &self,
         roots: &[(&RootContext<'_>, &Pins)],
     ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
-        // `lock` rewrites the constraints, and nothing else depends on their form.
-        let constraints = NonCanonicalConstraints::Accept;
         let modules = roots.iter().map(|(root, _)| root.module.clone()).collect();
-        let mut reader = RootFilesReader::new(modules, self.options.scope, constraints);
+        let mut reader = RootFilesReader::new(modules, self.options.scope, ReadFor::Resolve);
 
         let mut results = Vec::new();
         for (index, (root, pins)) in roots.iter().enumerate() {

@@ -15,7 +15,7 @@ use provender_packages::module::{read_module_lock, start_walk};
 use provender_packages::report::Warnings;
 
 use crate::resolve::resolved::RootLocks;
-use crate::roots::{DependencyScope, adopt_terraform_locks, read_locks_with};
+use crate::roots::{DependencyScope, adopt_terraform_locks, lock_file_to_read, read_locks_with};
 
 /// What is known about a root module without any package.
 pub(crate) struct RootFiles {
@@ -24,18 +24,25 @@ pub(crate) struct RootFiles {
     pub(crate) locks: RootLocks,
 }
 
+/// What the files are read for, which decides what is invalid.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ReadFor {
+    /// Like `init`, this rejects a lock file whose constraints are not in their canonical form.
+    Install,
+    /// `lock` rewrites the constraints, and nothing else depends on their form.
+    Resolve,
+    /// A dependency lock file also stands in for configuration files that are absent, such as
+    /// generated ones.
+    Needs,
+}
+
 /// Returns the [`RootFiles`] of root modules in their order, and reads the next ones meanwhile.
 pub(crate) struct RootFilesReader(LocalBoxStream<'static, Result<RootFiles, Diagnostic>>);
 
 impl RootFilesReader {
-    pub(crate) fn new(
-        roots: Vec<RootModule>,
-        scope: DependencyScope,
-        constraints: NonCanonicalConstraints,
-    ) -> Self {
-        let read = move |root: RootModule| {
-            share_large_stack(|| RootFiles::read(&root, scope, constraints))
-        };
+    pub(crate) fn new(roots: Vec<RootModule>, scope: DependencyScope, purpose: ReadFor) -> Self {
+        let read =
+            move |root: RootModule| share_large_stack(|| RootFiles::read(&root, scope, purpose));
         Self(read_ahead(roots, read).boxed_local())
     }
 
@@ -55,16 +62,26 @@ impl RootFiles {
     fn read(
         root: &RootModule,
         scope: DependencyScope,
-        constraints: NonCanonicalConstraints,
+        purpose: ReadFor,
     ) -> Result<Self, Diagnostic> {
         let mut files = Self { walk: None, locks: RootLocks::default() };
 
         if scope != DependencyScope::Providers {
-            files.walk.insert(start_walk(root)?).advance();
+            let walk = if purpose == ReadFor::Needs && lock_file_to_read(root).exists() {
+                ModuleWalk::start(root, &root.inputs())?
+            } else {
+                start_walk(root)?
+            };
+
+            files.walk.insert(walk).advance();
             files.locks.modules = read_module_lock(root)?;
         }
 
         if scope != DependencyScope::Modules {
+            let constraints = match purpose {
+                ReadFor::Install => NonCanonicalConstraints::Reject,
+                ReadFor::Resolve | ReadFor::Needs => NonCanonicalConstraints::Accept,
+            };
             files.locks.on_disk = read_locks_with(root, constraints)?;
         }
 

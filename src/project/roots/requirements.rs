@@ -52,6 +52,8 @@ pub(crate) struct RootRequirements {
     pub(crate) unread: Unread,
     /// Whether there is a state that was not read, and may need further providers.
     pub(crate) has_unread_state: bool,
+    /// Why a local state could not be read.
+    pub(crate) state_error: Option<Diagnostic>,
     /// Module calls whose source or version cannot be evaluated, unless the lock file is used instead.
     pub(crate) failures: Vec<Diagnostic>,
     /// The calls of modules that are not installed, if only installed modules were read.
@@ -161,11 +163,12 @@ impl RootRequirements {
         allow_locked_prereleases(self, root)
     }
 
-    /// Like [`Self::add_state`], but only `init` fails for a state that it cannot read.
+    /// Like [`Self::add_state`], but only records the error for a state that it cannot read.
     pub(crate) fn add_state_if_readable(&mut self, root: &RootModule) {
         if let Err(error) = self.add_state(root, Warnings::Hide) {
             tracing::info!("{error}");
             self.has_unread_state = true;
+            self.state_error = Some(error);
         }
     }
 

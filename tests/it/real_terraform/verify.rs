@@ -92,8 +92,10 @@ fn verify_reports_defects_in_terraform_mirrors() {
     let [net, dns] = ["net", "dns"].map(|ty| format!("{HOST}/acme/{ty}"));
     fixture.root("a", &[(&net, "1.3.0-Beta1")]);
     fixture.terraform("a", &["providers", "mirror", "../mirror"]);
-    // Terraform's index has the version in lower case, so no client finds the archive.
-    assert_eq!(problems(&fixture, &["--mirror", "mirror"]), ["stray -", "missing 1.3.0-beta1"]);
+    // Terraform's index is consistent, but has the version in lower case, so no client finds it.
+    assert_eq!(problems(&fixture, &["--mirror", "mirror"]), [""; 0]);
+    let outcome = fixture.context.run(["mirror", "verify", "--mirror", "mirror", "--root", "a"]);
+    assert!(outcome.code != 0 && outcome.stderr.contains("1.3.0-Beta1"), "{outcome}");
 
     fixture.root("b", &[(&dns, "1.0.0")]);
     fixture.terraform("b", &["providers", "mirror", "../poisoned"]).expect_code(1);

@@ -1,6 +1,6 @@
 //! Reads root modules, and the modules that they need.
 
-use provender_configuration::lockfile::{MODULE_LOCK_NAME, NonCanonicalConstraints};
+use provender_configuration::lockfile::MODULE_LOCK_NAME;
 use provender_configuration::{ParsedPackages, RootModule, UnresolvedCall};
 use provender_foundation::address::{ModuleSource, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Location, UserDisplay, with_causes};
@@ -11,7 +11,7 @@ use crate::resolve::needs::Needs;
 use crate::resolve::needs::rules::{NeedsRules, UnreachedModule};
 use crate::resolve::pins::Pins;
 use crate::resolve::resolved::{CallPackage, ResolvedCall, ResolvedRoot, RootLocks};
-use crate::resolve::root_files::{RootFiles, RootFilesReader};
+use crate::resolve::root_files::{ReadFor, RootFiles, RootFilesReader};
 use crate::roots::{DependencyScope, lock_file_to_read, unlocked_unit_error};
 
 const EXCLUDE_HINT: &str = "to leave the root module out, add it to `exclude` in `provender.hcl`, or pass `--exclude GLOB`";
@@ -74,7 +74,7 @@ async fn resolve(
 ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
     let scope = DependencyScope::All;
     let modules = roots.iter().map(|root| root.module.clone()).collect();
-    let mut reader = RootFilesReader::new(modules, scope, NonCanonicalConstraints::Accept);
+    let mut reader = RootFilesReader::new(modules, scope, ReadFor::Needs);
 
     let pins = Pins::default();
     let packages = ParsedPackages::default();
@@ -105,14 +105,21 @@ fn derive_needs(root: &RootModule, resolved: ResolvedRoot) -> (Needs, Vec<Unreac
     let has_lock_file =
         root.is_first_party && (has_module_lock_only || lock_file_to_read(root).exists());
 
-    let (covered, mut unknown) = rules.unknown_sources(has_lock_file);
+    let required = &resolved.required;
+    let (mut covered, mut unknown) = rules.unknown_sources(has_lock_file);
     // Units have their own warning.
-    for error in covered.iter().filter(|error| resolved.required.failures.contains(error)) {
-        let dir = root.dir.user_display();
+    covered.retain(|error| required.failures.contains(error));
+    if has_lock_file { &mut covered } else { &mut unknown }.extend(required.state_error.clone());
+
+    let dir = root.dir.user_display();
+    for error in &covered {
         tracing::warn!("using the lock files in `{dir}`: {}", with_causes(error));
     }
+    if required.unread.is_everything && !root.is_cache_only() {
+        tracing::warn!("using the lock files in `{dir}`: it contains no configuration files");
+    }
 
-    let unit_parts = &resolved.required.unread.unit_parts;
+    let unit_parts = &required.unread.unit_parts;
     if !unit_parts.is_empty() && !has_lock_file {
         unknown.push(unlocked_unit_error(unit_parts, Vec::new()));
     }

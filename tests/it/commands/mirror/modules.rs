@@ -258,7 +258,7 @@ fn source_that_cannot_be_mirrored_is_reported_and_stops_nothing() {
     let outcome = fixture.mirror(["--root", "root"]).expect_code(1);
     for words in [
         "module `disk` from `file://[TEMP]/place/disk` (root/main.tf:4) is on a local disk and is not mirrored",
-        "error: cannot mirror module `other` from `hg::https://hg.example.test/x` (root/main.tf:7)\n  caused by: `hg` sources are not supported yet",
+        "error: cannot mirror module `other` (root/main.tf:7)\n  caused by: `hg` sources are not supported yet",
     ] {
         assert!(outcome.stderr.contains(words), "{outcome}");
     }

@@ -122,6 +122,30 @@ fn lock_files_stand_in_for_a_source_that_cannot_be_computed() {
 }
 
 #[test]
+fn only_a_lock_file_stands_in_for_an_unreadable_state_or_absent_configuration() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.cx.write("terraform.tfstate", "{");
+    let mirror = || fixture.mirror(["--root", ".", "--allow-host", "localhost"]);
+
+    let outcome = mirror().expect_code(1);
+    assert!(outcome.stderr.contains("add it to `exclude`"), "{outcome}");
+
+    lock(&fixture, &[]);
+    let outcome = mirror().expect_code(0);
+    assert!(outcome.stderr.contains("warning: using the lock files in `.`"), "{outcome}");
+
+    for file in ["terraform.tfstate", "main.tf"] {
+        fs::remove_file(fixture.cx.work_dir().join(file)).unwrap();
+    }
+    fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).unwrap();
+
+    let outcome = mirror().expect_code(0);
+    assert!(outcome.stderr.contains("it contains no configuration files"), "{outcome}");
+    assert!(has(&fixture, "1.0.0_linux_amd64.zip"), "{outcome}");
+}
+
+#[test]
 fn unknown_needs_fail_every_command_after_the_other_root_modules() {
     let fixture = with_variable_source();
     lock(&fixture, &["--var", "name=m"]);
@@ -138,7 +162,7 @@ fn unknown_needs_fail_every_command_after_the_other_root_modules() {
 
     for outcome in [mirrored, pruned, verify(&fixture, &["--root", ".", "other"])] {
         assert!(outcome.stderr.contains("add it to `exclude`"), "{outcome}");
-        outcome.expect_code(1);
+        outcome.expect_code(12);
     }
 }
 
