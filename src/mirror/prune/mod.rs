@@ -109,9 +109,7 @@ pub async fn prune(
     let mirror = existing_mirror(context, &location).await?;
     let needed = Box::pin(Needed::find(context, &location, &mirror, request.keep)).await?;
     let retention = Retention {
-        providers: needed.providers,
-        modules: needed.modules,
-        rules: &context.policy().rules,
+        needed,
         unused_for: request.unused_for.try_into().unwrap_or(SignedDuration::MAX),
         grace: request.grace.try_into().unwrap_or(SignedDuration::MAX),
         includes_adopted: request.include_adopted,
@@ -128,7 +126,7 @@ pub async fn prune(
 
 async fn preview(
     mirror: &Mirror,
-    retention: &Retention<'_>,
+    retention: &Retention,
     request: &PruneRequest<'_>,
 ) -> Result<PruneReport, Diagnostic> {
     let report = plan(mirror, retention, Action::WouldRemove).await?.report;
@@ -151,7 +149,7 @@ async fn preview(
 async fn apply(
     context: &MirrorContext<'_>,
     mirror: &Mirror,
-    mut retention: Retention<'_>,
+    mut retention: Retention,
     request: &PruneRequest<'_>,
 ) -> Result<PruneReport, Diagnostic> {
     let PrunePlan { mut report, entries, catalogs } =
@@ -188,7 +186,7 @@ async fn apply(
 /// Reads all catalogs. The packages that clients lose are reported with `action`.
 async fn plan(
     mirror: &Mirror,
-    retention: &Retention<'_>,
+    retention: &Retention,
     action: Action,
 ) -> Result<PrunePlan, Diagnostic> {
     let mut plan = PrunePlan::default();
@@ -224,7 +222,7 @@ async fn plan(
 async fn prune_catalogs(
     mirror: &Mirror,
     ids: &[CatalogId],
-    retention: &Retention<'_>,
+    retention: &Retention,
 ) -> Result<(), Diagnostic> {
     for id in ids {
         prune_catalog(mirror, id, retention).await?;
@@ -237,7 +235,7 @@ async fn prune_catalogs(
 async fn prune_full_disk(
     mirror: &Mirror,
     ids: &[CatalogId],
-    retention: &Retention<'_>,
+    retention: &Retention,
 ) -> Result<(), Diagnostic> {
     for id in ids {
         let catalog = mirror.read(id).await?.catalog;
@@ -271,7 +269,7 @@ async fn prune_full_disk(
 async fn prune_catalog(
     mirror: &Mirror,
     id: &CatalogId,
-    retention: &Retention<'_>,
+    retention: &Retention,
 ) -> Result<(), Diagnostic> {
     let mut snapshot = mirror.read(id).await?;
     let hide = |catalog: &mut Catalog| {

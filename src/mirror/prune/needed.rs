@@ -1,6 +1,7 @@
 //! Finds what the project file, root modules and lock files need from a mirror.
 
 use std::collections::BTreeSet;
+use std::mem;
 use std::sync::Arc;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
@@ -18,10 +19,14 @@ use crate::{CatalogId, EntryId, Mirror, Targets};
 
 const VERB: &str = "read";
 
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub(super) struct Needed {
-    pub(crate) providers: Vec<ProviderRequirement>,
-    pub(crate) modules: BTreeSet<(CatalogId, EntryId)>,
+    /// Each with the policy of its project files, since it does not select a denied version.
+    pub(super) providers: Vec<(ProviderRequirement, Arc<ReleasePolicy>)>,
+    /// The modules, repositories and archives.
+    modules: BTreeSet<(CatalogId, EntryId)>,
+    /// Whether a root module may call any of them.
+    has_all_modules: bool,
 }
 
 /// What kept a pass over the modules in the mirror from being complete.
@@ -65,6 +70,11 @@ impl Needed {
         Ok(needed)
     }
 
+    pub(super) fn has_module(&self, key: &(CatalogId, EntryId)) -> bool {
+        let is_module = !matches!(key.0, CatalogId::Provider(_));
+        is_module && (self.has_all_modules || self.modules.contains(key))
+    }
+
     async fn add(&mut self, mirror: &Mirror, targets: TargetGroups<'_>) -> Result<(), Diagnostic> {
         if let Some(error) = targets.unreadable {
             return Err(error);
@@ -72,7 +82,7 @@ impl Needed {
 
         for group in &targets.groups {
             let required = group.requirements(VersionLimit::Default)?;
-            self.providers.extend(required.providers);
+            self.add_providers(group, required.providers);
 
             let modules = &required.modules;
             let mut gaps = self.add_modules(group, modules, mirror, OfferedVersions::Listed).await;
@@ -88,6 +98,15 @@ impl Needed {
         }
 
         Ok(())
+    }
+
+    fn add_providers(
+        &mut self,
+        group: &TargetGroup<'_>,
+        providers: impl IntoIterator<Item = ProviderRequirement>,
+    ) {
+        let policy = group.context.policy();
+        self.providers.extend(providers.into_iter().map(|need| (need, Arc::clone(&policy))));
     }
 
     /// Adds the needs of the group's root modules, and what `modules` lead to in the mirror.
@@ -110,7 +129,7 @@ impl Needed {
         run.add_addresses(modules).await;
         let found = run.finish().await;
 
-        self.providers.extend(found.providers);
+        self.add_providers(group, found.providers);
         self.modules.extend(found.entries);
 
         let mut gaps = Gaps { lacks_module: !found.failures.is_empty(), ..Gaps::default() };
@@ -120,7 +139,16 @@ impl Needed {
 
         for (root, needs) in group.roots.iter().zip(all_needs) {
             let by = display_path_in_repository(&root.module.dir);
-            self.providers.extend(needs.providers.iter().flat_map(|need| need.requirements(&by)));
+            self.add_providers(
+                group,
+                needs.providers.iter().flat_map(|need| need.requirements(&by)),
+            );
+
+            if needs.may_call_any_module && !mem::replace(&mut self.has_all_modules, true) {
+                tracing::warn!(
+                    "keeping all modules, because no module lock says which `{by}` needs"
+                );
+            }
 
             for error in needs.modules.iter().filter_map(|module| module.package.error()) {
                 gaps.add_module_error(root.error(VERB, error.clone()));

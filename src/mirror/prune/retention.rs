@@ -1,26 +1,22 @@
 //! Decides which entries of a catalog stay.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use jiff::tz::Offset;
 use jiff::{SignedDuration, Timestamp};
 
-use provender_foundation::settings::ReleaseRules;
 use provender_foundation::version::{Prereleases, Version};
-use provender_packages::provider::{ProviderRequirement, VersionChoice};
+use provender_packages::provider::{ProviderRequirement, ReleasePolicy, VersionChoice};
 
 use crate::policy::is_old_enough;
+use crate::prune::needed::Needed;
 use crate::{Catalog, CatalogId, Entry, EntryId, EntryOrigin, Status};
 
 /// What to keep in a mirror.
 #[derive(Debug)]
-pub(super) struct Retention<'a> {
-    /// The provider requirements. The versions that they select in the mirror are kept.
-    pub(crate) providers: Vec<ProviderRequirement>,
-    /// The modules, repositories and archives that are needed.
-    pub(crate) modules: BTreeSet<(CatalogId, EntryId)>,
-    /// The project's rules. A requirement does not select a denied version.
-    pub(crate) rules: &'a ReleaseRules,
+pub(super) struct Retention {
+    pub(crate) needed: Needed,
     /// How long an entry is needed after a run of `mirror` has requested it.
     pub(crate) unused_for: SignedDuration,
     /// How long the files of a pruned entry are kept.
@@ -43,7 +39,7 @@ pub(super) enum Step {
     Delete,
 }
 
-impl Retention<'_> {
+impl Retention {
     pub(super) fn entries_to(&self, step: Step, catalog: &Catalog) -> Vec<Entry> {
         self.steps(catalog)
             .filter(|(_, planned)| *planned == step)
@@ -62,7 +58,7 @@ impl Retention<'_> {
                 return (entry, Step::Keep);
             }
 
-            (entry, self.step(entry, selected.contains(&key.1) || self.modules.contains(&key)))
+            (entry, self.step(entry, selected.contains(&key.1) || self.needed.has_module(&key)))
         })
     }
 
@@ -102,11 +98,13 @@ impl Retention<'_> {
             EntryId::Provider(version) => Some(version),
             EntryId::Module(_) | EntryId::Source => None,
         });
-        let newest_first: Vec<Version> =
-            listed.filter(|version| self.rules.check_provider(addr, version).is_ok()).collect();
+        let newest_first: Vec<Version> = listed.collect();
 
-        let select = |requirement: &ProviderRequirement| {
+        let select = |(requirement, policy): &(ProviderRequirement, Arc<ReleasePolicy>)| {
             let matching = requirement.constraints.matching(&newest_first, Prereleases::ExactOnly);
+            let matching =
+                matching.filter(|version| policy.rules.check_provider(addr, version).is_ok());
+
             match &requirement.choice {
                 VersionChoice::Exactly(version) => vec![version.clone()],
                 VersionChoice::Newest => matching.take(1).cloned().collect(),
@@ -117,7 +115,8 @@ impl Retention<'_> {
             }
         };
 
-        let requirements = self.providers.iter().filter(|provider| provider.addr == *addr);
+        let requirements =
+            self.needed.providers.iter().filter(|(provider, _)| provider.addr == *addr);
         requirements.flat_map(select).map(EntryId::Provider).collect()
     }
 }
@@ -134,9 +133,7 @@ mod tests {
     fn entries_are_hidden_first_and_deleted_after_the_grace_period() {
         let day = |day: u8| format!("2026-03-{day:02}T12:00:00Z").parse::<Timestamp>().unwrap();
         let retention = Retention {
-            providers: Vec::new(),
-            modules: BTreeSet::new(),
-            rules: &ReleaseRules::none(),
+            needed: Needed::default(),
             unused_for: SignedDuration::from_hours(10 * 24),
             grace: SignedDuration::from_hours(5 * 24),
             includes_adopted: false,
@@ -176,9 +173,7 @@ mod tests {
         catalog.insert(later);
 
         let retention = Retention {
-            providers: Vec::new(),
-            modules: BTreeSet::new(),
-            rules: &ReleaseRules::none(),
+            needed: Needed::default(),
             unused_for: SignedDuration::ZERO,
             grace: SignedDuration::ZERO,
             includes_adopted: false,

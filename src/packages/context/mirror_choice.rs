@@ -82,7 +82,7 @@ impl RunContext<'_> {
         let Some((text, file)) = self.project.mirror() else { return Ok(None) };
         let top = file.parent().unwrap_or(file);
 
-        let is_above = self.settings.project_files.is_in_checkout() && !is_same_dir(top, &self.dir);
+        let is_above = resolve(&self.dir).starts_with(resolve(top)) && !is_same_dir(top, &self.dir);
         let is_named =
             MirrorLocation::parse(text, top).is_ok_and(|named| is_same_mirror(&named, location));
         (is_above && is_named).then(|| self.for_search_in(top)).transpose()

@@ -44,3 +44,4 @@ pub(crate) use selection::{
 pub(crate) use sources::RootSources;
 pub use units::warn_about_unknown_parts;
 pub(crate) use units::{unlocked_unit_error, unverifiable_module_error};
+pub(crate) use unread::Unread;

@@ -12,7 +12,7 @@ use crate::resolve::needs::rules::{NeedsRules, UnreachedModule};
 use crate::resolve::pins::Pins;
 use crate::resolve::resolved::{CallPackage, ResolvedCall, ResolvedRoot, RootLocks};
 use crate::resolve::root_files::{ReadFor, RootFiles, RootFilesReader};
-use crate::roots::{DependencyScope, lock_file_to_read, unlocked_unit_error};
+use crate::roots::{DependencyScope, Unread, lock_file_to_read, unlocked_unit_error};
 
 const EXCLUDE_HINT: &str = "to leave the root module out, add it to `exclude` in `provender.hcl`, or pass `--exclude GLOB`";
 
@@ -100,10 +100,7 @@ fn derive_needs(root: &RootModule, resolved: ResolvedRoot) -> (Needs, Vec<Unreac
     let providers = rules.providers();
     let unreached = rules.unreached_modules();
 
-    // `lock` writes both files, but none for providers if nothing requires any.
-    let has_module_lock_only = resolved.locks.modules.is_some() && providers.is_empty();
-    let has_lock_file =
-        root.is_first_party && (has_module_lock_only || lock_file_to_read(root).exists());
+    let has_lock_file = root.is_first_party && lock_file_to_read(root).exists();
 
     let required = &resolved.required;
     let (mut covered, mut unknown) = rules.unknown_sources(has_lock_file);
@@ -124,12 +121,22 @@ fn derive_needs(root: &RootModule, resolved: ResolvedRoot) -> (Needs, Vec<Unreac
         unknown.push(unlocked_unit_error(unit_parts, Vec::new()));
     }
 
+    let Unread { is_everything, calls, .. } = &required.unread;
+    let may_call_any_module =
+        *is_everything && calls.is_empty() && resolved.locks.modules.is_none();
+
     let NeedsRules { stale_providers, stale_modules, .. } = rules;
     let modules = resolved.calls.into_values().collect();
-    (
-        Needs { providers, modules, stale_providers, stale_modules, unknown, has_lock_file },
-        unreached,
-    )
+    let needs = Needs {
+        providers,
+        modules,
+        may_call_any_module,
+        stale_providers,
+        stale_modules,
+        unknown,
+        has_lock_file,
+    };
+    (needs, unreached)
 }
 
 /// A job for the package of a lock entry, as if a call had named it.

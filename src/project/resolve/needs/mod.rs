@@ -28,6 +28,9 @@ pub struct Needs {
     /// The calls, then the lock entries that no call has reached. Each says whether the supplier
     /// had its package.
     pub modules: Vec<ResolvedCall>,
+    /// Whether no configuration was read and there is no module lock, so that only the providers
+    /// are known.
+    pub may_call_any_module: bool,
     /// How the dependency lock file differs from the configuration, one clause each. If a lock file
     /// is stale, both the locked and the newly selected packages are needed.
     pub stale_providers: Vec<String>,

@@ -206,11 +206,51 @@ fn prune_in_a_subdirectory_keeps_what_the_whole_project_needs() {
     fixture.mirror(["--recursive", &format!("{HOST}/acme/net@1.1.0")]).expect_code(0);
     expire_requests(&fixture);
 
-    fixture.run(["-C", "envs/a", "mirror", "prune", "--yes"]).expect_code(0);
+    let prune = ["-C", "envs/a", "mirror", "prune", "--yes"];
+    let file = fixture.cx.work_dir().join("provender.hcl");
+    fixture.run(prune).expect_code(0);
+    fixture.cx.run(prune.into_iter().chain(["--config", file.to_str().unwrap()])).expect_code(0);
 
     let versions = ["1.0.0", "1.1.0", "2.0.0"];
     let kept = versions.map(|version| has(&fixture, &format!("{version}_linux_amd64.zip")));
     assert_eq!(kept, [true, false, true]);
+}
+
+#[test]
+fn prune_selects_with_the_rules_of_each_root_module() {
+    let fixture = Fixture::standard();
+    fixture.cx.write(".git/HEAD", "ref: refs/heads/main\n");
+    fixture.cx.write("b/provender.hcl", format!("deny \"{HOST}/acme/net@2.0.0\" {{}}\n"));
+    for dir in ["a", "b"] {
+        fixture.root_in(dir, [("acme/net", ">= 1.0.0")]);
+        fixture.backend_in(dir);
+    }
+    fixture.mirror(["--recursive"]).expect_code(0);
+    expire_requests(&fixture);
+
+    prune(&fixture, ["--recursive", "--yes"]).expect_code(0);
+
+    assert!(has(&fixture, "1.1.0_linux_amd64.zip") && has(&fixture, "2.0.0_linux_amd64.zip"));
+}
+
+#[test]
+fn each_lock_file_stands_in_only_for_its_own_packages() {
+    let fixture = with_variable_source();
+    lock(&fixture, &["--var", "name=m"]);
+    fixture.mirror(["--root", ".", "--allow-host", "localhost"]).expect_code(0);
+    expire_requests(&fixture);
+    let before = fixture.names("mirror");
+
+    for (name, dir) in [(LOCK, "modules"), (".terraform.lock.hcl", "providers")] {
+        fixture.cx.write(&format!("{dir}/{name}"), fixture.cx.read(name));
+    }
+    fixture.cx.write("modules/main.tf", fixture.cx.read("main.tf"));
+
+    prune(&fixture, ["--root", "modules", "--yes", "--allow-empty"]).expect_code(12);
+    let outcome = prune(&fixture, ["--root", "providers", "--yes"]).expect_code(0);
+
+    assert!(outcome.stderr.contains("keeping all modules"), "{outcome}");
+    assert_eq!(fixture.names("mirror"), before);
 }
 
 #[test]
