@@ -31,7 +31,7 @@ use crate::{
 
 const DAMAGED_SOURCE_HINT: &str = "the other mirror is damaged or was changed; after finding the cause, its operator can run `provender mirror verify --mirror MIRROR --fix`";
 
-const ADOPTED_HINT: &str = "the other mirror has adopted this version; to get its signature, run `provender mirror ADDRESS@VERSION` there";
+const ADOPTED_HINT: &str = "the other mirror has adopted this version; to get its signature, run `provender mirror ADDRESS@VERSION` there, or copy it as it is with `--accept-new-keys`";
 
 /// Adds the entries of other mirrors to `mirror`.
 pub(crate) struct Importer<'a> {
@@ -117,7 +117,10 @@ impl Importer<'_> {
         filter: &CopyFilter,
     ) -> Result<Summary, Diagnostic> {
         let mut ids = source.all_ids().await?;
-        ids.retain(|id| !filter.providers_only || matches!(id, CatalogId::Provider(_)));
+        if filter.providers_only {
+            // The others may have numbers to reserve.
+            ids.retain(|id| matches!(id, CatalogId::Provider(_)) || id.may_have_own_releases());
+        }
 
         // `mirror copy` finds the other archives of a directory itself.
         let is_directory = source.backend().local_dir().is_some();
@@ -420,12 +423,10 @@ impl CopyFilter {
         selected
     }
 
-    /// Removes other platforms from an entry. Returns whether any is left.
+    /// Removes other platforms from an entry. Returns whether anything is left to copy.
     fn apply(&self, entry: &mut Entry) -> bool {
-        let (Some(platforms), Contents::Provider(release)) = (&self.platforms, &mut entry.contents)
-        else {
-            return true;
-        };
+        let Contents::Provider(release) = &mut entry.contents else { return !self.providers_only };
+        let Some(platforms) = &self.platforms else { return true };
 
         let is_placeholder = release.packages.is_empty() && !entry.status.is_listed();
         release.packages.retain(|platform, _| platforms.contains(platform));

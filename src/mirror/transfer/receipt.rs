@@ -56,6 +56,8 @@ struct StoredEntry {
     /// See [`Entry::is_published`].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     published: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    adopted: bool,
     requested: Option<Date>,
     /// See [`metadata_digest`]. `None` if index files are missing, which any import writes.
     metadata: Option<Sha256Digest>,
@@ -191,6 +193,7 @@ impl Inventory {
                 status: Some(StatusKind::new(entry)),
                 reserved: None,
                 published: *origin == EntryOrigin::Published,
+                adopted: *origin == EntryOrigin::Adopted,
                 requested: *requested,
                 metadata: is_published.then(|| metadata_digest(contents)),
                 packages: files.map(|file| (file.platform, file.sha256)).collect(),
@@ -245,6 +248,7 @@ impl Inventory {
         }
 
         let is_requested = entry.requested > stored.requested;
+        let is_adopted_since = entry.origin == EntryOrigin::Adopted && !stored.adopted;
         match (StatusKind::new(entry), stored_status) {
             (Listed, Denied) if is_own => Difference::None,
             (Listed, Denied) => Difference::Denied,
@@ -252,7 +256,7 @@ impl Inventory {
             (Denied, Denied | ImportedDenial) | (ImportedDenial | HeldBack | Pruned, _) => {
                 Difference::None
             }
-            (Listed, Pruned) if !is_requested => Difference::None,
+            (Listed, Pruned) if !is_requested && !is_adopted_since => Difference::None,
             (Denied, _) | (Listed, Pruned | HeldBack | ImportedDenial) => Difference::News,
             (Listed, Listed) => {
                 let is_overdue = (entry.requested.zip(stored.requested))

@@ -86,8 +86,8 @@ fn copy_key(from: &Catalog, entry: &Entry, to: &mut Catalog) {
 
 /// Adds an `entry` of the [`outgoing`] catalog `from` to `catalog`. Changes nothing if it fails.
 ///
-/// A denied version stays denied, see [`lift_denials`]. A pruned one comes back with a later request.
-/// A deleted one never does.
+/// A denied version stays denied, see [`lift_denials`]. A pruned one comes back with a later request,
+/// or if the other mirror has adopted it since. A deleted one never does.
 pub(super) fn add_entry(
     catalog: &mut Catalog,
     from: &Catalog,
@@ -104,7 +104,9 @@ pub(super) fn add_entry(
     let takes_packages = match (&entry.status, stored.map(|stored| &stored.status)) {
         _ if entry.is_own_release(&catalog.id) => true,
         (Status::Listed, Some(Status::Pruned { .. })) => {
+            let is_adopted = |entry: &Entry| entry.origin == EntryOrigin::Adopted;
             entry.requested > stored.and_then(|stored| stored.requested)
+                || (is_adopted(entry) && !stored.is_some_and(is_adopted))
         }
         (Status::Listed, None | Some(Status::Listed | Status::HeldBack { .. })) => true,
         (Status::Listed, Some(Status::Denied { .. }))
@@ -141,7 +143,7 @@ fn add_packages(
     let id = entry.id();
     let stored = catalog.get(&id);
     let last_request = stored.and_then(|stored| stored.requested);
-    let is_new = stored.is_none_or(|stored| stored.files(&catalog.id).is_empty());
+    let stored_files = stored.map_or(0, |stored| stored.files(&catalog.id).len());
     if !stored.is_some_and(|stored| is_earlier_state(entry, stored)) {
         catalog.merge(contents.clone(), overwrite)?;
         copy_key(from, entry, catalog);
@@ -155,7 +157,7 @@ fn add_packages(
     // No run has requested an adopted version, so `mirror prune` has to keep it here, too.
     if *origin == EntryOrigin::Adopted {
         if let Some(added) = catalog.get_mut(&id) {
-            if is_new || added.status.is_pruned() {
+            if added.files(&from.id).len() > stored_files || added.status.is_pruned() {
                 added.origin = EntryOrigin::Adopted;
                 added.status = Status::Listed;
             }

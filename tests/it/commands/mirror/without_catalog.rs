@@ -298,6 +298,23 @@ fn readers_include_unadopted_packages_and_name_external_ones() {
 }
 
 #[test]
+fn replica_keeps_a_version_whose_source_has_adopted_another_platform() {
+    let fixture = Fixture::standard();
+    let copy = || fixture.run(["mirror", "copy", "--from", "source", "--to", "mirror"]);
+    let versions = [format!("{NET}@1.0.0"), format!("{NET}@2.0.0")];
+    for version in &versions {
+        fixture.run(["mirror", version, "--to", "source", "--platform", LINUX]).expect_code(0);
+    }
+    copy().expect_code(0);
+
+    add_archive(&fixture, "source", "1.0.0", OTHER, &standard_name("1.0.0", OTHER));
+    copy().expect_code(0);
+    prune(&fixture, ["--unused-for", "0"]);
+
+    assert_eq!(listed_versions(&fixture), ["1.0.0"]);
+}
+
+#[test]
 fn copy_into_a_foreign_mirror_drops_no_version() {
     let fixture = scripted();
     fixture.run(["mirror", NET, "--to", "source", "--platform", LINUX]).expect_code(0);

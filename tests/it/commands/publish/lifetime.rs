@@ -244,6 +244,17 @@ fn copy_of_other_platforms_reserves_the_number() {
 }
 
 #[test]
+fn copy_of_providers_reserves_the_numbers_of_modules() {
+    let cx = context();
+    publish_both(&cx, "m", 10);
+    run(&cx, &format!("mirror delete {VPC}@1.0.0 --mirror m --yes")).expect_code(0);
+
+    run(&cx, "mirror copy --from m --to copy --providers-only").expect_code(0);
+
+    expect_error(&cx, &format!("publish {VPC}@1.0.0 vpc --mirror copy"), 10, "was deleted");
+}
+
+#[test]
 fn buckets_and_oci_registries_take_and_delete_releases() {
     let mut cx = context();
     let bucket = TestBucket::start(&mut cx);
