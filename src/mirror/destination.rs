@@ -63,7 +63,7 @@ impl Destination<'_> {
     }
 
     /// Adopts what another program has listed, and adds nothing. `None` if there is no such mirror, or
-    /// nothing to adopt.
+    /// if no other program has ever added to it.
     pub(super) async fn only_adopt(&self, context: &MirrorContext<'_>) -> Option<UpdateReport> {
         if !reads_registries(context) {
             return None;
@@ -73,7 +73,11 @@ impl Destination<'_> {
             self.open(context).await.inspect_err(|error| tracing::info!("{error}")).ok()?;
         let adoption = mirror.adopt_all(context, self.mode.write_mode()).await;
         if adoption.providers.is_empty() && adoption.failures.is_empty() {
-            return None;
+            if !mirror.has_adopted_entries().await.ok()? {
+                return None;
+            }
+            context
+                .note("note: found nothing new to adopt, and no root module or address to mirror");
         }
 
         Some(Update::from_adoption(adoption).into_report(&mirror, self.mode).await)

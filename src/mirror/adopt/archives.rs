@@ -99,7 +99,15 @@ impl Mirror {
 
             match catalog.merge(Contents::Provider(release), Overwrite::Refuse) {
                 Ok(_) if is_new => mark_adopted(entry_for(catalog, id)),
-                Ok(_) => {}
+                // The other program may have moved it.
+                Ok(_) => {
+                    let release = entry_for(catalog, id).and_then(Entry::release_mut);
+                    if let Some(stored) =
+                        release.and_then(|release| release.packages.get_mut(&id.platform))
+                    {
+                        stored.foreign_name.clone_from(&package.foreign_name);
+                    }
+                }
                 Err(error) => failures.push(self.refusal(path, error.to_string())),
             }
         }

@@ -192,7 +192,9 @@ impl Mirror {
         if is_accounted_for(&catalog, &id, &listed) {
             return Ok(());
         }
-        if find_package(&catalog, &id).is_some() {
+
+        let is_moved = path.as_ref().is_some_and(|path| files.is_moved(&catalog, &id, path));
+        if find_package(&catalog, &id).is_some() && !is_moved {
             if path.is_some_and(|path| files.is_restored(&catalog, &id, &path)) {
                 survey.restored.push(id);
             }
@@ -301,6 +303,19 @@ impl Mirror {
 }
 
 impl StoredFiles {
+    /// Whether the archive of a listed package is gone, and the other program lists it at `path`.
+    fn is_moved(&self, catalog: &Catalog, id: &PackageId, path: &MirrorPath) -> bool {
+        let entry = catalog.get(&EntryId::Provider(id.version.clone()));
+        let Some(entry) = entry.filter(|entry| entry.status.is_listed()) else { return false };
+
+        let is_gone = |file: &PackageFile| {
+            file.platform.as_ref() == Some(&id.platform)
+                && !self.sizes.contains_key(&file.path)
+                && !self.sizes.contains_key(&file.other_path())
+        };
+        self.sizes.contains_key(path) && entry.files(&catalog.id).iter().any(is_gone)
+    }
+
     /// Whether the archive at `path` is a second copy of a pruned package. If it is the only one, an
     /// interrupted `mirror prune` has not moved it yet.
     fn is_restored(&self, catalog: &Catalog, id: &PackageId, path: &MirrorPath) -> bool {

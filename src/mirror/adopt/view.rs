@@ -13,7 +13,7 @@ use provender_protocols::signature::Verdict;
 use crate::adopt::archives::{entry_for, mark_adopted};
 use crate::adopt::{DEFAULT_JOBS, Survey};
 use crate::catalog::ProviderPackage;
-use crate::{Catalog, CatalogId, Entry, Mirror};
+use crate::{Catalog, CatalogId, Entry, EntryOrigin, Mirror};
 
 impl Mirror {
     /// The ids of all catalogs, and of the providers that have only a directory. Sorted.
@@ -75,6 +75,12 @@ impl Mirror {
 
         warn_about_external(&catalog);
         Ok(Arc::new(catalog.without_external()))
+    }
+
+    pub(crate) async fn has_adopted_entries(&self) -> Result<bool, Diagnostic> {
+        let is_adopted = |entry: &Entry| entry.origin == EntryOrigin::Adopted;
+        let snapshots = self.read_all().await?;
+        snapshots.try_any(|snapshot| ready(snapshot.catalog.entries().any(is_adopted))).await
     }
 
     /// Warns about each provider with packages that only its index files list, for a server that

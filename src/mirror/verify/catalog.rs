@@ -19,7 +19,7 @@ use provender_packages::report::{
 use provender_project::VerifyResults;
 use provender_protocols::signature::{ExpiredKeyPolicy, Signer, Verdict};
 
-use crate::adopt::warn_about_external;
+use crate::adopt::{archive_path, warn_about_external};
 use crate::catalog::{Catalog, CatalogId, Contents, Entry, EntryId, ProviderPackage};
 use crate::index::status_warnings;
 use crate::layout::{MirrorPath, PackageFile};
@@ -174,7 +174,14 @@ impl<'a> CatalogCheck<'a> {
             self.repair.damaged.push(file);
         }
 
-        for path in plan.strays {
+        let dir = self.catalog.id.index_dir();
+        let releases = self.catalog.entries().filter_map(Entry::release);
+        let external: BTreeSet<_> = releases
+            .flat_map(|release| release.external.values())
+            .filter_map(|archive| archive_path(&dir, &archive.url))
+            .collect();
+
+        for path in plan.strays.into_iter().filter(|path| !external.contains(path)) {
             let is_leftover = is_leftover(path.as_ref());
             let kind =
                 if is_leftover { FindingKind::Leftover } else { FindingKind::UnexpectedFile };

@@ -235,6 +235,23 @@ fn foreign_names_and_external_addresses_stay_listed() {
 }
 
 #[test]
+fn adoption_can_be_repeated_and_follows_a_moved_archive() {
+    let fixture = scripted();
+    fixture.cx.write(&format!("mirror/{NET}/download"), "not a zip file by its name");
+    list_archive(&fixture, "mirror", "2.0.0", LINUX, "download");
+    let adopt = || fixture.run(["mirror", "--to", "mirror"]).expect_code(0);
+    adopt();
+    assert!(adopt().stderr.contains("nothing new to adopt"));
+
+    fs::remove_dir_all(fixture.mirrored("net").join("files")).unwrap();
+    add_archive(&fixture, "mirror", "1.0.0", LINUX, "moved/net.zip");
+    adopt();
+
+    assert_eq!(fixture.mirror_json("1.0.0.json")["archives"][LINUX]["url"], "moved/net.zip");
+    verify(&fixture).expect_code(0);
+}
+
+#[test]
 fn prune_removes_adopted_versions_only_on_request() {
     let fixture = scripted();
     fixture.mirror([NET]).expect_code(0);
