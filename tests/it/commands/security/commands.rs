@@ -73,7 +73,7 @@ fn repositories_forge_no_output() {
 
         let codes = match name {
             ".terraform/modules/modules.json" => [0; 5],
-            "terraform.tfstate" => [1, 0, 0, 0, 1],
+            "terraform.tfstate" => [1, 0, 0, 0, 0],
             "x\n::error::FORGED\n/main.tf" => [12, 0, 0, 12, 0],
             _ => [1; 5],
         };

@@ -48,6 +48,7 @@ fn usual_workflow_succeeds_and_prunes_the_old_version() {
         parts: Parts::Everything,
         variables: Variables::Given,
     };
+    let keep_major = Edit::Constrain(Dependency::RegistryModule, Constraint::FirstMajor);
     let downgrade = Edit::Constrain(Dependency::Provider("net"), Constraint::Oldest);
     let steps = [
         Step::ProvidersMirror("log", Constraint::Oldest, Platforms::Both),
@@ -55,6 +56,7 @@ fn usual_workflow_succeeds_and_prunes_the_old_version() {
         Step::Publish(Release(Name::OwnProvider, "1.0.0")),
         Step::Publish(Release(Name::OwnModule, "1.0.0")),
         Step::Export(Destination::Replica),
+        Step::Edit(Root::Dev, keep_major, Locks::Updated),
         Step::Edit(Root::Dev, downgrade, Locks::Updated),
         Step::Mirror(Scope::One(Root::Dev), options),
         Step::Delete(Release(Name::OwnModule, "1.0.0")),
