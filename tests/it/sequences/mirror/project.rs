@@ -145,6 +145,7 @@ impl<'a> Project<'a> {
 
     /// Runs the real tool's `init` in a fresh clone, for root modules whose lock files are current.
     /// Providers come through the index files, and modules through `provender serve`.
+    /// The lock file is not read-only, because the tool drops the unused entries that `lock` keeps.
     pub(super) fn init_from(&self, mirror: &MirrorDir, roots: &[Root]) -> Transcript {
         let mut clone = Checkout::without_origins(self.tool);
 
@@ -163,7 +164,7 @@ impl<'a> Project<'a> {
         for &root in roots {
             clone.copy_from(&self.checkout, root, &[LOCK_FILE, SHARED_FILE]);
             clone.write(root, "main.tf", &self.with_locked_module_version(root));
-            transcript.append(clone.tool(root, "init -no-color -lockfile=readonly"));
+            transcript.append(clone.tool(root, "init -no-color"));
         }
 
         transcript
