@@ -159,6 +159,10 @@ fn escape_unsafe(text: &str, escape: impl Fn(char) -> String) -> String {
 /// Whether the character breaks a line, controls a terminal, is invisible, or reorders text, which
 /// could make one address look like another.
 fn is_deceptive(c: char) -> bool {
+    if c.is_ascii() {
+        return c.is_ascii_control();
+    }
+
     c.is_control()
         || matches!(c,
             '\u{ad}' | '\u{34f}' | '\u{61c}' | '\u{115f}'..='\u{1160}' | '\u{17b4}'..='\u{17b5}'

@@ -97,6 +97,11 @@ impl PartialOrd for Version {
 
 impl Ord for Version {
     fn cmp(&self, other: &Self) -> Ordering {
+        // Much quicker than comparing the texts, even if they are empty.
+        if self.0 == other.0 {
+            return Ordering::Equal;
+        }
+
         self.cmp_precedence(other).then_with(|| self.meta().as_str().cmp(other.meta()))
     }
 }

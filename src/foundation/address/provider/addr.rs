@@ -4,6 +4,7 @@
 //! URLs. Their parts cannot contain separators or dots, neither before nor after mapping. The host
 //! is checked by [`Hostname`].
 
+use std::cmp::Ordering;
 use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
@@ -39,7 +40,7 @@ const TOFU_BUILT_IN_HOST: &str = "opentofu.org";
 /// assert_eq!(source, ProviderSource::Installable(addr));
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
-#[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct ProviderAddr(Arc<Parts>);
 
 #[derive(Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -47,6 +48,19 @@ struct Parts {
     hostname: Hostname,
     namespace: String,
     ty: String,
+}
+
+impl PartialOrd for ProviderAddr {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Ord for ProviderAddr {
+    fn cmp(&self, other: &Self) -> Ordering {
+        // Thousands of packages share one address.
+        if Arc::ptr_eq(&self.0, &other.0) { Ordering::Equal } else { self.0.cmp(&other.0) }
+    }
 }
 
 impl ProviderAddr {
