@@ -77,8 +77,10 @@ impl Mirror {
         Ok(Arc::new(catalog.without_external()))
     }
 
-    pub(crate) async fn has_adopted_entries(&self) -> Result<bool, Diagnostic> {
-        let is_adopted = |entry: &Entry| entry.origin == EntryOrigin::Adopted;
+    /// Whether a catalog lists a version that it has adopted, and that no run has requested since.
+    pub async fn has_adopted_entries(&self) -> Result<bool, Diagnostic> {
+        let is_adopted =
+            |entry: &Entry| entry.origin == EntryOrigin::Adopted && entry.status.is_listed();
         let snapshots = self.read_all().await?;
         snapshots.try_any(|snapshot| ready(snapshot.catalog.entries().any(is_adopted))).await
     }

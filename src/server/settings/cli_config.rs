@@ -37,17 +37,31 @@ impl ClientSettings {
             return None;
         }
 
-        let mut lines = vec!["# These providers are not signed:\n".to_owned()];
+        let mut lines = vec!["# These providers have versions that are not signed:\n".to_owned()];
         lines.extend(self.unsigned.iter().map(|addr| format!("#   {addr}\n")));
-        lines.push(format!("# If `init` refuses one, run `provender install --mirror {url}`.\n"));
+        lines.push(format!(
+            "# If `init` does not find or refuses one, run `provender install --mirror {url}`.\n"
+        ));
 
         // A network mirror needs https (facts/providers 8.1).
         if url.is_https() {
-            lines.push("# That URL also works as a `network_mirror`.\n".to_owned());
+            lines.push(network_mirror_comment(url));
         }
 
         Some(lines.concat())
     }
+}
+
+fn network_mirror_comment(url: &BaseUrl) -> String {
+    format!(
+        r#"# Or add this to your own CLI configuration, which takes all providers from the mirror:
+#   provider_installation {{
+#     network_mirror {{
+#       url = "{url}"
+#     }}
+#   }}
+"#
+    )
 }
 
 /// The block replaces service discovery, so it names both services (facts/modules 6.2).

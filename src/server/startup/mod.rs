@@ -59,13 +59,21 @@ pub async fn serve(
         Box::pin(sign_in.issuer.check()).await;
     }
 
+    let has_adopted_entries = !pulls && mirror.has_adopted_entries().await.unwrap_or(false);
     let location = mirror.backend().location();
     let public_url = options.public_url.clone();
     let hosts = options.pull_through.iter().flat_map(|pull| pull.upstreams.hosts());
     let upstreams = hosts.map(ToString::to_string).collect();
 
     let server = Server::bind(mirror, options).await?;
-    let setup = ClientSetup::new(public_url.as_ref().unwrap_or(server.url()), &access);
+    let url = public_url.as_ref().unwrap_or(server.url());
+    if has_adopted_entries {
+        tracing::warn!(
+            "`init` finds adopted versions only through a `network_mirror` block with the URL {url}, because they have no signatures; `provender.tfrc` has that block in a comment"
+        );
+    }
+
+    let setup = ClientSetup::new(url, &access);
     let start = ServerStart {
         mirror: location,
         url: server.url().clone(),

@@ -26,7 +26,11 @@ impl Report for UpdateReport {
     fn print_text(&self, printer: &Printer) {
         if self.dry_run {
             printer.output(adopted_lines("would adopt", &self.adopted));
-            printer.output(plan_lines(&self.summary));
+
+            let Summary { packages, modules, .. } = &self.summary;
+            if self.adopted.is_empty() || !packages.is_empty() || !modules.is_empty() {
+                printer.output(plan_lines(&self.summary));
+            }
         }
     }
 

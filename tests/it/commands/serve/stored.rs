@@ -238,10 +238,15 @@ fn settings_have_the_address_of_the_request() {
       }
     }
 
-    # These providers are not signed:
+    # These providers have versions that are not signed:
     #   registry.opentofu.org/acme/dns
-    # If `init` refuses one, run `provender install --mirror https://mirror.example/`.
-    # That URL also works as a `network_mirror`.
+    # If `init` does not find or refuses one, run `provender install --mirror https://mirror.example/`.
+    # Or add this to your own CLI configuration, which takes all providers from the mirror:
+    #   provider_installation {
+    #     network_mirror {
+    #       url = "https://mirror.example/"
+    #     }
+    #   }
     "#);
 
     let printed =
