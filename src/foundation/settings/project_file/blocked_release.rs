@@ -82,7 +82,6 @@ pub enum AgeScope {
 }
 
 impl BlockedRelease {
-    #[expect(clippy::unnecessary_box_returns, reason = "it keeps the results that carry it small")]
     pub fn new(name: ReleaseName, reason: BlockReason) -> Box<Self> {
         Box::new(Self { name, reason, needed_by: BTreeSet::new() })
     }
