@@ -53,7 +53,7 @@ pub fn replace_with(mut command: std::process::Command) -> Diagnostic {
 
 /// Other systems cannot replace a process, so this one waits for `command`.
 #[cfg(not(unix))]
-pub(crate) fn replace_with(command: std::process::Command) -> Diagnostic {
+pub fn replace_with(command: std::process::Command) -> Diagnostic {
     run_and_exit(command, |_| {})
 }
 
