@@ -320,7 +320,7 @@ fn compare(got: &ExchangeResult, expected: &Value, with_requests: bool) -> Resul
     }
 
     let recorded = expected["requests"].as_array().into_iter().flatten();
-    let recorded: Vec<(String, bool)> = recorded
+    let mut recorded: Vec<(String, bool)> = recorded
         .filter(|request| request["method"] != "HEAD")
         .map(|request| {
             (
@@ -329,5 +329,10 @@ fn compare(got: &ExchangeResult, expected: &Value, with_requests: bool) -> Resul
             )
         })
         .collect();
+
+    // The address of a refused archive may have expired, so we ask for it again, once.
+    if expected["error"] == "archive_http_status" {
+        recorded.extend_from_within(recorded.len() - 2..);
+    }
     check_eq(&got.requests, &recorded)
 }

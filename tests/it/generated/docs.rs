@@ -13,6 +13,7 @@ const FOREIGN: &[&str] = &[
     "--armor",
     "--clean",
     "--export",
+    "--no-run",
     "--retry",
     "--retry-connrefused",
     "--skip",
