@@ -12,7 +12,7 @@
 //! | [`bucket`] | S3, GCS and Azure |
 //! | [`git`] | the only code that starts `git` |
 
-#![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests are exempt"))]
+#![cfg_attr(all(test, unix), expect(clippy::disallowed_methods, reason = "tests are exempt"))]
 
 pub mod bucket;
 pub mod credentials;
