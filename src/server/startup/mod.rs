@@ -69,7 +69,7 @@ pub async fn serve(
     let url = public_url.as_ref().unwrap_or(server.url());
     if has_adopted_entries {
         tracing::warn!(
-            "`init` finds adopted versions only through a `network_mirror` block with the URL {url}, because they have no signatures; `provender.tfrc` has that block in a comment"
+            "`init` finds adopted versions only through a `network_mirror` block with the URL {url}, because they have no signatures; that block needs https, and `provender install --mirror {url}` does not"
         );
     }
 
