@@ -372,15 +372,19 @@ mod tests {
             ".git/HEAD",
             "secret",
             "data/modules/modules.json",
+            "live/modules.json",
             "cache/CACHEDIR.TAG",
             "plugins/1.0.0/linux_amd64/terraform-provider-net",
         ] {
             std::fs::create_dir_all(top.join(file).parent().unwrap()).unwrap();
             std::fs::write(top.join(file), "").unwrap();
         }
+        let manifest = r#"{"Modules":[{"Key":"","Source":"","Dir":"."}]}"#;
+        std::fs::write(top.join("data/modules/modules.json"), manifest).unwrap();
 
         for (dir, expected) in [
             ("app", true),
+            ("live/prod", true),
             ("data/modules/m/examples/basic", false),
             ("cache/x/examples/basic", false),
             ("plugins/1.0.0/linux_amd64", false),

@@ -150,7 +150,7 @@ mod tests {
         for (file, text) in [
             ("tokens.json", "{\"a\": \"secret\"}"),
             ("repository/ci.json", "{\"a\": \"1\"}"),
-            ("repository/real/terraform.json", "{\"a\": \"state\", \"terraform_version\": \"1\"}"),
+            ("repository/real/terraform.json", r#"{"a": "state", "serial": 1, "lineage": "l"}"#),
         ] {
             std::fs::create_dir_all(dir.path().join(file).parent().unwrap()).unwrap();
             std::fs::write(dir.path().join(file), text).unwrap();

@@ -13,6 +13,8 @@
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
+use serde_json::Value;
+
 use provender_foundation::address::clean_path;
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::hcl::MAX_HCL_BYTES;
@@ -22,6 +24,32 @@ use crate::eval::error::EvalError;
 const MAY_CONTAIN_SECRETS: &str = "it may contain secrets";
 /// Part of the names of all state files.
 const STATE_SUFFIX: &str = ".tfstate";
+
+/// A JSON pointer, and a test of the value there.
+type Field = (&'static str, fn(&Value) -> bool);
+
+/// A document that has all fields of one row is a state, or contains one.
+const STATE_STRUCTURES: [&[Field]; 7] = [
+    // A state as the tools write it, in any format version.
+    &[("/serial", Value::is_number), ("/lineage", Value::is_string)],
+    // A state that another program has written or filtered.
+    &[
+        ("/version", is_state_version),
+        ("/outputs", Value::is_object),
+        ("/resources", Value::is_array),
+    ],
+    &[("/version", is_state_version), ("/resources/0/instances", Value::is_array)],
+    // The settings of a backend, which `init` saves in the data directory.
+    &[
+        ("/version", Value::is_number),
+        ("/backend/config", Value::is_object),
+        ("/backend/hash", Value::is_number),
+    ],
+    &[("/version", Value::is_number), ("/state_store/config", Value::is_object)],
+    // The output of `terraform show -json`, for a state and for a plan.
+    &[("/format_version", Value::is_string), ("/values/root_module", Value::is_object)],
+    &[("/format_version", Value::is_string), ("/planned_values", Value::is_object)],
+];
 
 /// The files that an expression may read.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -131,10 +159,14 @@ pub(crate) fn is_state_file(bytes: &[u8]) -> bool {
         return false;
     }
 
-    let value = serde_json::from_slice::<serde_json::Value>(bytes).unwrap_or_default();
-    let has = |key: &str| value.get(key).is_some();
-    let is_state = has("version") && has("resources") && (has("outputs") || has("lineage"));
-    has("terraform_version") || is_state
+    let document = serde_json::from_slice::<Value>(bytes).unwrap_or_default();
+    let has = |&(pointer, is_expected): &Field| document.pointer(pointer).is_some_and(is_expected);
+    STATE_STRUCTURES.iter().any(|fields| fields.iter().all(has))
+}
+
+/// The format version of all states since Terraform 0.12.
+fn is_state_version(version: &Value) -> bool {
+    version.as_u64() == Some(4)
 }
 
 #[cfg(all(test, unix))]
@@ -143,6 +175,31 @@ mod tests {
     use std::os::unix::fs::symlink;
 
     use super::*;
+
+    #[test]
+    fn state_is_recognised_by_its_structure() {
+        for text in [
+            r#"{"version": 3, "serial": 1, "lineage": "a", "modules": []}"#,
+            r#"{"version": 4, "outputs": {"a": {"value": "b"}}, "resources": []}"#,
+            r#"{"version": 4, "resources": [{"instances": []}]}"#,
+            r#"{"version": 3, "backend": {"type": "s3", "config": {}, "hash": 1}}"#,
+            r#"{"version": 3, "state_store": {"type": "a", "config": {}}}"#,
+            r#"{"format_version": "1.0", "values": {"outputs": {}, "root_module": {}}}"#,
+            r#"{"format_version": "1.2", "variables": {}, "planned_values": {}}"#,
+        ] {
+            assert!(is_state_file(text.as_bytes()), "{text}");
+        }
+
+        for text in [
+            r#"{"terraform_version": "1.9.8", "vpc": "v1"}"#,
+            r#"{"version": 4, "terraform_version": "1.9.8", "resources": ["vpc"]}"#,
+            r#"{"version": "1.0", "resources": [], "outputs": {}, "lineage": "a"}"#,
+            r#"{"version": 1, "backend": {"type": "s3", "config": {}}}"#,
+            r#"{"format_version": "1.0", "terraform_version": "1.9.8", "values": {"a": 1}}"#,
+        ] {
+            assert!(!is_state_file(text.as_bytes()), "{text}");
+        }
+    }
 
     #[test]
     fn hidden_files_of_a_package_are_not_read() {

@@ -5,6 +5,8 @@ use std::io;
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
+use serde_json::Value;
+
 use crate::diagnostic::UserDisplay;
 use crate::fs::read::read;
 use crate::fs::resolved_path::ResolvedPath;
@@ -49,8 +51,11 @@ const DATA_PREFIX: &str = ".terraform";
 /// Marks a cache directory, of this program or another.
 const CACHE_TAG: &str = "CACHEDIR.TAG";
 
-/// Marks a directory of installed modules, which can be anywhere (`TF_DATA_DIR`).
+/// Lists the modules in a directory of installed modules, which can be anywhere (`TF_DATA_DIR`).
 const MANIFEST: &str = "modules.json";
+
+/// Far larger than any real manifest.
+const MAX_MANIFEST_BYTES: u64 = 64 << 20;
 
 /// Why a [`ReadRoot`] does not read a path.
 #[derive(Debug, thiserror::Error)]
@@ -187,13 +192,20 @@ impl ReadRoot {
     fn denied_ancestors<'t>(&self, target: &'t Path) -> Vec<(&'t Path, usize)> {
         let is_denied_path = self.denied_path_matcher();
 
+        let ancestors: Vec<&Path> = self.ancestors_inside(target).collect();
+
         let mut denied = Vec::new();
-        for dir in self.ancestors_inside(target) {
-            if is_denied_path(dir) || is_data_or_cache_dir(dir) {
+        let mut is_parent_data_dir = false;
+        for dir in ancestors.into_iter().rev() {
+            let is_data_dir = is_denied_path(dir) || is_data_or_cache_dir(dir);
+            if is_data_dir {
                 denied.push((dir, 2));
-            } else if dir.join(MANIFEST).is_file() {
+            } else if !is_parent_data_dir && has_manifest(dir) {
+                // A data directory already protects the same packages. Its manifest would
+                // otherwise be parsed for each file of each module.
                 denied.push((dir, 1));
             }
+            is_parent_data_dir = is_data_dir;
         }
         denied
     }
@@ -332,6 +344,24 @@ fn is_data_or_cache_dir(dir: &Path) -> bool {
     dir.is_dir() && (name.starts_with(DATA_PREFIX) || dir.join(CACHE_TAG).exists() || is_git_dir())
 }
 
+/// Whether `dir` has a manifest of installed modules (facts/modules 3.2). Users give that name to
+/// files of their own, too.
+fn has_manifest(dir: &Path) -> bool {
+    let path = dir.join(MANIFEST);
+    if !path.is_file() {
+        return false;
+    }
+
+    // A file that cannot be read may be a manifest.
+    let Ok(bytes) = read(&path, MAX_MANIFEST_BYTES) else {
+        return true;
+    };
+
+    let document = serde_json::from_slice::<Value>(&bytes).unwrap_or_default();
+    let is_record = |record: &Value| record["Key"].is_string() && record["Dir"].is_string();
+    document["Modules"].as_array().is_some_and(|records| records.iter().any(is_record))
+}
+
 fn is_state_file(path: &Path) -> bool {
     path.file_name().is_some_and(|name| name.to_string_lossy().contains(".tfstate"))
 }
@@ -345,6 +375,28 @@ mod tests {
     use super::*;
     use std::fs;
     use std::os::unix::fs::symlink;
+
+    const MANIFEST_TEXT: &str = r#"{"Modules":[{"Key":"","Source":"","Dir":"."}]}"#;
+
+    #[test]
+    fn manifest_is_recognised_by_its_structure() {
+        let dir = tempfile::tempdir().unwrap();
+        let root = dir.path().canonicalize().unwrap();
+        fs::create_dir(root.join("live")).unwrap();
+        let read_root = ReadRoot::new(&root);
+
+        for (text, is_manifest) in [
+            (MANIFEST_TEXT, true),
+            (r#"{"vpc": "v1"}"#, false),
+            (r#"["vpc"]"#, false),
+            (r#"{"Modules": ["vpc", {"Key": "dns", "Version": "1.0.0"}]}"#, false),
+            (r#"{"modules": [{"key": "vpc", "dir": "network"}]}"#, false),
+            ("", false),
+        ] {
+            fs::write(root.join("live").join(MANIFEST), text).unwrap();
+            assert_eq!(read_root.is_denied(&root.join("live/prod/a")), is_manifest, "{text}");
+        }
+    }
 
     #[test]
     fn link_in_a_package_must_lead_to_the_same_file_in_a_copy() {
@@ -448,13 +500,13 @@ mod tests {
             fs::create_dir_all(root.join(package)).unwrap();
             fs::write(root.join(package).join("x.tf"), "").unwrap();
         }
-        fs::write(root.join("x/a/b/one/data/modules").join(MANIFEST), "").unwrap();
+        fs::write(root.join("x/a/b/one/data/modules").join(MANIFEST), MANIFEST_TEXT).unwrap();
         let read_root = ReadRoot::new(&root);
 
         for tag in [None, Some(CACHE_TAG), Some(MANIFEST)] {
             for (number, data) in [".terraform", "data"].into_iter().enumerate() {
                 if let Some(tag) = tag {
-                    fs::write(root.join("x").join(tag), "").unwrap();
+                    fs::write(root.join("x").join(tag), MANIFEST_TEXT).unwrap();
                 }
                 let link = root.join(format!("x/a/b/two/{tag:?}{number}"));
                 symlink(format!("../one/{data}/modules/m/x.tf"), &link).unwrap();
