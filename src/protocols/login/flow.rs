@@ -25,7 +25,9 @@ use crate::login::context::LoginContext;
 use crate::login::dialog::LoginDialog;
 use crate::login::method::{LoginMethod, TFE_V2, discovery_error, select_login_method};
 use crate::login::oauth::TokenResponse;
-use crate::login::token::{password_grant, prompt_for_token, read_token, validate_token};
+use crate::login::token::{
+    password_grant, prompt_for_token, read_token, validate_token, warn_about_unchecked_token,
+};
 
 /// The arguments of `provender login`.
 #[derive(Debug, Clone)]
@@ -197,9 +199,7 @@ impl Login<'_> {
                         account = validate_token(host, &tfe, &token, self.context.http).await?;
                     }
                 }
-                Err(error) => {
-                    tracing::warn!("the token will be stored without a check by `{host}`: {error}");
-                }
+                Err(error) => warn_about_unchecked_token(host, &error.to_string()),
             }
         }
 

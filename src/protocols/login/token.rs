@@ -8,7 +8,7 @@ use serde_json::Value;
 use url::Url;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt, with_causes};
 use provender_foundation::secret::{Secret, sanitize_server_text};
 
 use crate::credentials::usable_token;
@@ -90,6 +90,9 @@ fn invalid_token_error(host: &Hostname) -> Diagnostic {
 }
 
 /// Checks the token with the API. Returns the user name, if the response contains one.
+///
+/// Fails only for status 401 (facts/login 2.9). Any other failure says nothing about the token:
+/// some hosts have no `account/details`, or keep it from the tokens of teams.
 pub(crate) async fn validate_token(
     host: &Hostname,
     tfe: &Url,
@@ -110,18 +113,29 @@ pub(crate) async fn validate_token(
         max_redirects: 0,
         ..DocumentRequest::new(url, MAX_ACCOUNT_BYTES)
     };
-    let response = http.get(&request).await;
-    let response = response.with_context(|| format!("cannot check the token with `{host}`"))?;
-    if response.status != 200 || !response.token_sent {
-        let error = format!("`{host}` does not accept the token ({})", response.status);
-        let hint = "create a new token on the host's settings page and try again";
-        return Err(ExitCode::Authentication.error(error).hint(hint));
-    }
+    let reason = match http.get(&request).await {
+        Ok(response) if response.is_success() => return Ok(parse_user_name(&response.body)),
+        Ok(response) if response.status == 401 => {
+            let error = format!("`{host}` does not accept the token (401)");
+            let hint = "create a new token on the host's settings page and try again";
+            return Err(ExitCode::Authentication.error(error).hint(hint));
+        }
+        Ok(response) => format!("it responded with status {}", response.status),
+        Err(error) => with_causes(&error),
+    };
 
-    let account: Option<Value> = serde_json::from_slice(&response.body).ok();
-    let name =
-        account.as_ref().and_then(|account| account["data"]["attributes"]["username"].as_str());
-    Ok(name.map(sanitize_server_text).filter(|name| !name.is_empty()))
+    warn_about_unchecked_token(host, &reason);
+    Ok(None)
+}
+
+pub(crate) fn warn_about_unchecked_token(host: &Hostname, reason: &str) {
+    tracing::warn!("the token will be stored without a check by `{host}`: {reason}");
+}
+
+fn parse_user_name(account: &[u8]) -> Option<String> {
+    let account: Value = serde_json::from_slice(account).ok()?;
+    let name = sanitize_server_text(account["data"]["attributes"]["username"].as_str()?);
+    (!name.is_empty()).then_some(name)
 }
 
 /// Logs in with the resource owner password grant.

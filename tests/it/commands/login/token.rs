@@ -67,6 +67,25 @@ fn token_from_standard_input_is_validated_unless_offline() {
 }
 
 #[test]
+fn token_is_stored_if_the_host_cannot_check_it() {
+    for (option, reply) in [
+        ("--token-stdin", Reply::status(404)),
+        ("--token-stdin", Reply::status(403)),
+        ("--token-stdin", Reply::redirect("/sign-in")),
+        ("--no-browser", Reply::status(500)),
+    ] {
+        let fixture = LoginFixture::new();
+        with_account(&fixture);
+        fixture.registry.route_fn(ACCOUNT, move |_| reply.clone());
+
+        let outcome = send_input(&fixture, &[option], TOKEN).expect_code(0);
+
+        assert!(outcome.stderr.contains("stored without a check"), "{outcome}");
+        assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(TOKEN));
+    }
+}
+
+#[test]
 fn host_with_a_token_page_has_the_token_pasted_and_checked() {
     let fixture = LoginFixture::new();
     with_account(&fixture);
