@@ -180,9 +180,10 @@ const ENVIRONMENT: &[(&str, &str)] = &[
         "The JSON file of a service account, or an access token, for buckets of Google.",
     ),
     (
-        "AWS_PROFILE, AWS_SHARED_CREDENTIALS_FILE, AWS_CONFIG_FILE",
+        "AWS_PROFILE, AWS_DEFAULT_PROFILE, AWS_SHARED_CREDENTIALS_FILE, AWS_CONFIG_FILE",
         "The profile of the AWS CLI that is used without these, and its files.",
     ),
+    ("AWS_CA_BUNDLE", "A PEM file with further CA certificates, for S3 and the logins of AWS."),
     (
         "TF_TOKEN_*",
         "The token of a host, e.g. `TF_TOKEN_example_com`. Write a hyphen as two underscores. Takes precedence \

@@ -198,6 +198,12 @@ pub const AWS_ENDPOINT_URL: &str = "AWS_ENDPOINT_URL";
 /// The profile whose settings are read from files, instead of `default`. Ignored if empty.
 pub const AWS_PROFILE: &str = "AWS_PROFILE";
 
+/// The old name of [`AWS_PROFILE`], used only if that is unset or empty.
+pub const AWS_DEFAULT_PROFILE: &str = "AWS_DEFAULT_PROFILE";
+
+/// A PEM file with further CA certificates, for S3 and the logins of AWS. Ignored if empty.
+pub const AWS_CA_BUNDLE: &str = "AWS_CA_BUNDLE";
+
 /// The file with the credentials of profiles, instead of `~/.aws/credentials`. Ignored if empty.
 pub const AWS_SHARED_CREDENTIALS_FILE: &str = "AWS_SHARED_CREDENTIALS_FILE";
 

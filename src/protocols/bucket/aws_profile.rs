@@ -1,4 +1,5 @@
-//! A profile in the files of the AWS CLI: its region, its endpoint, and whether it has credentials.
+//! A profile in the files of the AWS CLI: its region, endpoint and CA bundle, and whether it has
+//! credentials.
 //!
 //! The AWS SDK parses the files. Variables of the environment take precedence over a profile, unless
 //! a module source names it.
@@ -18,6 +19,9 @@ use provender_foundation::settings::{Environment, environment, home_dir};
 /// The region of AWS hostnames that name none, such as `s3.amazonaws.com`.
 pub(super) const DEFAULT_REGION: &str = "us-east-1";
 
+/// The profile that is used if no variable names one. It need not exist.
+const DEFAULT_PROFILE: &str = "default";
+
 /// Far larger than any real AWS configuration file.
 const MAX_FILE_BYTES: u64 = 16 << 20;
 
@@ -29,8 +33,14 @@ const FILES: [(EnvConfigFileKind, &str, &str); 2] = [
 ];
 
 /// A profile with one of these settings says where its credentials come from.
-const CREDENTIAL_SETTINGS: [&str; 5] =
-    ["aws_access_key_id", "credential_process", "role_arn", "sso_session", "sso_start_url"];
+const CREDENTIAL_SETTINGS: [&str; 6] = [
+    "aws_access_key_id",
+    "credential_process",
+    "login_session",
+    "role_arn",
+    "sso_session",
+    "sso_start_url",
+];
 
 /// What a profile adds to the environment. The default adds nothing.
 #[derive(Debug, Default)]
@@ -38,6 +48,8 @@ pub struct AwsProfile {
     pub(super) region: Option<String>,
     /// The URL of the S3 server, if it is not Amazon's.
     pub endpoint: Option<String>,
+    /// The path of a PEM file: that in `AWS_CA_BUNDLE`, or else the profile's.
+    ca_bundle: Option<String>,
     pub(super) login: Option<ProfileLogin>,
 }
 
@@ -52,12 +64,13 @@ pub(super) struct ProfileLogin {
 }
 
 impl AwsProfile {
-    /// The profile in `AWS_PROFILE`, or `default`, without the settings that the environment has.
+    /// The profile in `AWS_PROFILE` or `AWS_DEFAULT_PROFILE`, or else `default`, without the
+    /// settings that the environment has.
     ///
-    /// Fails if a file is malformed, unless the environment has credentials.
+    /// Fails if a file is malformed or a variable names a missing profile, unless the environment
+    /// has credentials. The machine's role would sign instead, which is another identity.
     pub async fn selected(environment: &Environment) -> Result<Self, Diagnostic> {
-        let name = environment.non_empty(environment::AWS_PROFILE).unwrap_or("default");
-        let mut profile = match Self::named(environment, name).await {
+        let mut profile = match Self::read_selected(environment).await {
             Err(error) if has_aws_credential_variables(environment) => {
                 tracing::warn!("{error}");
                 Self::default()
@@ -78,12 +91,42 @@ impl AwsProfile {
         Ok(profile)
     }
 
-    /// The whole profile `name`, which is empty if it does not exist. Makes no request and starts
-    /// no program.
+    /// The CA bundle of the environment or the selected profile, for requests that take their
+    /// credentials from elsewhere. A problem with the profile does not concern them.
+    pub async fn selected_ca_bundle(environment: &Environment) -> Option<String> {
+        match Self::read_selected(environment).await {
+            Ok(Self { ca_bundle: Some(path), .. }) => return Some(path),
+            Ok(_) => {}
+            Err(error) => tracing::info!("{error}"),
+        }
+
+        environment.non_empty(environment::AWS_CA_BUNDLE).map(str::to_owned)
+    }
+
+    async fn read_selected(environment: &Environment) -> Result<Self, Diagnostic> {
+        let variables = [environment::AWS_PROFILE, environment::AWS_DEFAULT_PROFILE];
+        let (variable, name) = variables
+            .into_iter()
+            .find_map(|variable| Some((variable, environment.non_empty(variable)?)))
+            .unwrap_or((environment::AWS_PROFILE, DEFAULT_PROFILE));
+
+        match Self::named(environment, name).await? {
+            Some(profile) => Ok(profile),
+            None if name == DEFAULT_PROFILE => Ok(Self::default()),
+            None => Err(ExitCode::Authentication
+                .error(format!("the AWS profile `{name}` in `{variable}` does not exist"))
+                .hint(format!("set `{variable}` to a name that `aws configure list-profiles` prints, or unset it"))),
+        }
+    }
+
+    /// The whole profile `name`, if it exists. Makes no request and starts no program.
     ///
     /// Fails if a file is malformed.
-    pub async fn named(environment: &Environment, name: &str) -> Result<Self, Diagnostic> {
+    pub async fn named(environment: &Environment, name: &str) -> Result<Option<Self>, Diagnostic> {
         let (profiles, files) = read_profiles(environment, name).await?;
+        if profiles.get_profile(name).is_none() {
+            return Ok(None);
+        }
 
         let region = profiles.get("region").filter(|region| is_valid_aws_region(region));
 
@@ -100,7 +143,10 @@ impl AwsProfile {
             region: region_variable(environment).or(region).map(str::to_owned),
         });
 
-        Ok(Self { region: region.map(str::to_owned), endpoint, login })
+        let ca_bundle = environment.non_empty(environment::AWS_CA_BUNDLE);
+        let ca_bundle = ca_bundle.or_else(|| profiles.get("ca_bundle")).map(str::to_owned);
+
+        Ok(Some(Self { region: region.map(str::to_owned), endpoint, ca_bundle, login }))
     }
 
     /// Whether the profile has a key, or says how to get one.
@@ -108,11 +154,12 @@ impl AwsProfile {
         self.login.is_some()
     }
 
-    /// The region and the endpoint as environment variables.
+    /// The region, the endpoint and the CA bundle as environment variables.
     pub(super) fn variables(&self) -> impl Iterator<Item = (&str, &str)> {
         let region = self.region.as_deref().map(|region| (environment::AWS_REGION, region));
         let endpoint = self.endpoint.as_deref().map(|url| (environment::AWS_ENDPOINT_URL, url));
-        region.into_iter().chain(endpoint)
+        let ca_bundle = self.ca_bundle.as_deref().map(|path| (environment::AWS_CA_BUNDLE, path));
+        region.into_iter().chain(endpoint).chain(ca_bundle)
     }
 }
 
@@ -210,6 +257,7 @@ region = eu-west-1 # Ireland
 aws_access_key_id = hunter2
 [profile odd]
 region = @evil.example/x
+[profile empty]
 [profile bucket]
 region = S3
 [profile own]
@@ -250,6 +298,19 @@ region = S3
         let own = ("AWS_PROFILE", "own");
         assert_eq!(selected(&[own]).await.endpoint.as_deref(), Some("https://s3.example"));
         assert_eq!(selected(&[own, ("AWS_ENDPOINT_URL_S3", "x")]).await.endpoint, None);
+    }
+
+    #[tokio::test]
+    async fn first_variable_names_the_profile() {
+        let old = ("AWS_DEFAULT_PROFILE", "own");
+        assert!(selected(&[old]).await.endpoint.is_some());
+        assert_eq!(selected(&[old, ("AWS_PROFILE", "empty")]).await.endpoint, None);
+    }
+
+    #[tokio::test]
+    async fn default_profile_need_not_exist() {
+        let profile = selected(&[("AWS_PROFILE", "default"), ("AWS_CONFIG_FILE", "missing")]).await;
+        assert!(!profile.has_credentials());
     }
 
     #[tokio::test]

@@ -5,7 +5,9 @@ use std::error::Error;
 use std::io;
 use std::path::Path;
 
-use provender_foundation::diagnostic::{Classification, Classify, ExitCode, with_causes};
+use provender_foundation::diagnostic::{
+    Classification, Classify, Diagnostic, ExitCode, with_causes,
+};
 use provender_foundation::fs::{DiskError, RemoteIoError};
 
 use crate::bucket::aws_credentials::ProfileLoginError;
@@ -170,6 +172,10 @@ pub fn transfer_error(
 
 /// The error for settings in the environment that cannot be used.
 pub fn config_error(kind: BucketKind, location: &Path, error: &object_store::Error) -> DiskError {
+    if let Some(cause) = describe_own_error(error) {
+        return DiskError::wrap("open", location)(io::Error::other(cause));
+    }
+
     let cause = error.source().map_or_else(|| error.to_string(), ToString::to_string);
     let cause = redact_quoted(&cause);
     let message = format!("its settings in the environment cannot be used: {cause}");
@@ -199,6 +205,12 @@ pub fn is_not_found(error: &object_store::Error) -> bool {
 pub fn is_not_implemented(error: &object_store::Error) -> bool {
     matches!(error, object_store::Error::NotImplemented { .. })
         || response_status(error) == Some(501)
+}
+
+/// A [`Diagnostic`] that had to pass through the library keeps its message, exit code and hints.
+fn describe_own_error(error: &object_store::Error) -> Option<RemoteIoError> {
+    let cause = find_cause::<Diagnostic>(error)?;
+    Some(RemoteIoError { message: with_causes(cause), classification: cause.classify() })
 }
 
 fn describe(kind: BucketKind, error: &object_store::Error) -> RemoteIoError {

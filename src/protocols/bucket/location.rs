@@ -1,6 +1,7 @@
 //! The URL of a bucket, and how to open it with the endpoint and credentials from the environment.
 
 use std::fmt;
+use std::path::Path;
 use std::str::FromStr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,7 +13,7 @@ use object_store::path::Path as Key;
 use object_store::{ObjectStore, RetryConfig};
 use url::Url;
 
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::settings::{Environment, environment};
 
 use crate::bucket::aws_credentials::ProfileCredentials;
@@ -89,6 +90,22 @@ impl BucketSettings {
     pub fn with_profile(self, profile: AwsProfile) -> Self {
         let settings = self.with_variables(profile.variables());
         Self { login: profile.login, ..settings }
+    }
+
+    /// The client for a store of this kind, and for its logins.
+    fn client(&self, kind: BucketKind, http: &Client) -> object_store::Result<Client> {
+        let bundle = self.variables.iter().rfind(|(name, _)| name == environment::AWS_CA_BUNDLE);
+        let (BucketKind::S3, Some((_, path))) = (kind, bundle) else {
+            return Ok(http.clone());
+        };
+
+        http.with_ca_bundle(Path::new(path)).map_err(|cause| {
+            let error = ExitCode::Local
+                .error("the CA bundle for AWS cannot be used")
+                .caused_by(&cause)
+                .hint("set `AWS_CA_BUNDLE`, or `ca_bundle` in the profile, to a PEM file");
+            object_store::Error::Generic { store: "S3", source: Box::new(error) }
+        })
     }
 
     /// The variables that start with `prefix` and that the library knows as configuration keys.
@@ -178,6 +195,7 @@ impl BucketLocation {
         settings: &BucketSettings,
         http: &Client,
     ) -> object_store::Result<Arc<dyn ObjectStore>> {
+        let http = settings.client(self.kind, http)?;
         let connector = BucketConnector(http.clone());
 
         Ok(match self.kind {
@@ -187,7 +205,7 @@ impl BucketLocation {
                     builder = builder.with_config(key, value);
                 }
                 if let Some(login) = settings.login.clone() {
-                    let credentials = ProfileCredentials { login, http: http.clone() };
+                    let credentials = ProfileCredentials { login, http };
                     builder = builder.with_credentials(Arc::new(credentials));
                 }
 

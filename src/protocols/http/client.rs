@@ -1,6 +1,8 @@
 //! The HTTP client, with its connection pools and shared timeouts.
 
+use std::collections::BTreeMap;
 use std::net::IpAddr;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -45,6 +47,8 @@ struct Inner {
     /// See [`MEMORY_PERMITS`].
     memory_permits: Arc<Semaphore>,
     options: ClientOptions,
+    /// The pools of [`Client::with_ca_bundle`], so that each bundle is loaded once.
+    by_ca_bundle: Mutex<BTreeMap<PathBuf, Arc<Self>>>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -146,6 +150,7 @@ impl Client {
             rate_limiters: HostRateLimiters::default(),
             memory_permits: Arc::new(Semaphore::new(MEMORY_PERMITS)),
             options,
+            by_ca_bundle: Mutex::default(),
         };
 
         if inner.options.has_custom_settings() {
@@ -173,6 +178,22 @@ impl Client {
     #[must_use]
     pub(crate) fn on_behalf_of(&self, receiver: Url) -> Self {
         Self { receiver: Some(Arc::new(receiver)), ..self.clone() }
+    }
+
+    /// The same client, with its own connections, that also trusts the CA certificates in the PEM
+    /// file at `path`. Fails if the file is unreadable or has none.
+    pub(crate) fn with_ca_bundle(&self, path: &Path) -> Result<Self, HttpError> {
+        let mut by_ca_bundle = self.inner.by_ca_bundle.lock();
+        if let Some(inner) = by_ca_bundle.get(path) {
+            return Ok(Self { inner: Arc::clone(inner), ..self.clone() });
+        }
+
+        let mut options = self.inner.options.clone();
+        options.trust_store.add_bundle(path)?;
+        let inner = Self::new(options)?.inner;
+
+        by_ca_bundle.insert(path.to_owned(), Arc::clone(&inner));
+        Ok(Self { inner, ..self.clone() })
     }
 
     /// The same client for downloads that get no login from `.netrc`.

@@ -13,6 +13,8 @@ use rustls_pki_types::pem::PemObject;
 
 use provender_foundation::fs::read_capped;
 
+use crate::http::error::HttpError;
+
 /// Whether the system verifies certificates, instead of keeping its authorities in files.
 pub(crate) const HAS_PLATFORM_VERIFIER: bool = cfg!(any(target_os = "macos", windows));
 
@@ -39,6 +41,8 @@ const PEM_HEADER: &str = "-----BEGIN CERTIFICATE-----";
 pub struct TrustStore {
     bundles: Vec<PathBuf>,
     dirs: Vec<PathBuf>,
+    /// From [`Self::add_bundle`].
+    added: Vec<CertificateDer<'static>>,
 }
 
 impl TrustStore {
@@ -55,7 +59,19 @@ impl TrustStore {
             None => DIRS.map(PathBuf::from).into(),
         };
 
-        Self { bundles, dirs }
+        Self { bundles, dirs, added: Vec::new() }
+    }
+
+    /// Also trusts the certificates in the PEM file at `path`. Such a file is often a copy of the
+    /// system's bundle, so damaged entries are skipped. Fails if it has no certificate at all.
+    pub(crate) fn add_bundle(&mut self, path: &Path) -> Result<(), HttpError> {
+        let certificates = parse_certificates(&read_capped(path, MAX_CA_FILE_SIZE)?);
+        if certificates.is_empty() {
+            return Err(HttpError::NoCertificate { path: path.to_owned() });
+        }
+
+        self.added.extend(certificates);
+        Ok(())
     }
 
     pub(crate) fn certificates(&self) -> Vec<CertificateDer<'static>> {
@@ -71,7 +87,11 @@ impl TrustStore {
         files.sort();
         files.dedup();
 
-        files.iter().flat_map(|file| read_certificates(file)).collect()
+        files
+            .iter()
+            .flat_map(|file| read_certificates(file))
+            .chain(self.added.iter().cloned())
+            .collect()
     }
 }
 
@@ -80,11 +100,14 @@ fn read_certificates(path: &Path) -> Vec<CertificateDer<'static>> {
         tracing::info!("skipping CA certificates: {error}");
         Vec::new()
     });
+    parse_certificates(&bytes)
+}
 
+fn parse_certificates(bytes: &[u8]) -> Vec<CertificateDer<'static>> {
     // Each block is parsed alone, so that a damaged one does not hide the next.
     let parse =
         |block: &str| CertificateDer::from_pem_slice([PEM_HEADER, block].concat().as_bytes());
-    String::from_utf8_lossy(&bytes).split(PEM_HEADER).skip(1).flat_map(parse).collect()
+    String::from_utf8_lossy(bytes).split(PEM_HEADER).skip(1).flat_map(parse).collect()
 }
 
 #[cfg(test)]

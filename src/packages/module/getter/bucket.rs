@@ -188,19 +188,19 @@ impl BucketCredentials {
             Self::Any | Self::Environment => BucketSettings::load(kind, environment).await?,
             Self::Inline(InlineCredentials::Profile(name)) => {
                 let profile = AwsProfile::named(environment, name).await?;
-                if !profile.has_credentials() {
+                let Some(profile) = profile.filter(AwsProfile::has_credentials) else {
                     return Err(missing_profile_error(name));
-                }
-                endpoint_settings(environment).with_profile(profile)
+                };
+                endpoint_settings(environment).await.with_profile(profile)
             }
             Self::Inline(InlineCredentials::Key { id, secret, token }) => {
-                endpoint_settings(environment).with_variables([
+                endpoint_settings(environment).await.with_variables([
                     (environment::AWS_ACCESS_KEY_ID, id.as_str()),
                     (environment::AWS_SECRET_ACCESS_KEY, secret.expose()),
                     (environment::AWS_SESSION_TOKEN, token.expose()),
                 ])
             }
-            Self::None => endpoint_settings(environment).with_variables([
+            Self::None => endpoint_settings(environment).await.with_variables([
                 ("AWS_SKIP_SIGNATURE", "true"),
                 ("GOOGLE_SKIP_SIGNATURE", "true"),
             ]),
@@ -208,13 +208,16 @@ impl BucketCredentials {
     }
 }
 
-/// The user's endpoints of object stores, without credentials.
-fn endpoint_settings(environment: &Environment) -> BucketSettings {
+/// The user's endpoints of object stores and their CA bundle, without credentials.
+async fn endpoint_settings(environment: &Environment) -> BucketSettings {
+    let ca_bundle = AwsProfile::selected_ca_bundle(environment).await;
+    let ca_bundle = ca_bundle.as_deref().map(|path| (environment::AWS_CA_BUNDLE, path));
+
     let others = [environment::AWS_ALLOW_HTTP, environment::GOOGLE_BASE_URL];
     let names = environment::AWS_ENDPOINTS.into_iter().rev().chain(others);
     let variables = names.filter_map(|name| Some((name, environment.get(name)?)));
 
-    BucketSettings::default().with_variables(variables)
+    BucketSettings::default().with_variables(variables).with_variables(ca_bundle)
 }
 
 fn missing_profile_error(profile: &str) -> Diagnostic {

@@ -1,4 +1,4 @@
-//! Which key signs requests to S3, for the profiles of the AWS CLI.
+//! Which key signs requests to S3 and which CA is trusted, for the profiles of the AWS CLI.
 
 use std::fs;
 
@@ -70,6 +70,44 @@ fn malformed_file_is_an_error_unless_the_environment_has_a_key() {
     install_two_modules(&fixture, &bucket).expect_code(0);
 }
 
+#[test]
+fn missing_profile_is_an_error_and_the_role_of_the_machine_is_not_used() {
+    for variable in ["AWS_PROFILE", "AWS_DEFAULT_PROFILE"] {
+        let (mut fixture, bucket) = with_profiles("", &key("[work]", "right"));
+        let metadata = TestServer::empty();
+        fixture.cx.env("AWS_METADATA_ENDPOINT", metadata.base_url());
+        fixture.cx.env_remove("AWS_PROFILE");
+        fixture.cx.env(variable, "wrok");
+
+        let module = install_two_modules(&fixture, &bucket).expect_code(4);
+        let mirror = fixture.cx.run(["mirror", "list", "--mirror", &bucket.url("mirror")]);
+
+        for refused in [module, mirror.expect_code(4)] {
+            assert!(refused.stderr.contains(&format!("`wrok` in `{variable}`")), "{refused}");
+        }
+        assert_eq!(metadata.request_lines(), [""; 0]);
+        assert_eq!(bucket.server.request_lines(), [""; 0]);
+    }
+}
+
+#[test]
+fn ca_bundle_of_the_environment_or_the_profile_is_trusted() {
+    let (mut fixture, bucket) = with_profiles("", &key("[work]", "right"));
+    fixture.cx.env("SSL_CERT_FILE", fixture.cx.path("no-certificates"));
+    install_two_modules(&fixture, &bucket).expect_code(13);
+
+    let config = format!("[profile work]\nca_bundle = {}\n", bucket.server.ca_file().display());
+    write_aws_file(&fixture, "config", &config);
+    for query in ["", "?aws_profile=work", "?aws_access_key_id=a&aws_access_key_secret=b"] {
+        fs::remove_dir_all(fixture.cx.work_dir().join("root")).unwrap();
+        install(&fixture, &[&source(&bucket, &format!("vpc.zip{query}"))], &[]).expect_code(0);
+    }
+
+    fixture.cx.env("AWS_CA_BUNDLE", fixture.cx.write("empty.pem", ""));
+    let refused = install_two_modules(&fixture, &bucket).expect_code(1);
+    assert!(refused.stderr.contains("`AWS_CA_BUNDLE`"), "{refused}");
+}
+
 #[cfg(unix)]
 #[test]
 fn credential_process_runs_again_only_when_its_key_expires() {
@@ -95,6 +133,9 @@ fn role_is_assumed_with_the_key_of_its_source_profile() {
     let (mut fixture, bucket) = with_profiles(config, &key("[default]", "source"));
     let sts = TestServer::empty();
     fixture.cx.env("AWS_ENDPOINT_URL_STS", sts.base_url());
+    // The login, too, trusts the CA bundle.
+    fixture.cx.env("SSL_CERT_FILE", fixture.cx.path("no-certificates"));
+    fixture.cx.env("AWS_CA_BUNDLE", sts.ca_file());
 
     let denial = "<ErrorResponse><Error><Code>AccessDenied</Code></Error></ErrorResponse>";
     sts.intercept(move |_| Some(Reply::body(denial).with_status(403)));
