@@ -177,7 +177,7 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     ),
     (
         "GOOGLE_APPLICATION_CREDENTIALS, GOOGLE_OAUTH_ACCESS_TOKEN",
-        "The JSON file of a service account, or an access token, for buckets of Google.",
+        "The JSON file of a service account or a workload identity, or an access token, for buckets of Google.",
     ),
     (
         "AWS_PROFILE, AWS_DEFAULT_PROFILE, AWS_SHARED_CREDENTIALS_FILE, AWS_CONFIG_FILE",

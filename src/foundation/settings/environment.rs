@@ -26,7 +26,7 @@ pub const PWD: &str = "PWD";
 pub const XDG_CONFIG_HOME: &str = "XDG_CONFIG_HOME";
 
 /// The user's roaming data directory on Windows. Ignored if empty.
-pub(crate) const APPDATA: &str = "APPDATA";
+pub const APPDATA: &str = "APPDATA";
 
 /// The file with user names and passwords for downloads, instead of `~/.netrc`. Ignored if empty.
 pub const NETRC: &str = "NETRC";
@@ -219,13 +219,8 @@ pub(crate) const LOCALAPPDATA: &str = "LOCALAPPDATA";
 /// A token for Google Cloud Storage. Ignored if empty.
 pub const GOOGLE_OAUTH_ACCESS_TOKEN: &str = "GOOGLE_OAUTH_ACCESS_TOKEN";
 
-/// Other credentials for Google Cloud Storage, or the files with them.
-pub const GOOGLE_CREDENTIALS: [&str; 4] = [
-    "GOOGLE_APPLICATION_CREDENTIALS",
-    "GOOGLE_SERVICE_ACCOUNT",
-    "GOOGLE_SERVICE_ACCOUNT_PATH",
-    "GOOGLE_SERVICE_ACCOUNT_KEY",
-];
+/// The file with credentials for Google Cloud, instead of that of `gcloud`. Ignored if empty.
+pub const GOOGLE_APPLICATION_CREDENTIALS: &str = "GOOGLE_APPLICATION_CREDENTIALS";
 
 /// Other servers than Amazon's. The first one has precedence. Ignored if empty.
 pub const AWS_ENDPOINTS: [&str; 3] = ["AWS_ENDPOINT_URL_S3", AWS_ENDPOINT_URL, "AWS_ENDPOINT"];

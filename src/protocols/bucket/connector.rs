@@ -118,9 +118,7 @@ impl Service {
             return Err(HttpError::InsecureBucketUrl { url: RedactedUrl::new(&url) }.into());
         }
         let client = &self.client;
-        if is_metadata_endpoint(&url) && client.specified_by() == SpecifiedBy::ThirdParty {
-            return Err(HttpError::NoBucketCredentials.into());
-        }
+        check_metadata_access(client, &url)?;
 
         let size = body.content_length() as u64;
         let timeout = if is_metadata_endpoint(&url) {
@@ -232,6 +230,14 @@ fn redact_error_body(error: &str, secrets: &[Secret]) -> Vec<u8> {
 /// streams.
 fn is_listing(url: &Url) -> bool {
     url.query_pairs().any(|(key, value)| key == "list-type" || (key == "comp" && value == "list"))
+}
+
+/// Refuses a request to a metadata endpoint for a bucket that a third party chose.
+pub(super) fn check_metadata_access(client: &Client, url: &Url) -> Result<(), HttpError> {
+    if is_metadata_endpoint(url) && client.specified_by() == SpecifiedBy::ThirdParty {
+        return Err(HttpError::NoBucketCredentials);
+    }
+    Ok(())
 }
 
 /// Whether the host is a cloud's instance metadata service, which hands out credentials.

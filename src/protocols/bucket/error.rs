@@ -214,6 +214,10 @@ fn describe_own_error(error: &object_store::Error) -> Option<RemoteIoError> {
 }
 
 fn describe(kind: BucketKind, error: &object_store::Error) -> RemoteIoError {
+    if let Some(own) = describe_own_error(error) {
+        return own;
+    }
+
     if let Some(cause) = find_cause::<HttpError>(error) {
         let classification = if matches!(cause, HttpError::NoBucketCredentials) {
             StoreErrorKind::InvalidCredentials.classify(kind)

@@ -19,6 +19,8 @@ use provender_foundation::settings::{Environment, environment};
 use crate::bucket::aws_credentials::ProfileCredentials;
 use crate::bucket::aws_profile::{AwsProfile, ProfileLogin};
 use crate::bucket::connector::BucketConnector;
+use crate::bucket::google_credentials::GoogleCredentials;
+use crate::bucket::google_login::GoogleLogin;
 use crate::http::Client;
 
 /// `s3://BUCKET/PREFIX`, `gs://BUCKET/PREFIX` or `az://CONTAINER/PREFIX`.
@@ -55,17 +57,22 @@ pub enum BucketLocationError {
 pub struct BucketSettings {
     /// Variables such as `AWS_REGION`, with upper-case names. Later ones take precedence.
     variables: Vec<(String, String)>,
-    login: Option<ProfileLogin>,
+    aws_login: Option<ProfileLogin>,
+    google_login: Option<Arc<GoogleLogin>>,
 }
 
 impl BucketSettings {
-    /// Reads the user's settings for this kind of store. Fails like [`AwsProfile::selected`].
+    /// Reads the user's settings for this kind of store. Fails like [`AwsProfile::selected`], or if
+    /// the file with Google's credentials cannot be used.
     pub async fn load(kind: BucketKind, environment: &Environment) -> Result<Self, Diagnostic> {
         let settings = Self::default().with_variables(environment.iter());
 
         Ok(match kind {
             BucketKind::S3 => settings.with_profile(AwsProfile::selected(environment).await?),
-            BucketKind::Google | BucketKind::Azure => settings,
+            BucketKind::Google => {
+                Self { google_login: GoogleLogin::load(environment)?.map(Arc::new), ..settings }
+            }
+            BucketKind::Azure => settings,
         })
     }
 
@@ -89,7 +96,7 @@ impl BucketSettings {
     #[must_use]
     pub fn with_profile(self, profile: AwsProfile) -> Self {
         let settings = self.with_variables(profile.variables());
-        Self { login: profile.login, ..settings }
+        Self { aws_login: profile.login, ..settings }
     }
 
     /// The client for a store of this kind, and for its logins.
@@ -147,7 +154,7 @@ impl BucketKind {
                 "set `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and `AWS_REGION`, or name a profile of the AWS CLI in `AWS_PROFILE`"
             }
             Self::Google => {
-                "set `GOOGLE_APPLICATION_CREDENTIALS` to the JSON file of a service account"
+                "set `GOOGLE_APPLICATION_CREDENTIALS` to the JSON file of a service account or a workload identity"
             }
             Self::Azure => "set `AZURE_STORAGE_ACCOUNT_NAME` and `AZURE_STORAGE_ACCOUNT_KEY`",
         }
@@ -204,7 +211,7 @@ impl BucketLocation {
                 for (key, value) in settings.options("AWS_")? {
                     builder = builder.with_config(key, value);
                 }
-                if let Some(login) = settings.login.clone() {
+                if let Some(login) = settings.aws_login.clone() {
                     let credentials = ProfileCredentials { login, http };
                     builder = builder.with_credentials(Arc::new(credentials));
                 }
@@ -216,6 +223,9 @@ impl BucketLocation {
                 let mut builder = GoogleCloudStorageBuilder::new();
                 for (key, value) in settings.options("GOOGLE_")? {
                     builder = builder.with_config(key, value);
+                }
+                if let Some(login) = settings.google_login.clone() {
+                    builder = builder.with_credentials(Arc::new(GoogleCredentials { login, http }));
                 }
 
                 let builder = builder.with_bucket_name(&self.bucket).with_retry(retry_config());

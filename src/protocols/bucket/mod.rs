@@ -8,11 +8,14 @@
 //! - `object_address`, `object_reader`: parse and download `s3::` and `gcs::` module sources.
 //! - `transfer`: uploads and downloads.
 //! - `aws_profile`, `aws_credentials`: the profiles of the AWS CLI, through the AWS SDK.
+//! - `google_login`, `google_credentials`: Google's logins without a key.
 
 mod aws_credentials;
 mod aws_profile;
 mod connector;
 mod error;
+mod google_credentials;
+mod google_login;
 mod location;
 mod object_address;
 mod object_listing;
@@ -21,6 +24,7 @@ mod transfer;
 
 pub use aws_profile::{AwsProfile, has_aws_credential_variables};
 pub use error::{config_error, is_not_found, is_not_implemented, store_error, transfer_error};
+pub use google_login::has_google_credentials;
 pub use location::{BucketKind, BucketLocation, BucketLocationError, BucketSettings};
 pub use object_address::{InlineCredentials, ObjectAddress};
 pub use object_reader::{ListedObject, ObjectReader};

@@ -43,8 +43,9 @@ pub struct DocumentRequest<'a> {
     pub accept: Option<&'static str>,
     /// The token for the host of `url`.
     pub bearer: Option<&'a Secret>,
-    /// Further headers. They are also sent to the targets of redirects, so they must not be secret.
-    pub headers: Vec<(&'static str, String)>,
+    /// Further headers. They are also sent to the targets of redirects, so they may be secret only
+    /// if `max_redirects` is 0.
+    pub headers: Vec<(&'a str, String)>,
     /// The maximum size of the body in bytes.
     pub max_size: u64,
     /// What happens to a body that exceeds the size limit.

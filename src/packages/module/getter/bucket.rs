@@ -18,10 +18,10 @@ use provender_foundation::archive::{
 use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode};
 use provender_foundation::fs::{DiskError, RootedPath, run_blocking};
 use provender_foundation::hash::Sha256Digest;
-use provender_foundation::settings::{Environment, environment, home_dir};
+use provender_foundation::settings::{Environment, environment};
 use provender_protocols::bucket::{
     AwsProfile, BucketKind, BucketSettings, InlineCredentials, ListedObject, ObjectAddress,
-    ObjectReader, has_aws_credential_variables,
+    ObjectReader, has_aws_credential_variables, has_google_credentials,
 };
 use provender_protocols::http::{AccessLevel, Client, SpecifiedBy, host_and_port};
 use provender_protocols::registry::SpecifiedModule;
@@ -203,6 +203,9 @@ impl BucketCredentials {
             Self::None => endpoint_settings(environment).await.with_variables([
                 ("AWS_SKIP_SIGNATURE", "true"),
                 ("GOOGLE_SKIP_SIGNATURE", "true"),
+                // Never sent. Without it, the library reads the file of `gcloud`, and fails for
+                // the types that it does not know.
+                (environment::GOOGLE_OAUTH_ACCESS_TOKEN, "unused"),
             ]),
         })
     }
@@ -232,12 +235,8 @@ async fn has_credentials(
     address: &ObjectAddress,
     environment: &Environment,
 ) -> Result<bool, Diagnostic> {
-    let is_set = |name: &&str| environment.non_empty(name).is_some();
     if address.is_gcs() {
-        let default_file = ".config/gcloud/application_default_credentials.json";
-        return Ok(is_set(&environment::GOOGLE_OAUTH_ACCESS_TOKEN)
-            || environment::GOOGLE_CREDENTIALS.iter().any(is_set)
-            || home_dir(environment).is_some_and(|home| home.join(default_file).is_file()));
+        return Ok(has_google_credentials(environment));
     }
 
     let profile = AwsProfile::selected(environment).await?;

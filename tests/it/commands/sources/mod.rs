@@ -6,6 +6,7 @@ mod buckets;
 mod expired_urls;
 #[cfg(unix)]
 mod git_settings;
+mod google_logins;
 #[cfg(unix)]
 mod large_packages;
 mod methods;
