@@ -241,8 +241,11 @@ impl RootModule {
             Some(restriction) if self.env_workspace.is_some() => Err(restriction),
             Some(_) | None => self.workspace(),
         };
-        inputs.files =
-            FileAccess { base: self.working_dir.clone(), read_root: Some(self.repository.clone()) };
+        inputs.files = FileAccess {
+            base: self.working_dir.clone(),
+            read_root: Some(self.repository.clone()),
+            log: None,
+        };
 
         for (name, text) in &self.env_variables {
             let variable = format!("{}{name}", environment::TF_VAR_PREFIX);

@@ -19,6 +19,7 @@ use provender_foundation::address::clean_path;
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::hcl::MAX_HCL_BYTES;
 
+use crate::eval::access_log::AccessLog;
 use crate::eval::error::EvalError;
 
 const MAY_CONTAIN_SECRETS: &str = "it may contain secrets";
@@ -58,6 +59,7 @@ pub(crate) struct FileAccess {
     pub(crate) base: PathBuf,
     /// The directory that reads must stay in. If `None`, no files are read.
     pub(crate) read_root: Option<ReadRoot>,
+    pub(crate) log: Option<AccessLog>,
 }
 
 impl FileAccess {
@@ -84,6 +86,10 @@ impl FileAccess {
         }
 
         let file = self.base.join(clean_path(path));
+        if let Some(log) = &self.log {
+            log.insert(file.clone());
+        }
+
         let Some(nearest) = nearest_existing(&file)? else {
             return Ok(None);
         };
@@ -212,7 +218,11 @@ mod tests {
         for (link, text) in [("to", ".file"), (".link", "plain"), ("through", ".dir/../plain")] {
             symlink(text, package.join(link)).unwrap();
         }
-        let files = FileAccess { read_root: Some(ReadRoot::for_package(&package)), base: package };
+        let files = FileAccess {
+            read_root: Some(ReadRoot::for_package(&package)),
+            base: package,
+            log: None,
+        };
 
         for path in [".file", ".dir/a", "to", ".link", "through"] {
             assert!(matches!(files.exists(path), Err(EvalError::FileDenied { .. })), "{path}");
@@ -248,7 +258,7 @@ mod tests {
         symlink("a", root.join("near")).unwrap();
 
         let read_root = Some(ReadRoot::new(&dir.path().join("repository")));
-        let files = FileAccess { read_root, base: root };
+        let files = FileAccess { read_root, base: root, log: None };
 
         for path in ["a", "./sub/../a", "near", "../beside"] {
             assert_eq!(files.read(path), Ok(b"x".to_vec()), "{path}");

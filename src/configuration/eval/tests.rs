@@ -19,6 +19,7 @@ fn evaluate(expression: &str) -> EvalResult {
     let files = FileAccess {
         base: vectors.join("files/expressions"),
         read_root: Some(ReadRoot::new(&vectors)),
+        log: None,
     };
 
     let parsed =

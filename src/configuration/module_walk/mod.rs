@@ -48,7 +48,7 @@ use provender_foundation::fs::{ReadRoot, ReadRootError, SafePath};
 use provender_foundation::hcl::share_large_stack;
 use provender_foundation::version::{ModuleConstraints, ModuleVersion, VersionConstraints};
 
-use crate::eval::{FileAccess, ModuleInputs, ValueRestriction};
+use crate::eval::{AccessLog, FileAccess, ModuleInputs, ValueRestriction};
 use crate::module_call_error::{ModuleCallError, ModuleCallErrorKind};
 use crate::root_module::RootModule;
 use crate::scan::{
@@ -131,6 +131,8 @@ pub struct ModuleWalk {
     package_dirs: BTreeSet<PathBuf>,
     /// The number of calls in the modules read so far.
     call_count: usize,
+    /// The files that expressions in called modules have accessed.
+    access_log: AccessLog,
     /// The modules read so far.
     pub modules: BTreeMap<CallKey, TreeModule>,
     /// The calls that could not be followed.
@@ -208,6 +210,7 @@ impl ModuleWalk {
             keys_by_dir: BTreeMap::new(),
             package_dirs: BTreeSet::new(),
             call_count: 0,
+            access_log: AccessLog::default(),
             modules: BTreeMap::new(),
             failures: Vec::new(),
         }
@@ -299,6 +302,14 @@ impl ModuleWalk {
                 }
             }
         }
+    }
+
+    /// The configuration files of the modules read so far, and the paths that called modules have
+    /// passed to functions such as `file` and `fileexists` to compute a source or a version.
+    pub fn input_files(&self) -> BTreeSet<PathBuf> {
+        let mut files = self.access_log.paths();
+        files.extend(self.declarations(|_| true).flat_map(|declared| &declared.files).cloned());
+        files
     }
 
     /// Every provider required by the modules read so far, with their combined constraints.
@@ -459,7 +470,11 @@ impl ModuleWalk {
             unknown_reason: None,
             module_path: ready.dir.clone(),
             workspace: self.workspace.clone(),
-            files: FileAccess { base: self.working_dir.clone(), read_root },
+            files: FileAccess {
+                base: self.working_dir.clone(),
+                read_root,
+                log: Some(self.access_log.clone()),
+            },
             unit: None,
         }
     }

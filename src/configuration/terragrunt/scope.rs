@@ -140,7 +140,11 @@ impl<'s> Scope<'s> {
     }
 
     fn file_access(&self, base: &Path) -> FileAccess {
-        FileAccess { base: base.to_owned(), read_root: Some(self.context.repository.clone()) }
+        FileAccess {
+            base: base.to_owned(),
+            read_root: Some(self.context.repository.clone()),
+            log: None,
+        }
     }
 
     /// The part of `expression` that the attributes in `path` select.
