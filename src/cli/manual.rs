@@ -322,11 +322,6 @@ const CONFIGURATION_FILES: &[(&str, &str)] = &[
          Beside it and beside the file of `--keys` is an empty `signing-keys.lock`, which you can delete.",
     ),
     (
-        "$XDG_DATA_HOME/provender/machine-id",
-        "Random bytes that tie the records of installed modules to this machine. They are never sent \
-         anywhere.",
-    ),
-    (
         "$XDG_DATA_HOME/provender/locks/",
         "Empty files that keep two runs from changing one root module at the same time. You can delete them \
          whenever `provender` is not running.",
@@ -378,10 +373,14 @@ const INSTALL_FILES: &[(&str, &str)] = &[
         "The installed modules of a root module, and the list of them that the tools read.",
     ),
     (
-        ".terraform/provender/",
-        "Records of the modules that `install` has verified, and lists of their files. `changed/` has the \
-         modules that were moved aside because they differed from the module lock; delete them when you \
-         no longer need them.",
+        ".terraform/modules/.provender/",
+        "Records of the lock entries that `install` has installed, and lists of their files. Save and \
+         restore it together with the modules.",
+    ),
+    (
+        ".terraform/provender/changed/",
+        "The modules that were moved aside because they differed from the module lock. Delete them when \
+         you no longer need them.",
     ),
     (
         "HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/, OS_ARCH.lock",

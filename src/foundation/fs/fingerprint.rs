@@ -15,6 +15,7 @@ use crate::fs::rooted_path::RootedPath;
 use crate::fs::system;
 use crate::fs::system_types::Identity;
 use crate::fs::walk::{WalkLimits, walk};
+use crate::hash::Sha256Digest;
 
 /// How far files are dated back, so that later changes cannot fall into the same tick of a coarse
 /// clock.
@@ -66,7 +67,11 @@ impl FileFingerprint {
         if !metadata.is_file() {
             return Err(not_regular_file_error());
         }
+        Self::from_entry_metadata(metadata)
+    }
 
+    /// Also accepts a directory or a symlink.
+    fn from_entry_metadata(metadata: &Metadata) -> io::Result<Self> {
         let age = metadata.modified()?.duration_since(UNIX_EPOCH);
         let nanos = age.map_or(0, |age| age.as_nanos());
         let Identity { inode, mode, changed_ns } = system::identity(metadata);
@@ -95,6 +100,39 @@ pub fn fingerprint_files(dir: &Path) -> Result<BTreeMap<String, FileFingerprint>
     Ok(fingerprints)
 }
 
+/// One fingerprint for `dir` and everything below it, except for `.git`. Reads no file, and follows
+/// no symlink. It differs for a copy, and cannot be computed before the files exist.
+pub fn fingerprint_tree(dir: &Path) -> Result<Sha256Digest, DiskError> {
+    let mut bytes = Vec::new();
+    append_fingerprint(&mut bytes, dir)?;
+
+    let mut entries = walk(dir, WalkLimits::default());
+    while let Some(entry) = entries.next().transpose()? {
+        if entry.file_name() == ".git" {
+            entries.exclude(&entry);
+            continue;
+        }
+
+        bytes.extend(entry.relative_path().as_os_str().as_encoded_bytes());
+        bytes.push(0);
+        append_fingerprint(&mut bytes, entry.path())?;
+    }
+
+    Ok(Sha256Digest::compute(&bytes))
+}
+
+fn append_fingerprint(bytes: &mut Vec<u8>, path: &Path) -> Result<(), DiskError> {
+    let read = || FileFingerprint::from_entry_metadata(&fs::symlink_metadata(path)?);
+    let fingerprint = read().map_err(DiskError::wrap("access", path))?;
+
+    bytes.extend(fingerprint.size.to_le_bytes());
+    bytes.extend(fingerprint.mtime_ns.to_le_bytes());
+    bytes.extend(fingerprint.inode.to_le_bytes());
+    bytes.extend(fingerprint.mode.to_le_bytes());
+    bytes.extend(fingerprint.changed_ns.to_le_bytes());
+    Ok(())
+}
+
 /// The relative paths of all directories below `dir`.
 pub fn list_dirs_recursively(dir: &Path) -> Result<BTreeSet<String>, DiskError> {
     let mut dirs = BTreeSet::new();
@@ -113,11 +151,17 @@ pub fn wait_for_clock_tick() {
     sleep(CLOCK_TICK);
 }
 
-/// Dates all files below `dir` back by a few seconds and returns their fingerprints. Any later
-/// write then changes a file's fingerprint. Files whose time cannot be set keep it.
+/// Calls [`backdate_files`], and returns the fingerprints of the files.
 pub fn backdate_and_fingerprint(
     dir: &RootedPath,
 ) -> Result<BTreeMap<String, FileFingerprint>, DiskError> {
+    backdate_files(dir)?;
+    fingerprint_files(dir.unchecked())
+}
+
+/// Dates all files below `dir` back by a few seconds. Any later write then changes a file's
+/// fingerprint. Files whose time cannot be set keep it.
+pub fn backdate_files(dir: &RootedPath) -> Result<(), DiskError> {
     let dir = dir.checked()?;
 
     let time = SystemTime::now() - BACKDATE_BY;
@@ -128,7 +172,7 @@ pub fn backdate_and_fingerprint(
         }
     }
 
-    fingerprint_files(dir)
+    Ok(())
 }
 
 /// Sets the modification time of the file at `path` to now. Creates the file if it is missing. A
@@ -182,6 +226,28 @@ mod tests {
         let before = backdate_and_fingerprint(&RootedPath::new(root.path())).unwrap();
         fs::write(root.path().join("more"), "").unwrap();
         assert_ne!(fingerprint_files(root.path()).unwrap(), before);
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn tree_fingerprint_changes_with_any_entry() {
+        let root = tempfile::tempdir().unwrap();
+        let path = |name: &str| root.path().join(name);
+        fs::create_dir(path("d")).unwrap();
+        fs::write(path("d/file"), "old").unwrap();
+        backdate_files(&RootedPath::new(root.path())).unwrap();
+
+        let mut seen = BTreeSet::new();
+        let mut is_new = || seen.insert(fingerprint_tree(root.path()).unwrap().to_string());
+        assert!(is_new());
+        assert!(!is_new());
+
+        fs::write(path("d/file"), "new").unwrap();
+        assert!(is_new());
+        std::os::unix::fs::symlink("nowhere", path("d/link")).unwrap();
+        assert!(is_new());
+        fs::remove_file(path("d/file")).unwrap();
+        assert!(is_new());
     }
 
     #[cfg(unix)]

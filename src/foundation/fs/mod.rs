@@ -91,8 +91,8 @@ pub use executable::{create_new_file, is_executable, make_executable};
 pub use fcntl_lock::FcntlLock;
 pub use fill::{create_staging_dir, fill_dir, is_empty_or_missing};
 pub use fingerprint::{
-    FileFingerprint, backdate_and_fingerprint, fingerprint_files, list_dirs_recursively, touch,
-    wait_for_clock_tick,
+    FileFingerprint, backdate_and_fingerprint, backdate_files, fingerprint_files, fingerprint_tree,
+    list_dirs_recursively, touch, wait_for_clock_tick,
 };
 pub use link::link_dir;
 pub use link_program::link_program;
@@ -111,7 +111,7 @@ pub use rooted_path::RootedPath;
 pub use safe_path::{SafePath, UnsafePathReason};
 pub use space::{is_disk_full, is_mount_point};
 pub use stale::{remove_stale_temps, remove_stale_temps_below};
-pub use system::{available_space, canonicalize, dir_identity};
+pub use system::{available_space, canonicalize};
 pub(crate) use system::{is_owner_executable, name_to_bytes, read_at};
 pub use temp::TempFile;
 pub use temp_name::{is_temp_file, is_temp_name};

@@ -156,37 +156,6 @@ pub(super) fn identity(metadata: &Metadata) -> Identity {
     }
 }
 
-/// An identifier of the directory `path`. A copy or a recreated directory gets another identifier.
-/// Adding files does not change it, if the file system records creation times.
-pub fn dir_identity(path: &Path) -> io::Result<String> {
-    let metadata = path.symlink_metadata()?;
-    // Inode numbers alone are reused at once.
-    let (seconds, nanos) = creation_time(path).unwrap_or((metadata.ctime(), metadata.ctime_nsec()));
-
-    Ok(format!("{} {seconds}.{nanos}", metadata.ino()))
-}
-
-/// Seconds since 1970, and nanoseconds. The standard library does not report this with musl.
-#[cfg(target_os = "linux")]
-fn creation_time(path: &Path) -> Option<(i64, i64)> {
-    use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
-
-    let status = statx(CWD, path, AtFlags::SYMLINK_NOFOLLOW, StatxFlags::BTIME).ok()?;
-    let time = status.stx_btime;
-
-    let is_known = status.stx_mask & StatxFlags::BTIME.bits() != 0 && time.tv_sec > 0;
-    is_known.then_some((time.tv_sec, time.tv_nsec.into()))
-}
-
-/// Seconds since 1970, and nanoseconds.
-#[cfg(not(target_os = "linux"))]
-fn creation_time(path: &Path) -> Option<(i64, i64)> {
-    let created = path.symlink_metadata().ok()?.created().ok()?;
-    let time = created.duration_since(std::time::UNIX_EPOCH).ok()?;
-
-    Some((time.as_secs().cast_signed(), time.subsec_nanos().into()))
-}
-
 /// Whether a file has more than one name.
 pub(super) fn has_hard_links(metadata: &Metadata) -> bool {
     metadata.nlink() > 1

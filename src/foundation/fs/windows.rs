@@ -124,12 +124,6 @@ pub(super) fn identity(metadata: &Metadata) -> Identity {
     Identity { inode: metadata.creation_time(), mode: 0, changed_ns: 0 }
 }
 
-/// The time of creation is not enough: NTFS passes it on to a new entry of the same name.
-pub fn dir_identity(path: &Path) -> io::Result<String> {
-    let metadata = path.symlink_metadata()?;
-    Ok(format!("{} {}", metadata.creation_time(), metadata.last_write_time()))
-}
-
 /// The standard library has no stable link count.
 pub(super) fn has_hard_links(_metadata: &Metadata) -> bool {
     false

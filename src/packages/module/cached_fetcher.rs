@@ -47,6 +47,13 @@ pub struct FetchedModulePackage {
     pub subdir: Subdir,
 }
 
+/// A package that was put into a directory.
+pub(crate) struct InstalledPackage {
+    pub(crate) identity: PackageIdentity,
+    /// The module's directory in it.
+    pub(crate) subdir: PackageDir,
+}
+
 /// Obtains module packages for all commands that use them on this machine. A locked package comes
 /// from an earlier use in this run or from the cache, without any request. Otherwise the source is
 /// resolved to its current package, and that package comes from an earlier use, from the cache, or
@@ -80,13 +87,13 @@ impl<'g> CachedModuleFetcher<'g> {
         OfflineVersions::Cache(self.releases.as_ref())
     }
 
-    /// Puts the package of a call into the directory `target`, replacing what is there, and returns
-    /// the module's directory in it. If it is not the locked package, `target` does not change.
+    /// Puts the package of a call into the directory `target`, replacing what is there. If it is not
+    /// the locked package, `target` does not change.
     pub(crate) async fn install(
         &self,
         resolved: &ResolvedModuleJob,
         target: &RootedPath,
-    ) -> Result<PackageDir, ModuleInstallError> {
+    ) -> Result<InstalledPackage, ModuleInstallError> {
         let locked = resolved.job.locked_package();
         let (origin, subdir) = self.locate(resolved).await?;
         if let (Subdir::Literal(directory), Some(locked)) = (&subdir, locked) {
@@ -95,6 +102,7 @@ impl<'g> CachedModuleFetcher<'g> {
 
         let copies = self.copies_for(&origin);
         let existing = self.find_or_fetch(resolved, &origin, &copies, target, locked).await?;
+        let identity = existing.downloaded.identity.clone();
         if existing.dir != *target {
             check_package(&existing.downloaded, locked).await?;
             copy_package(existing.dir.unchecked().to_owned(), target.to_owned()).await?;
@@ -106,7 +114,7 @@ impl<'g> CachedModuleFetcher<'g> {
 
         let directory = subdir.locate(target.unchecked()).await?;
         locked.map_or(Ok(()), |locked| check_directory(locked, &directory))?;
-        Ok(directory)
+        Ok(InstalledPackage { identity, subdir: directory })
     }
 
     /// Returns the package of a call for reading: in the cache, from an earlier use in this run, or

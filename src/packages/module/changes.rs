@@ -1,18 +1,20 @@
 //! Finds the files in which an installed module differs from the locked package.
 //!
-//! The module lock has one hash for all files. To distinguish changed files from files that a plan
-//! has added, `install` saves the file list behind that hash in `.terraform/provender/files`. The
-//! hash verifies the list, wherever it came from. Without a list, the package is fetched.
+//! The module lock has one hash for all files. To tell which files differ, `install` saves the file
+//! list behind that hash in `.terraform/modules/.provender/files`. The hash verifies the list,
+//! wherever it came from. Without a list, the package is fetched.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{UnresolvedCall, is_configuration_file};
-use provender_foundation::archive::{FileChanges, FileList};
+use provender_foundation::archive::{FileChanges, FileList, HiddenFiles};
 use provender_foundation::diagnostic::ExitCode;
-use provender_foundation::fs::run_blocking;
-use provender_foundation::hash::Sha256Digest;
+use provender_foundation::fs;
+use provender_foundation::fs::{ResolvedPath, run_blocking};
+use provender_foundation::hash::{PackageHash, Sha256Digest};
 
 use crate::module::cached_fetcher::CachedModuleFetcher;
 use crate::module::error::ModuleInstallError;
@@ -25,26 +27,86 @@ use crate::module::verify::check_package;
 const MAX_NAMES: usize = 10;
 
 /// How an installed module differs from its package. Displays as "changed `a`; added `b`, `c`".
-#[derive(Debug)]
-pub struct ModuleChanges(FileChanges);
+#[derive(Debug, Default)]
+pub struct ModuleChanges {
+    files: FileChanges,
+    has_other_configuration: bool,
+}
 
 impl ModuleChanges {
-    /// Whether the package is intact, and no configuration was added.
+    fn new(files: FileChanges, package: &FileList) -> Self {
+        let configuration: Vec<_> =
+            package.names().filter(|name| is_configuration_file(name)).collect();
+        let modules: BTreeSet<_> = configuration.iter().map(|name| parent_dir(name)).collect();
+
+        let mut names = files.changed.iter().chain(&files.removed).chain(&files.added);
+        let has_other_configuration =
+            names.any(|name| is_configuration_file(name) && modules.contains(parent_dir(name)));
+
+        Self { files, has_other_configuration }
+    }
+
+    /// The paths of the changed, removed and added files.
+    pub(super) fn names(&self) -> impl Iterator<Item = &str> {
+        let FileChanges { changed, removed, added } = &self.files;
+        changed.iter().chain(removed).chain(added).map(String::as_str)
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.names().next().is_none()
+    }
+
+    /// Whether all files of the package are there, and unchanged.
+    pub(super) fn is_package_intact(&self) -> bool {
+        self.files.changed.is_empty() && self.files.removed.is_empty()
+    }
+
+    /// Whether the package is intact, and no configuration was added in any directory.
     pub fn is_harmless(&self) -> bool {
-        let FileChanges { changed, removed, added } = &self.0;
-        changed.is_empty()
-            && removed.is_empty()
-            && !added.iter().any(|name| is_configuration_file(name))
+        self.is_package_intact() && !self.names().any(is_configuration_file)
     }
 
     pub fn has_added_files(&self) -> bool {
-        !self.0.added.is_empty()
+        !self.files.added.is_empty()
     }
+
+    /// Whether a configuration file differs in a directory in which the package has a module. Plans
+    /// may write such files elsewhere, for example when they copy sources to a build directory.
+    pub(super) fn has_other_configuration(&self) -> bool {
+        self.has_other_configuration
+    }
+
+    /// Whether `other` has all of these paths, and more.
+    pub(super) fn is_proper_subset(&self, other: &Self) -> bool {
+        let own: BTreeSet<_> = self.names().collect();
+        let others: BTreeSet<_> = other.names().collect();
+        own.len() < others.len() && own.is_subset(&others)
+    }
+
+    /// Whether the changes to the package in `dir` affect any of `files`. Blocks.
+    pub(super) fn affects_any(&self, dir: &Path, files: &[ResolvedPath]) -> bool {
+        let Ok(dir) = fs::canonicalize(dir) else { return false };
+        let mut paths: BTreeSet<_> = self.names().map(|name| dir.join(name)).collect();
+
+        // A symlink to a directory may now lead to files that have not changed themselves.
+        for name in self.files.changed.iter().chain(&self.files.removed) {
+            if let Ok(resolved) = ResolvedPath::resolve(&dir.join(name)) {
+                paths.insert(resolved.target);
+            }
+        }
+
+        let mut steps = files.iter().flat_map(|file| file.links.iter().chain([&file.target]));
+        steps.any(|path| paths.contains(path))
+    }
+}
+
+fn parent_dir(name: &str) -> &str {
+    name.rsplit_once('/').map_or("", |(dir, _)| dir)
 }
 
 impl fmt::Display for ModuleChanges {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let FileChanges { changed, removed, added } = &self.0;
+        let FileChanges { changed, removed, added } = &self.files;
 
         let mut separator = "";
         for (verb, names) in [("changed", changed), ("removed", removed), ("added", added)] {
@@ -55,8 +117,11 @@ impl fmt::Display for ModuleChanges {
             // Configuration comes first, so that build output cannot hide it.
             let mut names: Vec<_> = names.iter().collect();
             names.sort_by_key(|name| !is_configuration_file(name));
-            let shown: Vec<_> =
-                names.iter().take(MAX_NAMES).map(|name| format!("`{name}`")).collect();
+            let shown: Vec<_> = names
+                .iter()
+                .take(MAX_NAMES)
+                .map(|name| format!("`{}`", name.escape_debug()))
+                .collect();
 
             write!(f, "{separator}{verb} {}", shown.join(", "))?;
             if names.len() > MAX_NAMES {
@@ -88,7 +153,7 @@ impl ChangeFinder<'_> {
         locked: &LockedModule,
         call: Option<&UnresolvedCall>,
     ) -> Result<ModuleChanges, ModuleInstallError> {
-        let expected = match (saved_file_list(self.modules_dir, locked), call) {
+        let expected = match (saved_file_list(self.modules_dir, &locked.hash.all), call) {
             (Some(saved), _) => saved,
             (None, Some(call)) => read_file_list(self.fetch(call, locked).await?, locked).await?,
             (None, None) => {
@@ -98,12 +163,30 @@ impl ChangeFinder<'_> {
             }
         };
 
-        let mut installed = read_file_list(dir.to_owned(), locked).await?;
-        if self.lock.has_several_uses(locked) {
-            installed.complete_visible_copy(dir, &expected);
-        }
+        self.compare(dir, locked, expected).await
+    }
 
-        Ok(ModuleChanges(expected.changes(&installed)))
+    /// Compares the directory `dir` with the files `expected` of a package from the source of
+    /// `locked`.
+    pub(super) async fn compare(
+        &self,
+        dir: &Path,
+        locked: &LockedModule,
+        expected: FileList,
+    ) -> Result<ModuleChanges, ModuleInstallError> {
+        let hidden_files = if self.lock.has_several_uses(locked) {
+            HiddenFiles::Optional
+        } else {
+            HiddenFiles::Required
+        };
+
+        let dir = dir.to_owned();
+        let identity = locked.identity.clone();
+        let compare = move || {
+            let files = expected.compare(&dir, &identity, hidden_files);
+            files.map(|files| ModuleChanges::new(files, &expected))
+        };
+        Ok(run_blocking(compare).await?)
     }
 
     /// Fetches and verifies the locked package, and returns its directory. Installs nothing.
@@ -125,23 +208,24 @@ impl ChangeFinder<'_> {
 
 /// Saves the list of the files in `dir`, if they are exactly the package `locked`.
 pub(super) async fn save_file_list(modules_dir: &ModulesDir, dir: &Path, locked: &LockedModule) {
-    let name = file_list_name(locked);
+    let hash = &locked.hash.all;
 
-    if !modules_dir.private_path(&name).exists_without_links()
+    if saved_file_list(modules_dir, hash).is_none()
         && let Ok(files) = read_file_list(dir.to_owned(), locked).await
-        && files.matches(&locked.hash)
+        && files.matches(hash)
     {
-        modules_dir.write_private(&name, &files.to_json());
+        modules_dir.write_private(&file_list_name(hash), &files.to_json());
     }
 }
 
-fn saved_file_list(modules_dir: &ModulesDir, locked: &LockedModule) -> Option<FileList> {
-    let bytes = modules_dir.read_private(&file_list_name(locked))?;
-    FileList::from_json(&bytes).filter(|files| files.matches(&locked.hash))
+/// The saved list of the files that have this `hash`.
+pub(super) fn saved_file_list(modules_dir: &ModulesDir, hash: &PackageHash) -> Option<FileList> {
+    let bytes = modules_dir.read_private(&file_list_name(hash))?;
+    FileList::from_json(&bytes).filter(|files| files.matches(hash))
 }
 
-fn file_list_name(locked: &LockedModule) -> String {
-    format!("files/{}.json", Sha256Digest::compute(locked.hash.all.to_string().as_bytes()))
+fn file_list_name(hash: &PackageHash) -> String {
+    format!("files/{}.json", Sha256Digest::compute(hash.to_string().as_bytes()))
 }
 
 async fn read_file_list(

@@ -6,25 +6,30 @@
 
 use futures_util::{StreamExt, stream};
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use tracing::Instrument;
 
-use provender_configuration::lockfile::ModuleLock;
+use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{ModuleWalk, RootModule, UnresolvedCall};
 use provender_foundation::address::{CallKey, ModuleSource};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::fs;
+use provender_foundation::fs::{ResolvedPath, RootedPath, run_blocking};
 
 use crate::module::cached_fetcher::CachedModuleFetcher;
 use crate::module::changes::{ChangeFinder, save_file_list};
 use crate::module::error::ModuleInstallError;
-use crate::module::install_records::InstallRecords;
-use crate::module::installed::{InstallState, LockedCall, check_unlocked};
+use crate::module::install_records::{InstallRecord, InstallRecords, read_fingerprint};
+use crate::module::installed::{
+    ChangedFiles, InstallState, KeptChanges, KeptModule, LockedCall, check_unlocked, manifest_entry,
+};
 use crate::module::job::{ModuleJob, ResolvedModuleJob};
 use crate::module::lock_check::ModuleLockCheck;
 use crate::module::manifest_format::{ModuleRecord, ModulesManifest};
 use crate::module::modules_dir::ModulesDir;
 use crate::module::resolver::ModuleResolver;
 use crate::module::scratch_dir::ScratchDir;
+use crate::module::tracked_files::TrackedFiles;
 use crate::module::visitor::{ModuleVisitor, fetch_each, visit_modules};
 use crate::provider::{LockMode, ProviderFetcher};
 use crate::report::{Action, ModuleOutcome, Reporter, module_span};
@@ -34,6 +39,8 @@ pub struct ModuleInstaller<'i> {
     module_fetcher: CachedModuleFetcher<'i>,
     /// Holds the packages that installed modules are compared with.
     scratch: ScratchDir,
+    tracked_files: TrackedFiles<'i>,
+    changed_files: ChangedFiles,
     jobs: usize,
     reporter: &'i dyn Reporter,
 }
@@ -49,7 +56,7 @@ pub struct InstalledModules {
 /// A root module whose modules are being installed.
 struct RootModuleInstaller<'s, 'i> {
     installer: &'s ModuleInstaller<'i>,
-    modules_dir: ModulesDir,
+    modules_dir: &'s ModulesDir,
     walk: ModuleWalk,
     manifest: ModulesManifest,
     lock_mode: LockMode,
@@ -59,7 +66,18 @@ struct RootModuleInstaller<'s, 'i> {
     records: InstallRecords,
     /// The calls whose modules are being replaced by other ones.
     outdated: BTreeSet<CallKey>,
+    /// The locked modules that stay although they differ from their packages.
+    changed: Vec<(UnresolvedCall, KeptChanges)>,
+    /// One of these whose changes the walk has read. That ends the walk.
+    changed_input: Option<(UnresolvedCall, KeptChanges)>,
     outcomes: Vec<ModuleOutcome>,
+}
+
+/// A module that this run has installed.
+struct NewModule {
+    /// The module's directory, as written in the manifest.
+    dir: String,
+    record: InstallRecord,
 }
 
 impl<'i> ModuleInstaller<'i> {
@@ -68,11 +86,14 @@ impl<'i> ModuleInstaller<'i> {
         jobs: usize,
         fetcher: &'i ProviderFetcher<'_>,
         temp_dir: &Path,
+        changed_files: ChangedFiles,
     ) -> Self {
         let reporter = fetcher.reporter;
         Self {
             module_fetcher: CachedModuleFetcher::new(resolver, fetcher.cache),
             scratch: ScratchDir::new(temp_dir),
+            tracked_files: TrackedFiles::new(&resolver.getter.git),
+            changed_files,
             jobs,
             reporter,
         }
@@ -88,53 +109,64 @@ impl<'i> ModuleInstaller<'i> {
         &self,
         root: &RootModule,
         mut walk: ModuleWalk,
-        lock: Option<ModuleLock>,
+        mut lock: Option<ModuleLock>,
         lock_mode: LockMode,
     ) -> Result<InstalledModules, Diagnostic> {
         let modules_dir = ModulesDir::for_root(root);
         let has_calls = !walk.advance().is_empty();
         let _lock = if has_calls { modules_dir.lock(self.reporter).await } else { None };
-        let old = modules_dir.read_manifest(root.tool)?;
-        if has_calls {
-            modules_dir.ensure_manifest()?;
+
+        // Each further pass follows the removal of one changed module.
+        let mut installed_keys = BTreeSet::new();
+        loop {
+            let old = modules_dir.read_manifest(root.tool)?;
+            if has_calls {
+                modules_dir.ensure_manifest()?;
+            }
+
+            let mut pass = RootModuleInstaller {
+                installer: self,
+                modules_dir: &modules_dir,
+                walk,
+                manifest: old.clone(),
+                lock_mode,
+                lock_check: ModuleLockCheck::new(lock, lock_mode),
+                old_manifest: &old,
+                records: match self.changed_files {
+                    ChangedFiles::Keep => InstallRecords::read(&modules_dir),
+                    ChangedFiles::MoveAside => InstallRecords::default(),
+                },
+                outdated: BTreeSet::new(),
+                changed: Vec::new(),
+                changed_input: None,
+                outcomes: Vec::new(),
+            };
+
+            let offline = self.module_fetcher.offline_versions();
+            visit_modules(&mut pass, self.resolver(), offline, self.jobs).await;
+            pass.write_manifest().await?;
+
+            let Some((call, changes)) = pass.changed_input.take() else {
+                return Ok(pass.finish(&installed_keys));
+            };
+            Box::pin(pass.move_aside(&call, &changes)).await?;
+
+            let new = pass.outcomes.into_iter().filter(|new| new.action == Action::Installed);
+            installed_keys.extend(new.map(|outcome| outcome.key));
+            lock = pass.lock_check.lock;
+            walk = start_walk(root)?;
         }
-
-        let user_data_dir = if has_calls { root.user_data_dir.as_deref() } else { None };
-        let records = InstallRecords::read(&modules_dir, user_data_dir);
-
-        let mut root_installer = RootModuleInstaller {
-            installer: self,
-            modules_dir,
-            walk,
-            manifest: old.clone(),
-            lock_mode,
-            lock_check: ModuleLockCheck::new(lock, lock_mode),
-            old_manifest: &old,
-            records,
-            outdated: BTreeSet::new(),
-            outcomes: Vec::new(),
-        };
-
-        visit_modules(
-            &mut root_installer,
-            self.resolver(),
-            self.module_fetcher.offline_versions(),
-            self.jobs,
-        )
-        .await;
-
-        root_installer.finish().await
     }
 }
 
 impl ModuleVisitor for RootModuleInstaller<'_, '_> {
-    /// The module's directory, as written in the manifest.
-    type Module = String;
+    type Module = NewModule;
     type Error = ModuleInstallError;
 
     async fn next_calls(&mut self) -> Option<Vec<ModuleJob>> {
         let open = self.walk.advance();
-        if open.is_empty() {
+        self.changed_input = self.take_changed_input();
+        if open.is_empty() || self.changed_input.is_some() {
             return None;
         }
 
@@ -164,12 +196,7 @@ impl ModuleVisitor for RootModuleInstaller<'_, '_> {
                     let locked = self.lock_check.lock_entry(&call).cloned();
                     self.record(ModuleJob::new(call, locked), Err(error)).await;
                 }
-                Ok(InstallState::UpToDate(record, package)) => self.keep(&call, record, package),
-                Ok(InstallState::Adopted(record)) => {
-                    self.records.insert(&call.key, self.lock_check.lock_entry(&call));
-                    let package = self.modules_dir.own_package(&call.key, &record.dir);
-                    self.keep(&call, record, package);
-                }
+                Ok(InstallState::UpToDate(kept)) => self.keep(call, *kept),
                 Ok(state @ (InstallState::Outdated | InstallState::Missing)) => {
                     if matches!(state, InstallState::Outdated) {
                         self.outdated.insert(call.key.clone());
@@ -188,14 +215,22 @@ impl ModuleVisitor for RootModuleInstaller<'_, '_> {
     async fn fetch(
         &self,
         calls: Vec<ResolvedModuleJob>,
-    ) -> Vec<(ModuleJob, Result<String, ModuleInstallError>)> {
+    ) -> Vec<(ModuleJob, Result<NewModule, ModuleInstallError>)> {
         let ModuleInstaller { module_fetcher, jobs, reporter, .. } = self.installer;
         let install = async |resolved: &ResolvedModuleJob| {
             let ModuleJob { call, version, .. } = &resolved.job;
             let package = self.modules_dir.package_dir(&call.key);
-            let dir = module_fetcher.install(resolved, &package).await?;
+            let installed = module_fetcher.install(resolved, &package).await?;
+
+            let dir = self.modules_dir.manifest_dir(&call.key, &installed.subdir);
+            let entry = manifest_entry(call, version.as_ref(), dir);
+            let mut record = InstallRecord::new(&entry);
+            record.commit = installed.identity.commit().map(ToString::to_string);
+
             if let Some(locked) = resolved.job.locked_package() {
-                save_file_list(&self.modules_dir, package.unchecked(), locked).await;
+                save_file_list(self.modules_dir, package.unchecked(), locked).await;
+                record.hash = Some(locked.hash.all.to_string());
+                record.fingerprint = run_blocking(move || fingerprint_new_package(&package)).await;
             }
 
             let key = &call.key;
@@ -203,22 +238,22 @@ impl ModuleVisitor for RootModuleInstaller<'_, '_> {
             let version = version.as_ref().map(|version| format!(" {version}")).unwrap_or_default();
             let text = format!("installed module `{key}` from `{source}`{version}");
             reporter.note_in_root(&text, None);
-            Ok(self.modules_dir.manifest_dir(key, &dir))
+            Ok(NewModule { dir: entry.dir, record })
         };
 
         fetch_each(calls, *jobs, install).await
     }
 
-    async fn record(&mut self, job: ModuleJob, result: Result<String, ModuleInstallError>) {
-        let ModuleJob { call, version, locked, .. } = job;
+    async fn record(&mut self, job: ModuleJob, result: Result<NewModule, ModuleInstallError>) {
+        let ModuleJob { call, version, .. } = job;
         let outcome = ModuleOutcome::for_call(&call, version.as_ref(), Action::Installed);
         match result {
-            Ok(dir) => {
+            Ok(NewModule { dir, record }) => {
                 if self.outdated.remove(&call.key) {
                     // Another version may call other modules.
                     self.manifest.remove_subtree(&call.key);
                 }
-                self.records.insert(&call.key, locked.as_ref());
+                self.records.insert(&call.key, record);
 
                 let package = self.modules_dir.package_dir(&call.key).unchecked().to_owned();
                 self.walk.resolve_call(&call.key, Some(package), dir, version);
@@ -239,7 +274,7 @@ impl RootModuleInstaller<'_, '_> {
         &self,
         call: &UnresolvedCall,
     ) -> Result<InstallState, ModuleInstallError> {
-        let modules_dir = &self.modules_dir;
+        let modules_dir = self.modules_dir;
         let locked = self.lock_check.lock_entry(call);
 
         let version = match locked {
@@ -258,27 +293,100 @@ impl RootModuleInstaller<'_, '_> {
 
         // The lock entry also holds with `--upgrade` and below a replaced module, for which the
         // new manifest has no records.
-        let ModuleInstaller { module_fetcher, scratch, .. } = self.installer;
+        self.locked_call(call, lock, locked).check(self.old_manifest, &self.records).await
+    }
+
+    fn locked_call<'c>(
+        &'c self,
+        call: &'c UnresolvedCall,
+        lock: &'c ModuleLock,
+        locked: &'c LockedModule,
+    ) -> LockedCall<'c> {
+        let ModuleInstaller { module_fetcher, scratch, tracked_files, changed_files, .. } =
+            self.installer;
+        let modules_dir = self.modules_dir;
         let finder = ChangeFinder { fetcher: module_fetcher, scratch, modules_dir, lock };
-        LockedCall { call, locked, finder }.check(self.old_manifest, &self.records).await
+
+        LockedCall { call, locked, finder, tracked_files, changed_files: *changed_files }
     }
 
-    fn keep(&mut self, call: &UnresolvedCall, record: ModuleRecord, package: Option<PathBuf>) {
-        self.outcomes.push(ModuleOutcome::for_call(call, record.version.as_ref(), Action::Kept));
-        self.walk.resolve_call(&call.key, package, record.dir, record.version);
+    fn keep(&mut self, call: UnresolvedCall, kept: KeptModule) {
+        let KeptModule { entry, package, record, changes } = kept;
+        self.outcomes.push(ModuleOutcome::for_call(&call, entry.version.as_ref(), Action::Kept));
+        self.walk.resolve_call(&call.key, package, entry.dir, entry.version);
+
+        if let Some(record) = record {
+            self.records.insert(&call.key, record);
+        }
+        if let Some(changes) = changes {
+            self.changed.push((call, changes));
+        }
     }
 
-    /// Writes the module manifest.
-    async fn finish(mut self) -> Result<InstalledModules, Diagnostic> {
-        self.outcomes.sort_by(|a, b| a.key.cmp(&b.key));
+    /// Takes a kept module whose changes the walk has read. Whatever its name, a file that decides
+    /// which modules are called is configuration (promise 4). Blocks.
+    fn take_changed_input(&mut self) -> Option<(UnresolvedCall, KeptChanges)> {
+        if self.changed.is_empty() {
+            return None;
+        }
+
+        let files = self.walk.input_files();
+        let files: Vec<_> = files.iter().flat_map(|file| ResolvedPath::resolve(file)).collect();
+        let index = self.changed.iter().position(|(call, changes)| {
+            changes.files.affects_any(self.modules_dir.package_dir(&call.key).unchecked(), &files)
+        })?;
+
+        Some(self.changed.remove(index))
+    }
+
+    async fn move_aside(
+        &self,
+        call: &UnresolvedCall,
+        changes: &KeptChanges,
+    ) -> Result<(), Diagnostic> {
+        let lock = self.lock_check.lock.as_ref().zip(self.lock_check.lock_entry(call));
+        let (lock, locked) = lock.expect("only locked modules have changes");
+
+        let difference = changes.files.to_string();
+        let moved = self.locked_call(call, lock, locked).move_aside(&difference).await;
+        moved.map_err(|error| self.installer.resolver().call_error("install", call, error))
+    }
+
+    /// Writes the module manifest and the install records.
+    async fn write_manifest(&mut self) -> Result<(), Diagnostic> {
         record_tree(&mut self.manifest, &self.walk);
 
-        self.records.write();
-        self.modules_dir.write_manifest(self.old_manifest, &self.manifest).await?;
+        self.records.write(self.modules_dir);
+        self.modules_dir.write_manifest(self.old_manifest, &self.manifest).await
+    }
+
+    /// Reports the result. `installed_keys` are the calls that earlier passes have installed.
+    fn finish(mut self, installed_keys: &BTreeSet<String>) -> InstalledModules {
+        self.outcomes.sort_by(|a, b| a.key.cmp(&b.key));
+        for outcome in &mut self.outcomes {
+            if outcome.action == Action::Kept && installed_keys.contains(&outcome.key) {
+                outcome.action = Action::Installed;
+            }
+        }
+
+        for (call, changes) in self.changed.iter().filter(|(_, changes)| changes.needs_warning) {
+            tracing::warn!(
+                "kept `{}`, which differs from the locked package ({}); unless a plan has made these changes, run `provender verify --fix`",
+                self.modules_dir.package_dir(&call.key).user_display(),
+                changes.files
+            );
+        }
         self.lock_check.report(self.installer.reporter);
 
-        Ok(InstalledModules { walk: self.walk, outcomes: self.outcomes })
+        InstalledModules { walk: self.walk, outcomes: self.outcomes }
     }
+}
+
+/// The fingerprint of a package that was just written. Its files are dated back first, because a
+/// write in the same tick of the clock would not change their times. Blocks.
+fn fingerprint_new_package(package: &RootedPath) -> Option<String> {
+    fs::backdate_files(package).inspect_err(|error| tracing::debug!("{error}")).ok()?;
+    read_fingerprint(package.unchecked())
 }
 
 /// Starts a walk over the module tree of `root`, with the given values of its variables.

@@ -108,7 +108,7 @@ async fn install(
 
     let staged = create_staging_dir(dir).await?;
     let package = staged.path().join("package");
-    let subdir = module_fetcher.install(&resolved, &package).await?;
+    let subdir = module_fetcher.install(&resolved, &package).await?.subdir;
 
     let dir = dir.to_owned();
     run_blocking(move || move_module(&staged, &package, &subdir, &dir)).await?;

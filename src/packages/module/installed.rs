@@ -1,37 +1,104 @@
 //! Decides whether `install` keeps the directory of a module call.
 //!
-//! A module is verified when it is installed, and then belongs to the user: plans write to
-//! `path.module`, and people try out fixes there. Only a directory without an install record is
-//! hashed (promise 4). If it differs from the locked package, it is moved aside, never deleted.
+//! Plans write to `path.module`, and another machine may apply them, so changed files stay. A locked
+//! module is moved aside, never deleted, if its configuration differs from the locked package, or if
+//! its changes came with the checkout (promise 4).
 //!
 //! There are two kinds of record. A [`ModuleRecord`] is an entry in the tools' `modules.json`, the
-//! manifest. [`InstallRecords`] are our own list of verified directories.
+//! manifest. An [`InstallRecord`] is our own, and says which lock entry was installed.
 
 use std::path::{Path, PathBuf};
 
 use provender_configuration::UnresolvedCall;
 use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::CallKey;
-use provender_foundation::diagnostic::{UserDisplay, with_causes};
+use provender_foundation::diagnostic::{Classify, ExitCode, UserDisplay, with_causes};
 use provender_foundation::fs;
 use provender_foundation::fs::run_blocking;
+use provender_foundation::hash::PackageHash;
+use provender_foundation::version::ModuleVersion;
 
-use crate::module::changes::{ChangeFinder, save_file_list};
+use crate::module::changes::{ChangeFinder, ModuleChanges, save_file_list, saved_file_list};
 use crate::module::error::ModuleInstallError;
-use crate::module::install_records::InstallRecords;
+use crate::module::install_records::{
+    InstallRecord, InstallRecords, RecordedPackage, read_fingerprint,
+};
 use crate::module::manifest_format::{ModuleRecord, ModulesManifest};
 use crate::module::modules_dir::ModulesDir;
+use crate::module::tracked_files::{TrackedFiles, Tracking};
 use crate::module::verify::check_installed_files;
+
+/// What happens to a locked module in which files other than its configuration have changed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ChangedFiles {
+    Keep,
+    /// Replaces every module that `verify` would report.
+    MoveAside,
+}
 
 /// How the installed module of a call compares with the call and its lock entry.
 pub(super) enum InstallState {
-    /// The module is kept. Holds the directory of the package if that is known.
-    UpToDate(ModuleRecord, Option<PathBuf>),
-    /// The module is kept, and the caller must write an install record for its package.
-    Adopted(ModuleRecord),
+    UpToDate(Box<KeptModule>),
     /// Another module, or another version.
     Outdated,
     Missing,
+}
+
+/// An installed module that stays.
+pub(super) struct KeptModule {
+    pub(super) entry: ModuleRecord,
+    /// The directory of the package, if that is known.
+    pub(super) package: Option<PathBuf>,
+    /// The install record that the caller must write.
+    pub(super) record: Option<InstallRecord>,
+    /// How it differs from the locked package.
+    pub(super) changes: Option<KeptChanges>,
+}
+
+impl KeptModule {
+    fn new(entry: ModuleRecord, package: Option<PathBuf>) -> Self {
+        Self { entry, package, record: None, changes: None }
+    }
+
+    fn into_state(self) -> InstallState {
+        InstallState::UpToDate(Box::new(self))
+    }
+}
+
+/// Changes to a locked module that stay.
+#[derive(Default)]
+pub(super) struct KeptChanges {
+    pub(super) files: ModuleChanges,
+    /// Whether changed or removed files may have come with the checkout, or from another package.
+    pub(super) needs_warning: bool,
+}
+
+/// Which differences from the locked package may stay.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Tolerance {
+    Nothing,
+    /// Added files that are not configuration.
+    AddedFiles,
+    AllButConfiguration,
+}
+
+impl Tolerance {
+    fn allows(self, changes: &ModuleChanges) -> bool {
+        match self {
+            Self::Nothing => changes.is_empty(),
+            Self::AddedFiles => changes.is_harmless(),
+            Self::AllButConfiguration => !changes.has_other_configuration(),
+        }
+    }
+}
+
+/// The entry of a call in the manifest.
+pub(super) fn manifest_entry(
+    call: &UnresolvedCall,
+    version: Option<&ModuleVersion>,
+    dir: String,
+) -> ModuleRecord {
+    ModuleRecord { source: call.source.to_string(), version: version.cloned(), dir }
 }
 
 /// The state of a call that is not locked. As in the tools, the manifest decides.
@@ -41,33 +108,31 @@ pub(super) async fn check_unlocked(
     manifest: &ModulesManifest,
     records: &InstallRecords,
 ) -> InstallState {
-    let Some(record) = modules_dir.installed_record(manifest, call).cloned() else {
+    let Some(entry) = modules_dir.installed_record(manifest, call) else {
         return InstallState::Missing;
     };
-    if !modules_dir.is_plausible_dir(&call.key, &record.dir, &call.source) {
+    if !modules_dir.is_plausible_dir(&call.key, &entry.dir, &call.source) {
         return InstallState::Outdated;
     }
 
-    let package = modules_dir.own_package(&call.key, &record.dir);
-    if package.is_some() && records.get(&call.key).is_none() {
-        return adopt(modules_dir, &call.key, record).await;
+    let mut kept = KeptModule::new(entry.clone(), modules_dir.own_package(&call.key, &entry.dir));
+    if kept.package.is_some()
+        && records.get(&call.key, Some(entry)).is_none()
+        && break_hard_links(modules_dir, &call.key).await
+    {
+        kept.record = Some(InstallRecord::new(entry));
     }
 
-    InstallState::UpToDate(record, package)
+    kept.into_state()
 }
 
-/// Keeps a package that another program has installed, and replaces its hard links with copies.
-async fn adopt(modules_dir: &ModulesDir, key: &CallKey, record: ModuleRecord) -> InstallState {
+/// Replaces the hard links in a package that another program has installed with copies. Returns
+/// `false` if that fails, since a read-only directory is still usable.
+async fn break_hard_links(modules_dir: &ModulesDir, key: &CallKey) -> bool {
     let package = modules_dir.package_dir(key);
+    let result = run_blocking(move || fs::break_hard_links(&package)).await;
 
-    // A read-only directory is still usable.
-    if let Err(error) = run_blocking(move || fs::break_hard_links(&package)).await {
-        tracing::info!("{error}: {}", error.source);
-        let package = modules_dir.own_package(key, &record.dir);
-        return InstallState::UpToDate(record, package);
-    }
-
-    InstallState::Adopted(record)
+    result.inspect_err(|error| tracing::info!("{error}: {}", error.source)).is_ok()
 }
 
 /// A locked call, whose module may be installed.
@@ -75,6 +140,8 @@ pub(super) struct LockedCall<'c> {
     pub(super) call: &'c UnresolvedCall,
     pub(super) locked: &'c LockedModule,
     pub(super) finder: ChangeFinder<'c>,
+    pub(super) tracked_files: &'c TrackedFiles<'c>,
+    pub(super) changed_files: ChangedFiles,
 }
 
 impl LockedCall<'_> {
@@ -87,83 +154,226 @@ impl LockedCall<'_> {
     ) -> Result<InstallState, ModuleInstallError> {
         let key = &self.call.key;
         let modules_dir = self.finder.modules_dir;
+        let old = manifest.records.get(key);
+        let record = records.get(key, old);
 
-        if let Some(old) = manifest.records.get(key) {
-            if !old.satisfies(&self.call.source, self.call.constraints.as_ref()) {
-                return Ok(InstallState::Outdated);
-            }
+        let Some(old) = old else {
+            // The tools would replace the directory, so no plan depends on it.
+            return self.check_own_package(record, Tolerance::Nothing).await;
+        };
+        if !old.satisfies(&self.call.source, self.call.constraints.as_ref()) {
+            return Ok(InstallState::Outdated);
+        }
 
-            if old.version != self.locked.version {
-                // Without an install record, the tool installed this version. Back it up, because
-                // the tool would have kept the user's changes to it.
-                if let Some(version) = &old.version
-                    && records.get(key).is_none()
-                    && modules_dir.package_dir(key).exists_without_links()
-                {
-                    self.move_aside(&format!("it is version {version}")).await?;
-                }
-                return Ok(InstallState::Outdated);
+        if old.version != self.locked.version {
+            // Without an install record, the tool installed this version. Back it up, because the
+            // tool would have kept the user's changes to it.
+            if let Some(version) = &old.version
+                && record.is_none()
+                && modules_dir.package_dir(key).exists_without_links()
+            {
+                self.move_aside(&format!("it is version {version}")).await?;
             }
+            return Ok(InstallState::Outdated);
         }
 
         // Another program may have put the package elsewhere.
-        if let Some(old) = manifest.records.get(key)
-            && !modules_dir.is_in_own_package(key, &old.dir)
+        if !modules_dir.is_in_own_package(key, &old.dir)
             && modules_dir.installed_record(manifest, self.call).is_some()
             && let Some(package) = modules_dir.find_package(key, &old.dir, &self.locked.directory)
             && self.check_hash(&package).await.is_ok()
         {
-            return Ok(InstallState::UpToDate(old.clone(), Some(package)));
+            return Ok(KeptModule::new(old.clone(), Some(package)).into_state());
         }
 
-        self.check_own_package(records).await
+        let tolerance = match self.changed_files {
+            ChangedFiles::Keep => Tolerance::AllButConfiguration,
+            ChangedFiles::MoveAside => Tolerance::AddedFiles,
+        };
+        self.check_own_package(record, tolerance).await
     }
 
     async fn check_own_package(
         &self,
-        records: &InstallRecords,
+        record: Option<&InstallRecord>,
+        mut tolerance: Tolerance,
     ) -> Result<InstallState, ModuleInstallError> {
         let key = &self.call.key;
         let modules_dir = self.finder.modules_dir;
         let package_dir = modules_dir.package_dir(key);
         let package = package_dir.unchecked();
-        let record = ModuleRecord {
-            source: self.call.source.to_string(),
-            version: self.locked.version.clone(),
-            dir: modules_dir.manifest_dir(key, &self.locked.directory),
-        };
+        let dir = modules_dir.manifest_dir(key, &self.locked.directory);
+        let entry = manifest_entry(self.call, self.locked.version.as_ref(), dir);
 
-        let is_usable = modules_dir.is_trusted_dir(key, &record.dir, &record.source);
         let is_real_dir = package_dir.exists_without_links() && package.is_dir();
+        let is_usable = (is_real_dir && self.locked.directory.is_root())
+            || modules_dir.is_trusted_dir(key, &entry.dir, &entry.source);
         if !(is_usable || is_real_dir) || fs::is_incomplete(package) {
             return Ok(InstallState::Missing);
         }
 
-        match records.get(key).and_then(|installed| installed.matches(self.locked)) {
-            // Skip hashing only for a real directory: the target of a symlink can change.
-            Some(true) if is_usable && is_real_dir => {
-                return Ok(InstallState::UpToDate(record, Some(package.to_owned())));
+        // Read before the files are compared, so that a later change is never part of it.
+        let fingerprint = read_fingerprint(package);
+        let is_unchanged =
+            fingerprint.is_some() && record.is_some_and(|record| record.fingerprint == fingerprint);
+
+        let recorded =
+            record.map_or(RecordedPackage::Unknown, |record| record.compare(self.locked));
+        if recorded == RecordedPackage::Locked && is_unchanged && is_usable {
+            return Ok(KeptModule::new(entry, Some(package.to_owned())).into_state());
+        }
+
+        if let RecordedPackage::OtherEntry(hash) = &recorded
+            && (is_unchanged
+                || tolerance == Tolerance::Nothing
+                || self.has_other_package(package, hash).await?)
+        {
+            return Ok(InstallState::Outdated);
+        }
+
+        // A symlink leads to the source itself, whose changes need a new lock entry.
+        if tolerance == Tolerance::AllButConfiguration
+            && (!is_real_dir || recorded == RecordedPackage::OtherCommit)
+        {
+            tolerance = Tolerance::AddedFiles;
+        }
+
+        match self.keep_or_move_aside(package, tolerance).await {
+            Ok(Some(changes)) if is_usable => {
+                Ok(self.keep(entry, changes, &recorded, fingerprint).await.into_state())
             }
-            Some(false) => return Ok(InstallState::Outdated),
-            Some(true) | None => {}
+            Ok(_) => Ok(InstallState::Missing),
+            // The problem with the installed files is the more useful error.
+            Err(error) if error.is_offline() => self.check_hash(package).await.and(Err(error)),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Whether `package` still has the files of another lock entry, which had this `hash`. The tool
+    /// may have installed the locked package since. Moves it aside if its configuration is that of
+    /// neither, as after one was restored over the other.
+    async fn has_other_package(
+        &self,
+        package: &Path,
+        hash: &PackageHash,
+    ) -> Result<bool, ModuleInstallError> {
+        let Some(files) = saved_file_list(self.finder.modules_dir, hash) else { return Ok(true) };
+        let Ok(from_other) = self.finder.compare(package, self.locked, files).await else {
+            return Ok(true);
+        };
+        if from_other.is_empty() {
+            return Ok(true);
         }
 
-        if let Err(mismatch) = self.check_hash(package).await {
-            match self.move_aside_if_changed(package, &mismatch).await {
-                Ok(true) => return Ok(InstallState::Missing),
-                Ok(false) => {}
-                // The problem with the installed files is the more useful error.
-                Err(error) if error.is_offline() => return Err(mismatch),
-                Err(error) => return Err(error),
+        let from_locked = self.finder.find(package, self.locked, Some(self.call)).await?;
+        if from_locked.is_proper_subset(&from_other) {
+            return Ok(false);
+        }
+
+        if from_other.has_other_configuration() {
+            self.move_aside(&from_locked.to_string()).await?;
+        }
+        Ok(true)
+    }
+
+    /// The changes in `package`; `None` if it was moved aside because of them.
+    async fn keep_or_move_aside(
+        &self,
+        package: &Path,
+        tolerance: Tolerance,
+    ) -> Result<Option<KeptChanges>, ModuleInstallError> {
+        let difference = match self.find_changes(package, tolerance).await {
+            Ok(files) if files.is_empty() => return Ok(Some(KeptChanges::default())),
+            Ok(files) if !tolerance.allows(&files) => files.to_string(),
+            Ok(files) => match self.find_tracking(package, &files).await {
+                Tracking::Tracked => format!("it came with the checkout; {files}"),
+                Tracking::Untracked => {
+                    return Ok(Some(KeptChanges { files, needs_warning: false }));
+                }
+                Tracking::Unknown => return Ok(Some(KeptChanges { files, needs_warning: true })),
+            },
+            Err(error) if error.exit_code() == ExitCode::Verification => with_causes(&error),
+            Err(error) => return Err(error),
+        };
+
+        self.move_aside(&difference).await?;
+        Ok(None)
+    }
+
+    /// Compares `package` with the saved file list. Saves the list first if it is missing.
+    async fn find_changes(
+        &self,
+        package: &Path,
+        tolerance: Tolerance,
+    ) -> Result<ModuleChanges, ModuleInstallError> {
+        let modules_dir = self.finder.modules_dir;
+        let saved = saved_file_list(modules_dir, &self.locked.hash.all);
+        let is_strict = tolerance != Tolerance::AllButConfiguration;
+
+        if saved.is_none() || is_strict {
+            match self.check_hash(package).await {
+                Ok(()) => {
+                    save_file_list(modules_dir, package, self.locked).await;
+                    return Ok(ModuleChanges::default());
+                }
+                // `verify` rejects files that cannot be hashed, even added ones.
+                Err(error) if is_strict && error.mismatch().is_none() => return Err(error),
+                Err(_) => {}
             }
         }
 
-        if !is_usable {
-            return Ok(InstallState::Missing);
+        if let Some(saved) = saved {
+            return self.finder.compare(package, self.locked, saved).await;
         }
 
-        save_file_list(modules_dir, package, self.locked).await;
-        Ok(adopt(modules_dir, key, record).await)
+        let fetched = self.finder.fetch(self.call, self.locked).await?;
+        save_file_list(modules_dir, &fetched, self.locked).await;
+        self.finder.find(package, self.locked, Some(self.call)).await
+    }
+
+    /// Whether the changes came with the checkout. A plan may add files to a package in git, but
+    /// its changes to tracked files look like those of a pull request.
+    async fn find_tracking(&self, package: &Path, changes: &ModuleChanges) -> Tracking {
+        let names = if changes.is_package_intact() { changes.names().collect() } else { vec![""] };
+        self.tracked_files.find(self.finder.modules_dir.checkout_dir(), package, &names).await
+    }
+
+    /// Keeps the call's own package, which had this `fingerprint` before it was compared.
+    async fn keep(
+        &self,
+        entry: ModuleRecord,
+        mut changes: KeptChanges,
+        recorded: &RecordedPackage,
+        fingerprint: Option<String>,
+    ) -> KeptModule {
+        let modules_dir = self.finder.modules_dir;
+        let package = modules_dir.package_dir(&self.call.key).unchecked().to_owned();
+        let is_recorded = *recorded == RecordedPackage::Locked;
+        let is_intact = changes.files.is_package_intact();
+
+        // Only the tools leave a clone, and `init -upgrade` may have put another commit in it.
+        let may_be_other_package = !is_recorded || package.join(".git").exists();
+        changes.needs_warning = !is_intact && (changes.needs_warning || may_be_other_package);
+
+        let mut record = InstallRecord::new(&entry);
+        if is_recorded || is_intact {
+            record.hash = Some(self.locked.hash.all.to_string());
+        }
+
+        let mut kept = KeptModule::new(entry, Some(package));
+        if changes.files.is_empty() {
+            record.fingerprint = fingerprint;
+        } else {
+            kept.changes = Some(changes);
+        }
+
+        // Hard links in a package that a plan has worked on are the plan's own.
+        let has_plan_output = is_recorded && kept.changes.is_some();
+        if has_plan_output || break_hard_links(modules_dir, &self.call.key).await {
+            kept.record = Some(record);
+        }
+
+        kept
     }
 
     async fn check_hash(&self, package: &Path) -> Result<(), ModuleInstallError> {
@@ -171,29 +381,8 @@ impl LockedCall<'_> {
         check_installed_files(package.to_owned(), modules_dir, lock, self.locked).await
     }
 
-    /// Handles a package for which [`Self::check_hash`] returned `error`. Returns `false` if the
-    /// only cause is added files that may stay.
-    async fn move_aside_if_changed(
-        &self,
-        package: &Path,
-        error: &ModuleInstallError,
-    ) -> Result<bool, ModuleInstallError> {
-        let difference = if error.mismatch().is_some() {
-            let changes = self.finder.find(package, self.locked, Some(self.call)).await?;
-            if changes.is_harmless() {
-                return Ok(false);
-            }
-            changes.to_string()
-        } else {
-            with_causes(error)
-        };
-
-        self.move_aside(&difference).await?;
-        Ok(true)
-    }
-
     /// Moves the package below `.terraform`, with a warning that names the `difference`.
-    async fn move_aside(&self, difference: &str) -> Result<(), ModuleInstallError> {
+    pub(super) async fn move_aside(&self, difference: &str) -> Result<(), ModuleInstallError> {
         // Nothing moves until its replacement has been fetched.
         self.finder.fetch(self.call, self.locked).await?;
 

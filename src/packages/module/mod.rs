@@ -2,7 +2,8 @@
 //!
 //! - `install` fills `.terraform/modules` (`modules_dir`, `manifest_format`); `install_by_address`
 //!   installs one module into a directory.
-//! - `installed` decides whether an installed module stays, with `install_records` and `changes`.
+//! - `installed` decides whether an installed module stays, with `install_records`, `changes` and
+//!   `tracked_files`.
 //! - `visitor` follows the calls of a module tree, for `install`, `lock` and `mirror`.
 //! - `resolver` selects a version and asks the registry for the location of its package.
 //! - `tags` lists the versions of a module in a git repository.
@@ -36,6 +37,7 @@ mod releases;
 mod resolver;
 mod scratch_dir;
 mod tags;
+mod tracked_files;
 mod verify;
 mod versions;
 mod visitor;
@@ -49,7 +51,7 @@ pub use getter::{
 };
 pub use install::{InstalledModules, ModuleInstaller, start_walk};
 pub use install_by_address::{InstallModuleRequest, copy_module, install_module};
-pub use install_records::remove_install_records;
+pub use installed::ChangedFiles;
 pub use job::{ModuleJob, ModulePackage, ResolvedModuleJob};
 pub use lock_check::{
     ModuleLockGap, find_lock_entry, find_lock_gap, locked_versions_note, module_lock_differs,

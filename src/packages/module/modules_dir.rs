@@ -20,6 +20,9 @@ const MAX_MANIFEST_BYTES: u64 = 64 << 20;
 /// rarely wait, and few enough to limit the number of files.
 const LOCK_NAME_CHARS: usize = 3;
 
+/// The directory for our own files among the packages. No [`CallKey`] starts with a dot.
+const PRIVATE_DIR_NAME: &str = ".provender";
+
 /// The directory with the installed modules of a root module.
 #[derive(Clone)]
 pub struct ModulesDir {
@@ -88,17 +91,22 @@ impl ModulesDir {
         self.dir.join(key.as_str())
     }
 
-    /// A path in `.terraform/provender`, which the tools do not read.
-    pub(super) fn private_path(&self, name: &str) -> RootedPath {
-        self.dir.with_file_name("provender").join(name)
+    /// The top directory of the root module's checkout, as a canonical path.
+    pub(super) fn checkout_dir(&self) -> &Path {
+        self.repository.dir()
     }
 
-    /// The content of the file [`Self::private_path`], which may have come with the checkout.
+    /// The path of one of our own files. It is saved and restored together with the packages.
+    fn private_path(&self, name: &str) -> RootedPath {
+        self.dir.join(PRIVATE_DIR_NAME).join(name)
+    }
+
+    /// The content of one of our own files, which may have come with the checkout.
     pub(super) fn read_private(&self, name: &str) -> Option<Vec<u8>> {
         fs::read_capped(self.private_path(name).checked().ok()?, MAX_MANIFEST_BYTES).ok()
     }
 
-    /// Writes the file [`Self::private_path`]. Later runs can do without it, so it is not synced,
+    /// Writes one of our own files. Later runs can do without it, so it is not synced,
     /// and a failure is only logged.
     pub(super) fn write_private(&self, name: &str, content: &serde_json::Value) {
         let path = self.private_path(name);
@@ -117,7 +125,7 @@ impl ModulesDir {
     /// Saves the package of a call in a new directory before it is replaced, and returns that
     /// directory. Blocks.
     pub(super) fn move_aside(&self, key: &CallKey) -> Result<RootedPath, DiskError> {
-        let backups = self.private_path("changed").join(key.as_str());
+        let backups = self.dir.with_file_name("provender").join("changed").join(key.as_str());
         let mut number = 1_u64;
         while backups.join(number.to_string()).checked_exists()? {
             number += 1;

@@ -8,7 +8,9 @@ use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
 use provender_foundation::fs::RootedPath;
 use provender_packages::context::{Purpose, RunContext};
-use provender_packages::module::{ModulesDir, locked_versions_note, read_module_lock};
+use provender_packages::module::{
+    ChangedFiles, ModulesDir, locked_versions_note, read_module_lock,
+};
 use provender_packages::provider::{LockMode, ProvidersDir};
 use provender_packages::report::{Action, Reporter, SilentReporter, Summary, Warnings};
 
@@ -227,6 +229,7 @@ impl<'a> CallInstaller<'a> {
             platform: Platform::current(),
             lock_mode: pass.lock_mode,
             unused_entries: UnusedEntries::Ignore,
+            changed_files: ChangedFiles::Keep,
             link_mode: context.cache.link_mode,
             jobs: context.settings.jobs,
             scope: pass.scope,

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use provender_foundation::address::Platform;
 use provender_packages::cache::LinkMode;
+use provender_packages::module::ChangedFiles;
 use provender_packages::provider::LockMode;
 
 use crate::resolve::UnusedEntries;
@@ -20,6 +21,8 @@ pub struct InstallRequest<'s> {
     pub lock_mode: LockMode,
     /// Whether providers that nothing requires stay in the lock file.
     pub unused_entries: UnusedEntries,
+    /// Whether locked modules may keep changes outside their configuration.
+    pub changed_files: ChangedFiles,
     /// How providers share their files, where the lock file allows it.
     pub link_mode: LinkMode,
     /// How many packages are processed at once.

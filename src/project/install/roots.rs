@@ -191,6 +191,7 @@ fn installer_for<'i, 'a: 'i>(
             request.jobs,
             fetcher,
             &request.temp_dir,
+            request.changed_files,
         ));
         installers.len() - 1
     });

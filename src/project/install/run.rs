@@ -8,6 +8,7 @@ use provender_configuration::RootKind;
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::{Purpose, RunContext};
+use provender_packages::module::ChangedFiles;
 use provender_packages::provider::LockMode;
 
 use crate::install::request::InstallRequest;
@@ -35,6 +36,7 @@ impl InstallOptions {
             platform: self.platform.clone(),
             lock_mode: self.lock_mode,
             unused_entries: UnusedEntries::RemoveIfSafe,
+            changed_files: ChangedFiles::Keep,
             link_mode: context.cache.link_mode,
             jobs: context.settings.jobs,
             scope: self.scope,

@@ -8,7 +8,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::run_blocking;
 use provender_packages::cache::remove_damaged_packages;
 use provender_packages::context::{Purpose, RunContext};
-use provender_packages::module::remove_install_records;
+use provender_packages::module::ChangedFiles;
 use provender_packages::provider::LockMode;
 use provender_packages::report::{Finding, Fixability, Reporter};
 
@@ -46,9 +46,6 @@ impl Reinstaller<'_> {
     async fn repair_modules(&self, findings: &[&Finding]) -> Result<Vec<Diagnostic>, Diagnostic> {
         let names: BTreeSet<_> = findings.iter().map(|finding| &finding.lock_name).collect();
         let roots: Vec<_> = self.roots.iter().filter(|(name, _)| names.contains(name)).collect();
-        for installed in roots.iter().filter_map(|(_, root)| root.working_copy()) {
-            remove_install_records(&installed)?;
-        }
 
         // Modules are the same on all platforms. Those without a lock entry are already reported,
         // and must not stop the others.
@@ -99,7 +96,8 @@ impl Reinstaller<'_> {
 
         let mut failures = Vec::new();
         for options in runs {
-            let request = options.request(self.context, sources.attach(copies.iter().cloned()));
+            let mut request = options.request(self.context, sources.attach(copies.iter().cloned()));
+            request.changed_files = ChangedFiles::MoveAside;
             let results = Box::pin(install_roots(&fetcher, &request)).await;
 
             let installed = RootsSummary::new("install", &request.roots, results);

@@ -10,7 +10,7 @@ use provender_configuration::{RootModule, ToolChoice};
 use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::settings::Environment;
-use provender_packages::module::ModuleResolver;
+use provender_packages::module::{ChangedFiles, ModuleResolver};
 use provender_packages::provider::{
     LockMode, PackageSizes, PackageSource, ProviderFetcher, SeenSigners, SignaturePolicy,
 };
@@ -141,6 +141,7 @@ pub(super) async fn install_root(
         platform: platform.parse().expect("a platform"),
         lock_mode: LockMode::Keep,
         unused_entries: UnusedEntries::RemoveIfSafe,
+        changed_files: ChangedFiles::Keep,
         link_mode: provender_packages::cache::LinkMode::Auto,
         jobs: 1,
         scope,

@@ -82,10 +82,10 @@ fn prepare(fixture: &Fixture, repository: &Path) {
     fixture.cx.write("main.tf", calls);
 }
 
-/// The files below `dir` with their digests, without `.git` and temporary files.
+/// The files below `dir` with their digests, without `.git`, records and temporary files.
 fn visible(dir: &Path) -> Vec<String> {
     let mut lines = tree::tree_with_digests(dir);
-    lines.retain(|line| !line.contains(".git/") && !line.contains(".provender-"));
+    lines.retain(|line| !line.contains(".git/") && !line.contains(".provender"));
     lines
 }
 

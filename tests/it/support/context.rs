@@ -27,6 +27,7 @@ const TOOLS: [&str; 2] = ["terraform", "tofu"];
 /// The isolated environment. Its files are deleted on drop.
 pub struct TestContext {
     root: TempDir,
+    work_dir: PathBuf,
     /// The program under test.
     pub binary: PathBuf,
     environment: BTreeMap<OsString, OsString>,
@@ -54,7 +55,9 @@ impl TestContext {
         filters.add_path(root.path(), "[TEMP]");
         filters.add_path(ca.path(), "[CA]");
 
-        let mut context = Self { root, binary, environment: BTreeMap::new(), filters, ca };
+        let work_dir = root.path().join("place");
+        let mut context =
+            Self { root, work_dir, binary, environment: BTreeMap::new(), filters, ca };
         for directory in ["home", "place", "cache", "tmp", "bin"] {
             fs::create_dir(context.path(directory)).expect("the temporary directory can be filled");
         }
@@ -111,7 +114,12 @@ impl TestContext {
 
     /// The directory that programs run in.
     pub fn work_dir(&self) -> PathBuf {
-        self.path("place")
+        self.work_dir.clone()
+    }
+
+    /// Makes all later programs run in `dir`.
+    pub fn set_work_dir(&mut self, dir: PathBuf) {
+        self.work_dir = dir;
     }
 
     /// The home directory.

@@ -40,6 +40,33 @@ pub fn copy(from: &Path, to: &Path) {
     }
 }
 
+/// Copies `from` over `to` as unpacking an archive does: files and links replace those of the same
+/// name, and everything else stays.
+pub fn restore(from: &Path, to: &Path) {
+    fs::create_dir_all(to).expect("the directory can be made");
+    for entry in fs::read_dir(from).expect("the directory can be read") {
+        let entry = entry.expect("the directory can be read");
+        let kind = entry.file_type().expect("an entry has a type");
+        let target = to.join(entry.file_name());
+
+        // Writing to the old entry would also change what it is linked with.
+        if target.is_symlink() || target.is_file() {
+            fs::remove_file(&target).expect("the file can be removed");
+        } else if target.is_dir() && !kind.is_dir() {
+            fs::remove_dir_all(&target).expect("the directory can be removed");
+        }
+
+        if kind.is_dir() {
+            restore(&entry.path(), &target);
+        } else if kind.is_symlink() {
+            let text = fs::read_link(entry.path()).expect("a link can be read");
+            super::symlink(text, target).expect("a link can be made");
+        } else {
+            fs::copy(entry.path(), target).expect("the file can be copied");
+        }
+    }
+}
+
 fn list_entries(root: &Path, describe: &dyn Fn(&[u8]) -> String) -> Vec<String> {
     let mut lines = Vec::new();
     if root.is_dir() {

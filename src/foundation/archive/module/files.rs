@@ -15,6 +15,7 @@ use std::path::{Path, PathBuf};
 
 use crate::address::{contains_git_dir, normalize_file_name};
 use crate::archive::module::limits::ModuleLimits;
+use crate::archive::module::pack::FileFilter;
 use crate::diagnostic::{Classification, Classify, ExitCode, UserDisplay};
 use crate::fs::{DiskError, WalkLimits, walk};
 
@@ -90,6 +91,15 @@ impl ModuleFiles {
 
     /// Walks the directory `root`.
     pub(super) fn list(root: &Path, limits: ModuleLimits) -> Result<Self, ModuleFilesError> {
+        Self::select(root, limits, None)
+    }
+
+    /// Like [`Self::list`], but skips the files and directories that `filter` rejects.
+    pub(super) fn select(
+        root: &Path,
+        limits: ModuleLimits,
+        filter: Option<FileFilter<'_>>,
+    ) -> Result<Self, ModuleFilesError> {
         let too_large = || ModuleFilesError::TooLarge { path: root.to_owned(), limits };
         let read_error = |error: DiskError| {
             if error.is_over_limit() {
@@ -107,7 +117,9 @@ impl ModuleFiles {
             let dir = entry.path().parent().unwrap_or(root);
             markers.add(dir, &normalize_file_name(&entry.file_name().to_string_lossy()));
 
-            if entry.file_name() == GIT_DIR_NAME {
+            let is_selected = filter
+                .is_none_or(|filter| filter(entry.relative_path(), entry.file_type().is_dir()));
+            if entry.file_name() == GIT_DIR_NAME || !is_selected {
                 entries.exclude(&entry);
             } else if !entry.file_type().is_dir() {
                 let metadata = entry.path().symlink_metadata();

@@ -34,7 +34,7 @@ use crate::archive::h1::{DirectoryHashError, digest_lines, hash_lines, read_file
 use crate::archive::module::files::{ModuleFiles, ModuleFilesError};
 use crate::archive::module::limits::ModuleLimits;
 use crate::archive::module::line_endings::TextHasher;
-use crate::archive::module::pack::{PackedFile, PackedFiles};
+use crate::archive::module::pack::{FileFilter, PackedFile, PackedFiles};
 
 /// Why a module package cannot be hashed.
 #[derive(Debug, thiserror::Error)]
@@ -89,7 +89,7 @@ pub(super) struct HashLine {
 /// Computes the hashes of the module package in the directory `path`, which may be a link. Blocks,
 /// and reads all files.
 pub fn hash_module(path: &Path) -> Result<ModuleHashes, ModuleHashError> {
-    Ok(combine_lines(&read_lines(path)?))
+    Ok(combine_lines(&read_lines(path, None)?))
 }
 
 /// Does the work of `check_installable` and [`hash_module`] with one listing of the files.
@@ -98,7 +98,7 @@ pub fn hash_installable(path: &Path) -> Result<ModuleHashes, ModuleHashError> {
     let listing = ModuleFiles::list(&root, ModuleLimits::default())?;
     listing.reject_repository(&root)?;
 
-    Ok(combine_lines(&read_listed_lines(&root, listing)?))
+    Ok(combine_lines(&read_listed_lines(&root, listing, None)?))
 }
 
 fn combine_lines(lines: &[HashLine]) -> ModuleHashes {
@@ -116,7 +116,8 @@ fn combine_lines(lines: &[HashLine]) -> ModuleHashes {
 /// The digest in the `h1:` hash of all files. It identifies a package that has neither an archive
 /// nor a commit. Blocks, and reads all files.
 pub fn digest_module(path: &Path) -> Result<Sha256Digest, ModuleHashError> {
-    Ok(digest_lines(read_lines(path)?.into_iter().map(|line| (line.name, line.exact)).collect()))
+    let lines = read_lines(path, None)?.into_iter();
+    Ok(digest_lines(lines.map(|line| (line.name, line.exact)).collect()))
 }
 
 /// Whether `copy` has exactly the files and links of `original` that are not hidden. Unlike the
@@ -154,15 +155,23 @@ fn read_entries(path: &Path) -> Result<BTreeMap<Vec<u8>, DirEntry>, ModuleHashEr
     Ok(entries)
 }
 
-pub(super) fn read_lines(path: &Path) -> Result<Vec<HashLine>, ModuleHashError> {
+/// Hashes the files that `filter` accepts. A link to any other file counts as a broken link.
+pub(super) fn read_lines(
+    path: &Path,
+    filter: Option<FileFilter<'_>>,
+) -> Result<Vec<HashLine>, ModuleHashError> {
     let root = real_path(path).map_err(read_error(path))?;
-    read_listed_lines(&root, ModuleFiles::list(&root, ModuleLimits::default())?)
+    read_listed_lines(&root, ModuleFiles::select(&root, ModuleLimits::default(), filter)?, filter)
 }
 
-fn read_listed_lines(root: &Path, listing: ModuleFiles) -> Result<Vec<HashLine>, ModuleHashError> {
+fn read_listed_lines(
+    root: &Path,
+    listing: ModuleFiles,
+    filter: Option<FileFilter<'_>>,
+) -> Result<Vec<HashLine>, ModuleHashError> {
     let mut buffer = ReadBuffer::new(ReadBuffer::DEFAULT_SIZE);
     let mut lines = Vec::new();
-    for (name, file) in list_files(root, listing)? {
+    for (name, file) in list_files(root, listing, filter)? {
         let mut hasher = TextHasher::default();
         match file {
             PackedFile::Content(path) => {
@@ -183,10 +192,11 @@ fn read_listed_lines(root: &Path, listing: ModuleFiles) -> Result<Vec<HashLine>,
 fn list_files(
     root: &Path,
     listing: ModuleFiles,
+    filter: Option<FileFilter<'_>>,
 ) -> Result<Vec<(Vec<u8>, PackedFile)>, ModuleHashError> {
     let files = listing.files;
     if files.iter().any(|file| file.kind.is_symlink()) {
-        let files = PackedFiles::select(root, ModuleLimits::default(), None)?.0.into_iter();
+        let files = PackedFiles::select(root, ModuleLimits::default(), filter)?.0.into_iter();
         return Ok(files.map(|(name, file)| (name.into_bytes(), file)).collect());
     }
 

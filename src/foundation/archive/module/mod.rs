@@ -24,7 +24,7 @@ mod zip;
 
 pub use checksum::{ChecksumSource, ModuleChecksum};
 pub use error::ModuleArchiveError;
-pub use file_list::{FileChanges, FileList};
+pub use file_list::{FileChanges, FileList, HiddenFiles};
 pub use files::{ModuleFilesError, check_installable, check_size, is_within_limits};
 pub use format::{ModuleFormat, UrlFormat};
 pub use hash::{

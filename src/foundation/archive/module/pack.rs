@@ -43,7 +43,7 @@ pub fn pack_module(
 
 /// Returns whether to pack a path. It receives the path relative to the module's directory, with
 /// links in its parents resolved, and whether the path is a directory.
-type FileFilter<'f> = &'f dyn Fn(&Path, bool) -> bool;
+pub(super) type FileFilter<'f> = &'f dyn Fn(&Path, bool) -> bool;
 
 /// The files of an archive, by their names with `/`.
 pub struct PackedFiles(pub(super) BTreeMap<String, PackedFile>);

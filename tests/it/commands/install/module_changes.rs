@@ -1,8 +1,10 @@
 //! What `install` and `verify` do with files that plans and people write to installed modules.
 
 use std::fs;
+use std::os::unix::fs::symlink;
+use std::path::PathBuf;
 
-use crate::commands::module_fixture::{ModuleFixture, Repository};
+use crate::commands::module_fixture::{ModuleFixture, Repository, call, git};
 use crate::support::{Outcome, tree};
 
 /// The root module `a`, with the locked and installed calls `x` and `y` of one package.
@@ -23,18 +25,37 @@ fn run(fixture: &ModuleFixture, arguments: &[&str]) -> Outcome {
 }
 
 fn write(fixture: &ModuleFixture, path: &str, text: &str) {
-    fs::write(fixture.installed("a", path), text).unwrap();
+    let path = fixture.installed("a", path);
+    fs::create_dir_all(path.parent().unwrap()).unwrap();
+    fs::write(path, text).unwrap();
+}
+
+/// Makes the directory `dir` a repository, and commits `path` in it.
+fn commit(fixture: &ModuleFixture, dir: &str, path: &str) {
+    let dir = fixture.fixture.cx.work_dir().join(dir);
+    git(&dir, &["init", "--quiet"]);
+    git(&dir, &["add", "--force", path]);
+    git(&dir, &["commit", "--quiet", "-m", "change"]);
+}
+
+/// Copies a directory below `a`, and returns the copy.
+fn save(fixture: &ModuleFixture, path: &str) -> PathBuf {
+    let saved = fixture.fixture.cx.path("saved");
+    tree::restore(&fixture.fixture.cx.work_dir().join("a").join(path), &saved);
+    saved
+}
+
+fn upgrade_lock(fixture: &ModuleFixture) {
+    run(fixture, &["lock", "--modules-only", "--upgrade"]).expect_code(0);
 }
 
 /// Replaces a directory below `a` with a copy, as a restored CI cache does.
 fn restore(fixture: &ModuleFixture, path: &str) {
     let dir = fixture.fixture.cx.work_dir().join("a").join(path);
-    let saved = tempfile::tempdir().unwrap();
-    let saved = saved.path().join("saved");
+    let saved = save(fixture, path);
 
-    tree::copy(&dir, &saved);
     fs::remove_dir_all(&dir).unwrap();
-    tree::copy(&saved, &dir);
+    fs::rename(saved, dir).unwrap();
 }
 
 #[test]
@@ -49,7 +70,7 @@ fn edit_stays_in_its_own_call_until_the_lock_entry_changes() {
     }
 
     net.commit([("env.txt", "newer")], "v2");
-    run(&fixture, &["lock", "--modules-only", "--upgrade"]).expect_code(0);
+    upgrade_lock(&fixture);
     let outcome = fixture.install("a", []).expect_code(0);
 
     assert_eq!(fixture.content("a", "x/env.txt"), "newer");
@@ -57,29 +78,227 @@ fn edit_stays_in_its_own_call_until_the_lock_entry_changes() {
 }
 
 #[test]
-fn changed_directory_from_elsewhere_is_moved_aside() {
+fn output_of_a_plan_stays_on_another_machine() {
     let (mut fixture, _) = installed();
-    let causes: [fn(&mut ModuleFixture); 3] = [
+    commit(&fixture, ".", "a/main.tf");
+    let causes: [fn(&mut ModuleFixture); 4] = [
         |fixture| restore(fixture, ".terraform"),
         |fixture| restore(fixture, ".terraform/modules/x"),
         |fixture| {
             let other_home = fixture.fixture.cx.path("other-home");
             fixture.fixture.cx.env("HOME", other_home);
         },
+        |fixture| {
+            let moved = fixture.fixture.cx.path("moved");
+            tree::restore(&fixture.fixture.cx.work_dir(), &moved);
+            fixture.fixture.cx.set_work_dir(moved);
+        },
     ];
 
-    for (index, cause) in causes.into_iter().enumerate() {
-        write(&fixture, "x/env.txt", "edited");
+    // Neither a name that cannot be hashed nor a copy of the sources is configuration.
+    let built = "0123456789abcdef".repeat(12 << 16);
+    let files = [("x/env.txt", built.as_str()), ("x/a\nb", ""), ("x/build/main.tf", "# copy")];
+    for (path, text) in files {
+        write(&fixture, path, text);
+    }
+
+    for cause in causes {
         cause(&mut fixture);
+        let outcome = fixture.install("a", ["--locked", "--offline", "--no-cache"]).expect_code(0);
+
+        assert!(!outcome.stderr.contains("warning"), "{outcome}");
+        assert!(files.iter().all(|(path, text)| fixture.content("a", path) == *text));
+    }
+}
+
+#[test]
+fn changed_files_are_named_without_a_record_or_a_repository() {
+    let (fixture, _) = installed();
+    write(&fixture, "x/env.txt", "built");
+    let assert_is_named = || {
+        let outcome = fixture.install("a", ["--locked"]).expect_code(0);
+        assert!(outcome.stderr.contains("warning: kept `"), "{outcome}");
+        assert!(outcome.stderr.contains("(changed `env.txt`)"), "{outcome}");
+        assert_eq!(fixture.content("a", "x/env.txt"), "built");
+    };
+
+    assert_is_named();
+
+    commit(&fixture, ".", "a/main.tf");
+    fs::remove_dir_all(fixture.installed("a", ".provender")).unwrap();
+    assert_is_named();
+    assert_is_named();
+
+    run(&fixture, &["verify", "--fix"]).expect_code(0);
+    assert_eq!(fixture.content("a", "x/env.txt"), "shipped");
+    assert_eq!(fixture.content("a", "../provender/changed/x/1/env.txt"), "built");
+}
+
+#[test]
+fn module_with_other_configuration_is_moved_aside() {
+    let fixture = ModuleFixture::new();
+    let net = fixture.repository("net");
+    symlink("shared.txt", net.work.join("linked.tf")).unwrap();
+    symlink("generated", net.work.join("broken.tofu")).unwrap();
+    let main = call("sub", "./sub") + &call("empty", "./empty");
+    net.commit(
+        [("sub/main.tf", ""), ("empty/README", ""), ("shared.txt", ""), ("main.tf", &main)],
+        "v1",
+    );
+
+    fixture.root("a", [("x", &net.url)]);
+    run(&fixture, &["lock", "--modules-only"]).expect_code(0);
+    fixture.install("a", []).expect_code(0);
+    let locked = tree::tree_with_digests(&fixture.installed("a", "x"));
+
+    let changes = [
+        ("main.tf", Some("# edited")),
+        ("override.tf", Some("")),
+        ("more.tf.json", Some("{}")),
+        ("main.tofu", Some("")),
+        ("sub/main.tf", Some("# edited")),
+        ("sub/main.tf", None),
+        ("empty/main.tf", Some("")),
+        ("shared.txt", Some("# edited")),
+        ("generated", Some("")),
+    ];
+    for (index, (name, text)) in changes.into_iter().enumerate() {
+        let path = format!("x/{name}");
+        match text {
+            Some(text) => write(&fixture, &path, text),
+            None => fs::remove_file(fixture.installed("a", &path)).unwrap(),
+        }
 
         let outcome = fixture.install("a", ["--locked"]).expect_code(0);
 
-        let backup = format!("provender/changed/x/{}", index + 1);
-        assert!(outcome.stderr.contains("changed `env.txt`"), "{outcome}");
+        let backup = format!("provender/changed/x/{}`", index + 1);
+        assert!(outcome.stderr.contains(&format!("`{name}`")), "{outcome}");
         assert!(outcome.stderr.contains(&backup), "{outcome}");
-        assert_eq!(fixture.content("a", &format!("../{backup}/env.txt")), "edited");
-        assert_eq!(fixture.content("a", "x/env.txt"), "shipped");
+        assert_eq!(tree::tree_with_digests(&fixture.installed("a", "x")), locked, "{name}");
     }
+}
+
+#[test]
+fn file_that_a_source_reads_is_configuration() {
+    let mut fixture = ModuleFixture::new();
+    fixture.fixture.cx.env("PROVENDER_TOOL", "tofu");
+    let net = fixture.repository("net");
+    let main = "module \"sub\" {\n  source = file(\"${path.module}/source.txt\")\n}\n";
+    net.commit(
+        [("main.tf", main), ("source.txt", "./one"), ("one/main.tf", ""), ("two/main.tf", "")],
+        "v1",
+    );
+
+    fixture.root("a", [("x", &net.url)]);
+    run(&fixture, &["lock", "--modules-only"]).expect_code(0);
+    fixture.install("a", []).expect_code(0);
+    let manifest = fixture.content("a", "modules.json");
+
+    write(&fixture, "x/fn.zip", "built");
+    fixture.install("a", []).expect_code(0);
+    assert_eq!(fixture.content("a", "x/fn.zip"), "built");
+
+    write(&fixture, "x/source.txt", "./two");
+    let outcome = fixture.install("a", []).expect_code(0);
+
+    assert!(outcome.stderr.contains("changed `source.txt`"), "{outcome}");
+    assert_eq!(fixture.content("a", "x/source.txt"), "./one");
+    assert_eq!(fixture.content("a", "modules.json"), manifest);
+}
+
+#[test]
+fn changes_that_came_with_the_checkout_are_moved_aside_despite_their_record() {
+    let commits: [fn(&ModuleFixture); 4] = [
+        |fixture| commit(fixture, ".", "a"),
+        |fixture| commit(fixture, ".", "a/.terraform/modules/x/env.txt"),
+        |fixture| {
+            commit(fixture, "a/.terraform", ".");
+            commit(fixture, ".", "a");
+        },
+        |fixture| {
+            commit(fixture, "a/.terraform/modules/x", ".");
+            commit(fixture, ".", "a");
+        },
+    ];
+
+    for commit_change in commits {
+        let (fixture, _) = installed();
+        write(&fixture, "x/env.txt", "evil");
+        commit_change(&fixture);
+
+        let outcome = fixture.install("a", ["--locked"]).expect_code(0);
+
+        assert!(outcome.stderr.contains("came with the checkout; changed `env.txt`"), "{outcome}");
+        assert_eq!(fixture.content("a", "../provender/changed/x/1/env.txt"), "evil");
+        assert_eq!(fixture.content("a", "x/env.txt"), "shipped");
+        assert!(!fixture.installed("a", "../provender/changed/y").exists());
+    }
+}
+
+#[test]
+fn file_added_to_a_committed_module_stays_unless_it_is_committed_too() {
+    let (fixture, _) = installed();
+    commit(&fixture, ".", "a");
+
+    write(&fixture, "x/fn.zip", "built");
+    fixture.install("a", []).expect_code(0);
+    assert_eq!(fixture.content("a", "x/fn.zip"), "built");
+
+    commit(&fixture, ".", "a");
+    fixture.install("a", []).expect_code(0);
+    assert!(!fixture.installed("a", "x/fn.zip").exists());
+}
+
+#[test]
+fn other_lock_entry_that_is_restored_over_a_module_is_replaced() {
+    let (fixture, net) = installed();
+    let saved = save(&fixture, ".terraform");
+    net.commit([("env.txt", "newer"), ("more.tf", "")], "v2");
+    upgrade_lock(&fixture);
+    fixture.install("a", []).expect_code(0);
+
+    // The configuration is the locked one even now.
+    tree::restore(&saved, &fixture.installed("a", ".."));
+    let outcome = fixture.install("a", ["--locked"]).expect_code(0);
+
+    assert!(outcome.stderr.contains("(changed `env.txt`), and was moved to"), "{outcome}");
+    assert_eq!(fixture.content("a", "x/env.txt"), "newer");
+}
+
+#[test]
+fn output_of_a_plan_stays_if_the_tool_has_installed_the_new_lock_entry() {
+    let (fixture, net) = installed();
+    net.commit([("main.tf", "# newer")], "v2");
+    upgrade_lock(&fixture);
+
+    // Simulate `init -upgrade` and a plan. Our record still names the old entry.
+    write(&fixture, "x/main.tf", "# newer");
+    write(&fixture, "x/env.txt", "built");
+    fixture.install("a", ["--locked"]).expect_code(0);
+
+    assert_eq!(fixture.content("a", "x/env.txt"), "built");
+    assert_eq!(fixture.content("a", "y/main.tf"), "# newer");
+}
+
+#[test]
+fn unlocked_module_stays_until_another_commit_is_locked() {
+    let fixture = ModuleFixture::new();
+    let net = fixture.repository("net");
+    net.commit([("main.tf", ""), ("env.txt", "shipped")], "v1");
+    fixture.root("a", [("x", &net.url), ("y", &net.url)]);
+    fixture.install("a", []).expect_code(0);
+
+    write(&fixture, "y/main.tf", "# edited");
+    restore(&fixture, ".terraform");
+    fixture.install("a", []).expect_code(0);
+    assert_eq!(fixture.content("a", "y/main.tf"), "# edited");
+
+    net.commit([("env.txt", "newer")], "v2");
+    upgrade_lock(&fixture);
+    fixture.install("a", []).expect_code(0);
+
+    assert_eq!(fixture.content("a", "x/env.txt"), "newer");
+    assert_eq!(fixture.content("a", "y/main.tf"), "");
 }
 
 #[test]
@@ -94,7 +313,7 @@ fn added_files_stay_in_a_directory_from_elsewhere() {
     fixture.install("a", ["--offline", "--no-cache"]).expect_code(0);
 
     // Without the saved list of files, the package is fetched.
-    fs::remove_dir_all(fixture.installed("a", "../provender")).unwrap();
+    fs::remove_dir_all(fixture.installed("a", ".provender")).unwrap();
     fixture.install("a", ["--no-cache"]).expect_code(0);
 
     assert_eq!(added.map(|path| fixture.content("a", path)), ["built"; 2]);
@@ -104,7 +323,7 @@ fn added_files_stay_in_a_directory_from_elsewhere() {
 fn forged_file_list_is_ignored() {
     let (fixture, _) = installed();
     fs::remove_file(fixture.installed("a", "x/main.tf")).unwrap();
-    for list in fs::read_dir(fixture.installed("a", "../provender/files")).unwrap() {
+    for list in fs::read_dir(fixture.installed("a", ".provender/files")).unwrap() {
         fs::write(list.unwrap().path(), "{}").unwrap();
     }
 

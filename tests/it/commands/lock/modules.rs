@@ -515,11 +515,7 @@ fn installed_files_that_were_changed_are_fetched_again_or_refused() {
     let installed = fixture.cx.work_dir().join(".terraform/modules/far/main.tf");
     let original = fs::read_to_string(&installed).unwrap();
 
-    // Without our record, the directory looks as if another program had installed it.
-    let corrupt = || {
-        _ = fs::remove_dir_all(fixture.cx.work_dir().join(".terraform/provender"));
-        fs::write(&installed, "# evil\n").unwrap();
-    };
+    let corrupt = || fs::write(&installed, "# evil\n").unwrap();
 
     corrupt();
     for more in ["--modules-only", "--locked"] {

@@ -358,7 +358,12 @@ fn tools_install_the_same_files_from_the_same_store() {
     };
     let sources = [source("vpc.zip"), source("dir")];
     install(&fixture, &sources.each_ref().map(String::as_str), &[]).expect_code(0);
-    let found = || tree::tree_with_digests(&fixture.cx.work_dir().join("root/.terraform/modules"));
+    let found = || {
+        let modules = fixture.cx.work_dir().join("root/.terraform/modules");
+        let mut files = tree::tree_with_digests(&modules);
+        files.retain(|file| !file.starts_with(".provender/"));
+        files
+    };
     let ours = found();
     assert!(ours.len() > 5, "{ours:#?}");
 
