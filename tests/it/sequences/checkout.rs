@@ -7,7 +7,7 @@ use std::{fmt, fs};
 
 use serde_json::Value;
 
-use super::origins::{GitRepository, HOST, Registry};
+use super::origins::{GitRepository, HOST, Registry, module_files};
 use super::plugin::STARTED_DIR;
 use super::step::Root;
 use crate::support::terraform::RealTool;
@@ -42,6 +42,18 @@ pub(super) struct InstalledModule {
     pub(super) version: Option<String>,
     /// Contents by file name.
     pub(super) files: BTreeMap<String, String>,
+}
+
+impl InstalledModule {
+    /// Whether its `.tf` files are those of this release of the registry module.
+    pub(super) fn has_configuration_of(&self, version: &str) -> bool {
+        let is_configuration = |(name, _): &(&String, &String)| {
+            Path::new(name).extension().is_some_and(|extension| extension == "tf")
+        };
+
+        let released = module_files(version);
+        self.files.iter().filter(is_configuration).eq(released.iter().filter(is_configuration))
+    }
 }
 
 /// The modification time and the contents of files, by path.
@@ -108,6 +120,46 @@ impl Checkout {
                 self.write(root, name, &content);
             }
         }
+    }
+
+    /// Leaves only the settings of git in the home directory.
+    pub(super) fn empty_home(&self) {
+        for entry in fs::read_dir(self.context.home()).unwrap() {
+            let path = entry.unwrap().path();
+            if !path.ends_with(".gitconfig") {
+                remove(&path);
+            }
+        }
+    }
+
+    /// Moves the repository as to another disk, where no file keeps its inode or its times.
+    pub(super) fn move_elsewhere(&mut self) {
+        let old = self.context.work_dir();
+        let mut new = old.clone();
+        new.as_mut_os_string().push("-moved");
+
+        tree::restore(&old, &new);
+        remove(&old);
+        self.context.set_work_dir(new);
+    }
+
+    pub(super) fn save_data_dir(&self, root: Root) {
+        let data_dir = self.path(root, ".terraform");
+        if data_dir.exists() {
+            remove(&self.saved_data_dir(root));
+            tree::restore(&data_dir, &self.saved_data_dir(root));
+        }
+    }
+
+    pub(super) fn restore_data_dir(&self, root: Root) {
+        let saved = self.saved_data_dir(root);
+        if saved.exists() {
+            tree::restore(&saved, &self.path(root, ".terraform"));
+        }
+    }
+
+    fn saved_data_dir(&self, root: Root) -> PathBuf {
+        self.context.path("saved").join(root.name())
     }
 
     /// Runs the real tool with `arguments`, which are separated by spaces.

@@ -5,8 +5,8 @@
 //!    reference copy gets that version as its constraint.
 //! 2. **An upgrade leaves a locked module alone**, where the tools download it again and lose what
 //!    a plan has written. The reference copy gets these files back.
-//! 3. **A module that was changed before it was locked is moved aside** (promise 4). The reference
-//!    copy loses the change, if our backup has it.
+//! 3. **A locked module with other configuration is moved aside** (promise 4). That is left when one
+//!    release is restored over another. The reference copy then gets the locked files, too.
 //! 4. **`install --locked` needs a module lock with exactly the current calls.** Without one, only
 //!    the providers are installed with that option.
 //! 5. **`init -get=false` fails if a module is not installed**, but `install --providers-only` only
@@ -14,9 +14,9 @@
 //! 6. **`lock` removes the entry of a provider that nothing requires**, which `providers lock` keeps.
 //!    The reference copy loses the entries that the tool did not lock.
 
-use super::checkout::{Checkout, LOCK_FILE, RootState, Transcript};
+use super::checkout::{Checkout, LOCK_FILE, RootState, Transcript, remove};
 use super::configuration::{Dependencies, REGISTRY_CALLS};
-use super::origins::TAGS;
+use super::origins::{TAGS, module_files};
 use super::step::{Dependency, Root};
 
 /// What the module lock should hold. It comes from the reference copy, not from our file,
@@ -93,24 +93,30 @@ pub(super) fn restore_written_files(
     }
 }
 
-/// Difference 3: reverts the reference's change to the registry module, which was just locked at
-/// `version`.
-pub(super) fn revert_moved_change(
+/// Difference 3: reinstalls the modules of the reference copy that had other configuration `before`,
+/// if ours no longer have it. A law checks that they do not keep it.
+pub(super) fn replace_mixed_modules(
     reference: &Checkout,
     ours: &Checkout,
     root: Root,
-    version: &str,
+    before: &RootState,
+    held_version: &str,
 ) {
-    let [_, (call, file)] = REGISTRY_CALLS;
-    let state = reference.state(root);
-    let changed = state.modules[call].files[file].as_bytes();
+    let is_mixed = |state: &RootState, call: &str| {
+        state.modules.get(call).is_some_and(|module| {
+            module.version.as_deref() == Some(held_version)
+                && !module.has_configuration_of(held_version)
+        })
+    };
 
-    let has_backup = ours.snapshot(root).iter().any(|(path, (_, content))| {
-        path.starts_with(".terraform/provender/changed/") && content == changed
-    });
-    if has_backup {
-        let path = format!(".terraform/modules/{call}/{file}");
-        reference.write(root, &path, &format!("{version}\n"));
+    for (call, _) in REGISTRY_CALLS {
+        if is_mixed(before, call) && !is_mixed(&ours.state(root), call) {
+            let dir = format!(".terraform/modules/{call}");
+            remove(&reference.path(root, &dir));
+            for (name, content) in module_files(held_version) {
+                reference.write(root, &format!("{dir}/{name}"), &content);
+            }
+        }
     }
 }
 

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use super::checkout::{COMMITTED_FILES, Checkout, LOCK_FILE, MODULE_LOCK, Transcript, remove};
+use super::checkout::{
+    COMMITTED_FILES, Checkout, LOCK_FILE, MODULE_LOCK, RootState, Transcript, remove,
+};
 use super::configuration::{
     Dependencies, initial_dependencies, possible_upgrades, required_providers, root_module,
 };
@@ -120,6 +122,23 @@ impl<'a> Fixture<'a> {
                     self.ours.replace_by_clone(root);
                 }
             }
+            Step::NewHome => {
+                self.reference.empty_home();
+                self.ours.empty_home();
+            }
+            Step::MoveCheckout => {
+                self.reference.move_elsewhere();
+                self.ours.move_elsewhere();
+            }
+            Step::SaveDataDir(root) => {
+                self.reference.save_data_dir(root);
+                self.ours.save_data_dir(root);
+            }
+            Step::RestoreDataDir(root) => {
+                self.reference.restore_data_dir(root);
+                self.ours.restore_data_dir(root);
+                self.get_modules(root, runs);
+            }
         }
     }
 
@@ -143,6 +162,19 @@ impl<'a> Fixture<'a> {
             Via::Exec => self.ours.exec(root, &init),
             Via::Install => self.install_and_init(root, option),
         });
+        self.replace_mixed_modules(root, &before);
+    }
+
+    fn get_modules(&self, root: Root, runs: &mut Runs) {
+        runs.reference.append(self.reference.tool(root, "get -no-color"));
+        runs.ours.append(self.ours.provender(root, "install --modules-only"));
+        self.replace_mixed_modules(root, &self.reference.state(root));
+    }
+
+    fn replace_mixed_modules(&self, root: Root, before: &RootState) {
+        if let Some(version) = self.held_version(root) {
+            differences::replace_mixed_modules(&self.reference, &self.ours, root, before, version);
+        }
     }
 
     fn install_and_init(&self, root: Root, option: InitOption) -> Transcript {
@@ -191,8 +223,7 @@ impl<'a> Fixture<'a> {
 
     fn lock(&mut self, root: Root, scope: LockScope, runs: &mut Runs) {
         // The tools lock providers only if the modules are installed.
-        runs.reference.append(self.reference.tool(root, "get -no-color"));
-        runs.ours.append(self.ours.provender(root, "install --modules-only"));
+        self.get_modules(root, runs);
         if !runs.is_success() {
             return;
         }
@@ -218,17 +249,8 @@ impl<'a> Fixture<'a> {
         runs.upgrade = Some(UpgradeRun::new(&self.ours, root));
 
         // Even if one dependency fails, the others are upgraded.
-        let was_locked = self.held_version(root).is_some();
         self.merge_upgrade(root);
-
-        runs.reference.append(self.reference.tool(root, "get -no-color"));
-        runs.ours.append(self.ours.provender(root, "install --modules-only"));
-        if runs.is_success()
-            && !was_locked
-            && let Some(version) = self.held_version(root)
-        {
-            differences::revert_moved_change(&self.reference, &self.ours, root, version);
-        }
+        self.get_modules(root, runs);
     }
 
     /// Takes the files that `upgrade` has written into the reference copy.
@@ -249,17 +271,16 @@ impl<'a> Fixture<'a> {
     }
 
     fn record_module_lock(&mut self, root: Root) {
-        let was_locked = self.held_version(root).is_some();
-        let lock = ModuleLock::new(&self.dependencies[&root], &self.reference.state(root));
+        let state = self.reference.state(root);
+        let lock = ModuleLock::new(&self.dependencies[&root], &state);
         self.module_locks.insert(root, lock);
         self.write_root_module(root);
 
-        if !was_locked && let Some(version) = self.held_version(root) {
-            differences::revert_moved_change(&self.reference, &self.ours, root, version);
-        }
+        self.replace_mixed_modules(root, &state);
     }
 
-    fn held_version(&self, root: Root) -> Option<&str> {
+    /// The version at which the module lock holds the registry module.
+    pub(super) fn held_version(&self, root: Root) -> Option<&str> {
         self.module_locks.get(&root)?.held_version(&self.dependencies[&root])
     }
 

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 
 use super::checkout::{Snapshot, Transcript};
+use super::configuration::REGISTRY_CALLS;
 use super::fixture::{Fixture, Runs};
-use super::step::{Root, Step};
+use super::step::{InitOption, Root, Step};
 use super::{lock_laws, upgrade_laws};
 
 /// A step that both copies have taken.
@@ -25,6 +26,7 @@ pub(super) const LAWS: &[Law] = &[
     success_agrees,
     other_root_modules_are_unchanged,
     versions_and_files_agree,
+    locked_modules_have_their_configuration,
     lock_laws::check_passes_after_lock,
     lock_laws::fresh_clone_installs_after_lock,
     lock_laws::configured_mirror_replaces_the_registry,
@@ -55,6 +57,7 @@ fn other_root_modules_are_unchanged(transition: &Transition<'_>) -> Result<(), S
     Ok(())
 }
 
+/// The files include those that `apply` has written into modules.
 fn versions_and_files_agree(transition: &Transition<'_>) -> Result<(), String> {
     for root in Root::ALL {
         let reference = transition.fixture.reference.state(root);
@@ -65,6 +68,37 @@ fn versions_and_files_agree(transition: &Transition<'_>) -> Result<(), String> {
         for call in reference.modules.keys().chain(ours.modules.keys()) {
             let subject = format!("module `{call}`");
             agree(&subject, &reference.modules.get(call), &ours.modules.get(call))?;
+        }
+    }
+
+    Ok(())
+}
+
+fn locked_modules_have_their_configuration(transition: &Transition<'_>) -> Result<(), String> {
+    let Transition { step, runs, fixture, .. } = transition;
+    let (Step::Init(
+        root,
+        InitOption::Plain | InitOption::Upgrade | InitOption::ReadonlyLockFile,
+        _,
+    )
+    | Step::Plan(root, Some(_))
+    | Step::Apply(root, Some(_))
+    | Step::Lock(root, _)
+    | Step::Upgrade(root)
+    | Step::RestoreDataDir(root)) = *step
+    else {
+        return Ok(());
+    };
+    if !runs.is_success() {
+        return Ok(());
+    }
+    let Some(version) = fixture.held_version(root) else { return Ok(()) };
+
+    let state = fixture.ours.state(root);
+    for (call, _) in REGISTRY_CALLS {
+        let module = state.modules.get(call);
+        if !module.is_some_and(|module| module.has_configuration_of(version)) {
+            return Err(format!("`{call}` lacks the configuration of {version}: {module:?}"));
         }
     }
 

@@ -121,6 +121,35 @@ fn upgrade_keeps_the_version_of_a_module_that_is_not_called() {
     ]);
 }
 
+#[test]
+fn written_files_stay_in_the_next_job_of_a_pipeline() {
+    let root = Root::Dev;
+    assert_laws_hold(&[
+        Step::Lock(root, LockScope::ProvidersAndModules),
+        Step::Apply(root, Some(Via::Exec)),
+        Step::NewHome,
+        Step::Init(root, InitOption::Plain, Via::Exec),
+        Step::MoveCheckout,
+        Step::Init(root, InitOption::ReadonlyLockFile, Via::Install),
+        Step::SaveDataDir(root),
+        Step::Apply(root, None),
+        Step::RestoreDataDir(root),
+    ]);
+}
+
+#[test]
+fn release_that_is_restored_over_another_has_only_its_own_configuration_once_it_is_locked() {
+    let root = Root::Dev;
+    assert_laws_hold(&[
+        Step::Init(root, InitOption::Plain, Via::Install),
+        Step::SaveDataDir(root),
+        Step::Publish(Package::Module),
+        Step::Init(root, InitOption::Upgrade, Via::Install),
+        Step::RestoreDataDir(root),
+        Step::Lock(root, LockScope::ProvidersAndModules),
+    ]);
+}
+
 /// Runs a fixed sequence with one tool. Unlike a seed, it stays the same when a step is added.
 fn assert_laws_hold(steps: &[Step]) {
     let Some(tool) = terraform::all().into_iter().next() else { return };

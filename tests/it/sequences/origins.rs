@@ -44,6 +44,24 @@ pub(super) fn platforms() -> [String; 2] {
     [Platform::current().to_string(), FOREIGN_PLATFORM.to_owned()]
 }
 
+/// The files of a release of the registry module, by name.
+pub(super) fn module_files(version: &str) -> BTreeMap<String, String> {
+    // From 2.0.0 on, the module also constrains the version of a provider.
+    let providers = if Constraint::FirstMajor.allows(version) {
+        String::new()
+    } else {
+        required_providers(&[("net", Constraint::NotOldest)])
+    };
+
+    BTreeMap::from([
+        ("main.tf".to_owned(), REGISTRY_MODULE.to_owned()),
+        ("versions.tf".to_owned(), providers),
+        // This file is left over if another release is restored over this one.
+        (format!("release-{version}.tf"), String::new()),
+        ("shipped.txt".to_owned(), format!("{version}\n")),
+    ])
+}
+
 /// The git module, which requires the provider `dns`. It never changes, so sequences share it.
 pub(super) struct GitRepository(TempDir);
 
@@ -130,15 +148,8 @@ impl Registry {
     fn publish_module(&self, versions: &[&str]) {
         let base = "/v1/modules/acme/app/any";
         for version in versions {
-            let mut files = vec![
-                entry("main.tf", 0o644, REGISTRY_MODULE),
-                entry("shipped.txt", 0o644, &format!("{version}\n")),
-            ];
-            // From 2.0.0 on, the module also constrains the version of a provider.
-            if !Constraint::FirstMajor.allows(version) {
-                let providers = required_providers(&[("net", Constraint::NotOldest)]);
-                files.push(entry("versions.tf", 0o644, &providers));
-            }
+            let files = module_files(version);
+            let files: Vec<_> = files.iter().map(|(name, text)| entry(name, 0o644, text)).collect();
 
             let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
             self.server.route(&format!("{base}/{version}/download"), location);

@@ -28,6 +28,14 @@ pub(super) enum Step {
     DeleteLockFile(Root),
     DeleteCache,
     FreshClone,
+    /// Empties the home directory, as in the next container of a pipeline.
+    NewHome,
+    /// Copies the repository with all of its files to another path, and deletes the original.
+    MoveCheckout,
+    SaveDataDir(Root),
+    /// Unpacks the saved data directory, if there is one, over the current one. Then gets the
+    /// modules.
+    RestoreDataDir(Root),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -115,9 +123,14 @@ impl Step {
             | Self::Constrain(own, ..)
             | Self::TakeForeignLockFile(own)
             | Self::DeleteDataDir(own)
+            | Self::RestoreDataDir(own)
             | Self::DeleteLockFile(own) => own == root,
-            Self::ConstrainShared(_) | Self::Publish(_) | Self::DeleteCache => false,
-            Self::FreshClone => true,
+            Self::ConstrainShared(_)
+            | Self::Publish(_)
+            | Self::DeleteCache
+            | Self::NewHome
+            | Self::SaveDataDir(_) => false,
+            Self::FreshClone | Self::MoveCheckout => true,
         }
     }
 }
@@ -160,6 +173,9 @@ fn changes() -> impl Strategy<Value = Step> {
     prop_oneof![
         1 => Just(Step::DeleteCache),
         1 => Just(Step::FreshClone),
+        2 => select(vec![Step::NewHome, Step::MoveCheckout]),
+        2 => roots().prop_map(Step::SaveDataDir),
+        2 => roots().prop_map(Step::RestoreDataDir),
         1 => roots().prop_map(Step::DeleteDataDir),
         1 => roots().prop_map(Step::DeleteLockFile),
         2 => roots().prop_map(Step::TakeForeignLockFile),
