@@ -108,7 +108,12 @@ fn translate_option(arg: &OsString) -> Option<OsString> {
         ("lock-file", "false") => "--lock-file=false".to_owned(),
         ("no-color", _) => "--color=never".to_owned(),
         ("lock-file" | "enable-plugin-cache", _) => return None,
-        ("platform" | "var" | "var-file" | "json" | "help", _) => format!("--{option}"),
+        (
+            "platform" | "var" | "var-file" | "test-directory" | "oci-mirror" | "json" | "help",
+            _,
+        ) => {
+            format!("--{option}")
+        }
         (_, _) => return Some(arg.clone()),
     };
 

@@ -222,6 +222,14 @@ const ENVIRONMENT: &[(&str, &str)] = &[
         "The SSH command of `git`, to which the `sshkey` of a module source is added. `git` gets your other variables, too.",
     ),
     ("PWD", "The spelling of the current directory for `path.cwd`, as in the tools."),
+    (
+        "TF_CLOUD_HOSTNAME",
+        "The host that `localterraform.com` stands for, if the `cloud` block names none.",
+    ),
+    (
+        "TF_REATTACH_PROVIDERS",
+        "The providers that already run, as under a debugger. They are not installed.",
+    ),
     ("TF_WORKSPACE", "The workspace whose local state is read, instead of the selected one."),
     (
         "TF_REGISTRY_DISCOVERY_RETRY",

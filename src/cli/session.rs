@@ -87,6 +87,8 @@ pub(crate) struct CommandOptions<'a> {
     pub(crate) variables: &'a [VariableArg],
     /// The environment variables that Terragrunt units may read.
     pub(crate) allowed_env: &'a [String],
+    /// Where root modules have their tests, unless that is `tests`.
+    pub(crate) test_dir: Option<&'a str>,
     pub(crate) source: SourceArg<'a>,
     /// The platforms that replace those of the project files.
     pub(crate) platforms: &'a [String],
@@ -152,6 +154,7 @@ fn run_options<'a>(
         excluded: command.excluded,
         variables: command.variables,
         allowed_env: command.allowed_env,
+        test_dir: command.test_dir,
 
         source: command.source,
         platforms: command.platforms,

@@ -4,7 +4,7 @@
 use std::ffi::OsString;
 use std::io::{IsTerminal as _, stderr};
 use std::path::Path;
-use std::process;
+use std::process::{self, ExitStatus};
 
 use clap::Parser as _;
 
@@ -13,7 +13,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::settings::Environment;
 use provender_packages::context::resolve_mirror;
 use provender_project::{
-    Invocation, NextStep, RealTool, ShimProgress, ToolCall, WorkingDir, install_for_call,
+    Invocation, NextStep, RealTool, ShimProgress, Snapshot, ToolCall, WorkingDir, install_for_call,
 };
 
 use crate::args::{ColorChoice, ToolName};
@@ -41,13 +41,22 @@ fn shim(tool: Tool, args: &[OsString], environment: &Environment) -> Result<Exit
 
     let mut printer = plain_printer(Format::Text);
     let Some(call) = ToolCall::parse(args, environment) else {
-        return Err(real_tool.run(args, None, &|error| printer.error(error)));
+        return Err(real_tool.replace_process(args));
     };
 
-    match prepare(tool, &call, environment, &mut printer) {
-        Ok(NextStep::RunTool { args: added, rollback }) => {
+    let shim = match Shim::new(tool, &call, environment, &mut printer) {
+        Ok(Some(shim)) => shim,
+        Ok(None) => return Err(real_tool.replace_process(args)),
+        Err(error) => return Ok(fail_like_tool(tool, &call, &[error], &printer)),
+    };
+
+    match shim.install() {
+        Ok(NextStep::RunTool { args: added, snapshot }) => {
             let args = call.with_flags(args, &added);
-            Err(real_tool.run(&args, rollback, &|error| printer.error(error)))
+            Err(match snapshot {
+                Some(snapshot) => real_tool.run(&args, |status| shim.finish(*snapshot, status)),
+                None => real_tool.replace_process(&args),
+            })
         }
         Ok(NextStep::Stop(errors)) => Ok(fail_like_tool(tool, &call, &errors, &printer)),
         Err(error) if error.exit_code() == ExitCode::Interrupted => Err(error),
@@ -73,43 +82,84 @@ fn fail_like_tool(
     ExitCode::Local
 }
 
-/// Installs what the call needs, with the options of `provender exec`. These also set up `printer`.
-fn prepare(
+/// A call of `init` or `get`, with the options of `provender exec`.
+struct Shim<'s> {
     tool: Tool,
-    call: &ToolCall,
-    environment: &Environment,
-    printer: &mut Printer,
-) -> Result<NextStep, Diagnostic> {
-    let invocation = Invocation::from_environment(environment)?;
-    let mut cli = parse_options(&invocation)?;
-    let Ok(dir) = provender_foundation::fs::canonicalize(Path::new(".").join(&call.dir)) else {
-        return Ok(NextStep::run_tool(Vec::new()));
-    };
+    call: &'s ToolCall,
+    cli: Cli,
+    dir: WorkingDir,
+    environment: Environment,
+    printer: Printer,
+}
 
-    cli.global.format = Format::Text;
-    if call.switch("no-color") == Some(true) {
-        cli.global.color = ColorChoice::Never;
+impl<'s> Shim<'s> {
+    /// Also sets up `printer`. `None` if the directory is missing, which the tool reports.
+    fn new(
+        tool: Tool,
+        call: &'s ToolCall,
+        environment: &Environment,
+        printer: &mut Printer,
+    ) -> Result<Option<Self>, Diagnostic> {
+        let invocation = Invocation::from_environment(environment)?;
+        let mut cli = parse_options(&invocation)?;
+        let Ok(dir) = provender_foundation::fs::canonicalize(Path::new(".").join(&call.dir)) else {
+            return Ok(None);
+        };
+
+        cli.global.format = Format::Text;
+        if call.switch("no-color") == Some(true) {
+            cli.global.color = ColorChoice::Never;
+        }
+        *printer = Printer::new(printer_options(&cli.global, environment));
+        install_logger(printer);
+
+        let dir = WorkingDir::new(dir, invocation.dir());
+        cli.global.chdir = Some(dir.project_dir.clone());
+        cli.global.tool = Some(match tool {
+            Tool::Terraform => ToolName::Terraform,
+            Tool::Tofu => ToolName::Tofu,
+        });
+
+        let environment = call.environment(environment);
+        Ok(Some(Self { tool, call, cli, dir, environment, printer: printer.clone() }))
     }
-    *printer = Printer::new(printer_options(&cli.global, environment));
-    install_logger(printer);
 
-    let dir = WorkingDir::new(dir, invocation.dir());
-    cli.global.chdir = Some(dir.project_dir.clone());
-    cli.global.tool = Some(match tool {
-        Tool::Terraform => ToolName::Terraform,
-        Tool::Tofu => ToolName::Tofu,
-    });
+    /// Installs what the call needs.
+    fn install(&self) -> Result<NextStep, Diagnostic> {
+        // Terragrunt labels every line on stderr as an error.
+        let progress = if stderr().is_terminal() || self.printer.verbosity() > Verbosity::Normal {
+            ShimProgress::Shown
+        } else {
+            ShimProgress::Hidden
+        };
 
-    // Terragrunt labels every line on stderr as an error.
-    let progress = if stderr().is_terminal() || printer.verbosity() > Verbosity::Normal {
-        ShimProgress::Shown
-    } else {
-        ShimProgress::Hidden
-    };
+        with_session(&self.cli, &self.environment, &self.printer, async |session| {
+            install_for_call(session, self.call, &self.dir, progress).await
+        })
+    }
 
-    with_session(&cli, &call.environment(environment), printer, async |session| {
-        install_for_call(session, call, &dir, progress).await
-    })
+    /// Checks what the tool has added, even if it has failed. Returns an exit code to replace the
+    /// tool's.
+    fn finish(&self, snapshot: Snapshot, status: ExitStatus) -> Option<ExitCode> {
+        let violations = snapshot.additions().map_or(Ok(Vec::new()), |additions| {
+            with_session(&self.cli, &self.environment, &self.printer, async |session| {
+                additions.find_violations(session).await
+            })
+        });
+
+        let errors = match violations {
+            Ok(violations) if !violations.is_empty() => snapshot.reject(violations),
+            Ok(_) if status.success() => return None,
+            Ok(_) => {
+                if let Err(error) = snapshot.roll_back() {
+                    self.printer.error(&error);
+                }
+                return None;
+            }
+            Err(error) => vec![error],
+        };
+        Some(fail_like_tool(self.tool, self.call, &errors, &self.printer))
+    }
 }
 
 /// The options of `provender exec`, with absolute paths.

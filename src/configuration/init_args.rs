@@ -1,4 +1,4 @@
-//! The `-var`, `-var-file`, `-plugin-dir` and `-test-directory` arguments of `init`, from the
+//! The arguments of `init` that decide packages, such as `-var` and `-plugin-dir`, from the
 //! command line and from `TF_CLI_ARGS` and `TF_CLI_ARGS_init`.
 
 use std::path::PathBuf;
@@ -12,16 +12,39 @@ use crate::scan::DEFAULT_TEST_DIR;
 const CLI_ARGS_VARIABLES: [&str; 2] = [environment::TF_CLI_ARGS_INIT, environment::TF_CLI_ARGS];
 
 /// The next word after one of these flags of `init` is its value, even if it looks like a flag.
-const FLAGS_WITH_VALUES: [&str; 9] = [
+const FLAGS_WITH_VALUES: [&str; 11] = [
     "backend-config",
     "from-module",
     "json-into",
     "lock-timeout",
     "lockfile",
     "plugin-dir",
+    "policies",
+    "state-provider-lock-file",
     "test-directory",
     "var",
     "var-file",
+];
+
+/// The flags of `init` and `get` that take no value from the next word. A flag that is in neither
+/// list may belong to a newer release, and takes the next word unless that is a flag.
+const SWITCHES: [&str; 16] = [
+    "backend",
+    "cloud",
+    "compact-warnings",
+    "consolidate-errors",
+    "consolidate-warnings",
+    "force-copy",
+    "get",
+    "ignore-remote-version",
+    "input",
+    "json",
+    "lock",
+    "migrate-state",
+    "no-color",
+    "reconfigure",
+    "update",
+    "upgrade",
 ];
 
 /// An occurrence of `-var` or `-var-file`.
@@ -71,15 +94,25 @@ pub fn plugin_dirs(environment: &Environment) -> Result<Vec<PathBuf>, &'static s
     Ok(flags.filter(|(flag, _)| *flag == "plugin-dir").map(|(_, dir)| dir.into()).collect())
 }
 
-/// The last `-test-directory` in the arguments that the environment adds to `init`, as a clean
-/// relative path. The tools append even an absolute one to the root module's directory.
+/// The last `-test-directory` in the arguments that the environment adds to `init`.
 pub(super) fn test_dir(environment: &Environment) -> String {
     let flags = parse_init_flags(environment).unwrap_or_default();
 
     match flags.iter().rfind(|(flag, _)| flag == "test-directory") {
-        Some((_, dir)) => clean_path(&format!("./{}", dir.replace(std::path::MAIN_SEPARATOR, "/"))),
+        Some((_, dir)) => clean_test_dir(dir),
         None => DEFAULT_TEST_DIR.to_owned(),
     }
+}
+
+/// A clean relative path. The tools append even an absolute one to the root module's directory.
+pub(super) fn clean_test_dir(dir: &str) -> String {
+    clean_path(&format!("./{}", dir.replace(std::path::MAIN_SEPARATOR, "/")))
+}
+
+/// The values of `-backend-config` in the arguments that the environment adds to `init`.
+pub(super) fn backend_args(environment: &Environment) -> Vec<String> {
+    let flags = parse_init_flags(environment).unwrap_or_default().into_iter();
+    flags.filter(|(flag, _)| flag == "backend-config").map(|(_, value)| value).collect()
 }
 
 /// The flags with values in [`CLI_ARGS_VARIABLES`].
@@ -112,7 +145,7 @@ pub struct ParsedFlags {
 
 /// Parses `-FLAG`, `-FLAG VALUE` and `-FLAG=VALUE`, with one or two dashes.
 pub fn parse_flags(words: impl IntoIterator<Item = String>) -> ParsedFlags {
-    let mut words = words.into_iter();
+    let mut words = words.into_iter().peekable();
     let mut parsed = ParsedFlags::default();
 
     while let Some(word) = words.next() {
@@ -130,7 +163,8 @@ pub fn parse_flags(words: impl IntoIterator<Item = String>) -> ParsedFlags {
         let (name, value) = match flag.split_once('=') {
             Some((name, value)) => (name, Some(value.to_owned())),
             None if FLAGS_WITH_VALUES.contains(&flag) => (flag, words.next()),
-            None => (flag, None),
+            None if SWITCHES.contains(&flag) => (flag, None),
+            None => (flag, words.next_if(|next| !next.starts_with('-'))),
         };
         parsed.is_malformed |= value.is_none() && FLAGS_WITH_VALUES.contains(&name);
         parsed.flags.push(Flag { name: name.to_owned(), value });

@@ -7,12 +7,15 @@
 //! - `tool_choice` decides whether the rules of `terraform` or of `tofu` apply.
 //! - `scan` reads the `.tf` files of one module, and `module_walk` follows the module calls.
 //! - `eval` evaluates the `source` and `version` of module calls.
+//! - `unread_part` describes what is not understood, such as a block of a newer release.
+//! - `backend_host` finds the host that `localterraform.com` stands for.
 //! - `terragrunt` reads the source and the generated files of a Terragrunt unit.
 //! - `state` reads the providers in a local state file.
 //! - [`lockfile`] has the formats of `.terraform.lock.hcl` and of the module lock.
 
 #![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests are exempt"))]
 
+mod backend_host;
 mod eval;
 mod init_args;
 pub mod lockfile;
@@ -27,8 +30,10 @@ mod state_address_mode;
 mod terragrunt;
 mod tfvars;
 mod tool_choice;
+mod unread_part;
 mod working_copy;
 
+pub use backend_host::find_backend_host;
 pub use eval::{EvalError, ModuleInputs, ValueRestriction};
 pub use init_args::{Flag, ParsedFlags, VariableArg, parse_flags, plugin_dirs, split_words};
 pub use module_call_error::{ModuleCallError, ModuleCallErrorKind};
@@ -44,10 +49,11 @@ pub use root_modules::{
 };
 pub use scan::{
     CallSource, Declarations, DeclaredProvider, DeclaredValue, ModuleCall, ModuleInterface,
-    ModuleKind, ModuleScan, ScanError, StateLocation, has_unread_tests, is_configuration_file,
-    literal_call_sources, scan_module,
+    ModuleKind, ModuleScan, Requirements, ScanError, ServiceBackend, StateLocation,
+    has_unread_tests, is_configuration_file, literal_call_sources, scan_module,
 };
 pub use state::{STATE_FILE, read_state_providers, read_workspace_providers, state_files};
 pub use terragrunt::{Unit, UnitEnvironment, UnitSource, UnknownPart};
 pub use tool_choice::{ChosenBy, ToolChoice};
+pub use unread_part::{NotUnderstood, PartKind, UnreadPart};
 pub use working_copy::unit_of_working_copy;

@@ -10,6 +10,7 @@ use provender_foundation::diagnostic::{
 
 use crate::eval::EvalError;
 use crate::scan::ScanError;
+use crate::unread_part::NotUnderstood;
 
 /// A call whose module is not part of the tree, with the reason.
 #[derive(Debug, thiserror::Error)]
@@ -33,6 +34,8 @@ pub enum ModuleCallErrorKind {
         /// The tool for which the configuration was read.
         tool: Tool,
     },
+    #[error(transparent)]
+    NotUnderstood(NotUnderstood),
     #[error(transparent)]
     Source(#[from] ModuleSourceError),
     #[error("it calls itself: `{}` is already one of its callers", .0.user_display())]
@@ -62,6 +65,11 @@ impl ModuleCallErrorKind {
     pub fn is_evaluation_error(&self) -> bool {
         matches!(self, Self::Evaluation { .. })
     }
+
+    /// Whether the call may be one of a newer release of the tools.
+    pub fn is_not_understood(&self) -> bool {
+        matches!(self, Self::NotUnderstood(_))
+    }
 }
 
 impl ModuleCallError {
@@ -85,6 +93,7 @@ impl Classify for ModuleCallErrorKind {
         match self {
             Self::Evaluation { problem, tool } => ExitCode::NotFound.hints(problem.hints(*tool)),
             Self::Source(source) => ExitCode::Local.hints(source.hints()),
+            Self::NotUnderstood(cause) => cause.classify(),
             Self::Scan(source) => source.classify(),
             Self::Other(error) => error.classify(),
             Self::Cycle(_) | Self::NoDirectory { .. } | Self::OutsidePackage { .. } => {

@@ -11,7 +11,7 @@ use provender_foundation::settings::{
 };
 
 use crate::eval::{FileAccess, InputValue, ModuleInputs, ValueRestriction};
-use crate::init_args::{VariableArg, test_dir};
+use crate::init_args::{VariableArg, backend_args, clean_test_dir, test_dir};
 use crate::state_address_mode::StateAddressMode;
 use crate::terragrunt::UnitEnvironment;
 use crate::tfvars::{load_auto_tfvars, load_var_file};
@@ -53,6 +53,10 @@ pub struct RootModule {
     pub(super) test_dir: String,
     /// The workspace in `TF_WORKSPACE`.
     pub(crate) env_workspace: Option<String>,
+    /// The host in `TF_CLOUD_HOSTNAME`.
+    pub(crate) cloud_hostname: Option<String>,
+    /// The values of `-backend-config` in the arguments that the environment adds to `init`.
+    pub(crate) backend_args: Vec<String>,
     /// Values of variables from `TF_VAR_*`.
     env_variables: BTreeMap<String, String>,
     /// Values from the arguments that the environment adds to the tools' commands.
@@ -115,6 +119,10 @@ impl RootModule {
             is_first_party: true,
             module_lock_owner: None,
             test_dir: test_dir(environment),
+            cloud_hostname: environment
+                .non_empty(environment::TF_CLOUD_HOSTNAME)
+                .map(str::to_owned),
+            backend_args: backend_args(environment),
             is_in_repository: repository_root.is_some(),
             env_variables: env_variables.collect(),
             env_variable_args: VariableArg::from_environment(environment),
@@ -184,6 +192,12 @@ impl RootModule {
     pub fn with_denied_dirs(mut self, denied: &[PathBuf]) -> Self {
         self.repository = self.repository.with_denied(denied.to_vec());
         self
+    }
+
+    /// Reads the tests in `dir`, if there is one, as with `-test-directory`.
+    #[must_use]
+    pub fn with_test_dir(self, dir: Option<&str>) -> Self {
+        Self { test_dir: dir.map_or(self.test_dir, clean_test_dir), ..self }
     }
 
     /// Adds variable values from command-line options.

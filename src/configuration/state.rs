@@ -98,6 +98,11 @@ struct LocalConfig {
     workspace_dir: Option<String>,
 }
 
+#[derive(Deserialize)]
+struct RemoteConfig {
+    hostname: Option<String>,
+}
+
 /// The legacy name of the provider that is built into the tools.
 const BUILT_IN: &str = "terraform";
 
@@ -279,6 +284,16 @@ fn saved_state_location(data_dir: &RootedPath) -> Result<Option<StateLocation>, 
 
     parse_local_backend(&bytes)
         .map_err(|cause| invalid_state_error(path.unchecked(), "is invalid").caused_by(&cause))
+}
+
+/// The `hostname` of the backend that `init` has saved in `data_dir`, if that can be read.
+pub(crate) fn saved_backend_hostname(data_dir: &RootedPath) -> Option<String> {
+    let path = data_dir.join(STATE_FILE);
+    path.check_no_symlinks().ok()?;
+    let bytes = fs::read_capped(path.unchecked(), MAX_BYTES).ok()?;
+
+    let SavedBackend::<RemoteConfig> { backend } = json::from_slice(&bytes).ok()?;
+    backend?.config?.hostname
 }
 
 fn parse_local_backend(saved: &[u8]) -> Result<Option<StateLocation>, JsonError> {

@@ -109,6 +109,7 @@ impl RootOptions {
             return warn_about_unread_modules(root, needs);
         }
 
+        summary.failures.extend(needs.unknown_modules.iter().cloned());
         for ResolvedCall { call, version, package, .. } in &needs.modules {
             if let Some(error) = package.error() {
                 let outcome = ModuleOutcome::for_call(call, version.as_ref(), Action::Failed);

@@ -24,8 +24,8 @@ pub use candidates::{
     Candidates, EditedFile, Goal, HeldBack, Obstacle, Package, Release, UpgradeGoals,
 };
 pub use exec::{
-    ExecRequest, Invocation, NextStep, RealTool, ShimFiles, ShimProgress, ToolCall, WorkingDir,
-    create_shims, exec, install_for_call, tool_named,
+    Additions, ExecRequest, Invocation, NextStep, RealTool, ShimFiles, ShimProgress, Snapshot,
+    ToolCall, Violation, WorkingDir, create_shims, exec, install_for_call, tool_named,
 };
 pub use explain::{ExplainReport, HostReport, explain_provider};
 pub use install::{

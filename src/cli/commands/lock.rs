@@ -2,6 +2,7 @@
 
 use clap::Args;
 
+use provender_foundation::address::{OciNameError, RepositoryTemplate};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::report::WriteMode;
 use provender_project::{DependencyScope, LockOptions, LockReport, LockRules, LockSelection, lock};
@@ -37,6 +38,15 @@ pub(crate) struct LockArgs {
     /// Set for `providers lock`, which follows the rules of the tools' command
     #[arg(long, hide = true, conflicts_with = "prune")]
     pub(crate) like_tool: bool,
+
+    /// The `-test-directory` of `providers lock`
+    #[arg(long, hide = true, value_name = "DIR")]
+    pub(crate) test_directory: Option<String>,
+
+    /// The `-oci-mirror` of `providers lock`
+    #[arg(long, hide = true, value_name = "TEMPLATE", value_parser = parse_template)]
+    #[arg(requires = "like_tool", conflicts_with = "mirror")]
+    pub(crate) oci_mirror: Option<RepositoryTemplate>,
 
     /// Whether to write
     #[command(flatten)]
@@ -77,6 +87,7 @@ impl LockArgs {
             expiry: self.expiry,
             platforms: &self.platform,
             source: self.source.source(),
+            test_dir: self.test_directory.as_deref(),
             ..CommandOptions::for_roots(&self.roots, &self.variables)
                 .recursive_unless(self.like_tool)
         }
@@ -93,13 +104,18 @@ impl LockArgs {
         lock(session, &selection, lock_options(session, self.preview, self.missing_platform)).await
     }
 
-    fn rules(&self) -> LockRules {
+    fn rules(&self) -> LockRules<'_> {
         match (self.prune, self.like_tool) {
             (true, _) => LockRules::Prune,
-            (false, true) => LockRules::LikeTool,
+            (false, true) => LockRules::LikeTool { oci_mirror: self.oci_mirror.as_ref() },
             (false, false) => LockRules::Default,
         }
     }
+}
+
+/// Unlike the CLI configuration, this option has `{type}` for `${type}`, and needs no placeholder.
+fn parse_template(text: &str) -> Result<RepositoryTemplate, OciNameError> {
+    RepositoryTemplate::parse(&text.replace("${", "{").replace('{', "${"), true)
 }
 
 /// Converts the options that `lock` and `upgrade` share.

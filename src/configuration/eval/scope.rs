@@ -8,6 +8,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 
 use provender_foundation::address::Tool;
+use provender_foundation::hcl::{Constant, Expression};
 
 use crate::eval::cost_limit::CostLimit;
 use crate::eval::error::EvalError;
@@ -87,6 +88,26 @@ impl<'s> EvalScope<'s> {
         self.evaluate(text)
     }
 
+    /// Evaluates only the member `key` of an object literal, because the others may be no values.
+    /// Null if it has no such member.
+    pub(crate) fn evaluate_member(&self, text: &ExpressionText, key: &str) -> EvalResult {
+        if let Some(unit) = &self.unit
+            && text.is_from_unit()
+        {
+            return unit.evaluate_member(text, key);
+        }
+
+        let Expression::Object(members) = self.visible(text).parse(&self.limit)? else {
+            return Err(EvalError::invalid("the expression is not an object"));
+        };
+        let has_key =
+            |name: &Expression| Constant::evaluate(name).to_text().as_deref() == Some(key);
+        match members.iter().rfind(|(name, _)| has_key(name)) {
+            Some((_, value)) => self.evaluate_parsed(value, 0),
+            None => Ok(Value::Null),
+        }
+    }
+
     fn evaluate_at(&self, text: &ExpressionText, depth: usize) -> EvalResult {
         if let Some(unit) = &self.unit
             && text.is_from_unit()
@@ -94,9 +115,12 @@ impl<'s> EvalScope<'s> {
             return unit.evaluate_at(text, depth);
         }
 
-        let expression = self.visible(text).parse(&self.limit)?;
+        self.evaluate_parsed(&self.visible(text).parse(&self.limit)?, depth)
+    }
+
+    fn evaluate_parsed(&self, expression: &Expression, depth: usize) -> EvalResult {
         let evaluator = Evaluator::new(self, &self.inputs.files, &self.limit);
-        evaluator.evaluate(&expression, depth).map_err(EvalError::truncate)
+        evaluator.evaluate(expression, depth).map_err(EvalError::truncate)
     }
 
     /// The expression, without a value if this scope may not see it.

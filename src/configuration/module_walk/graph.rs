@@ -9,7 +9,7 @@ use provender_foundation::diagnostic::Location;
 use provender_foundation::version::{ModuleConstraints, ModuleVersion, VersionConstraints};
 
 use crate::module_walk::{ModuleWalk, parse_call};
-use crate::scan::{Declarations, DeclaredProvider, ModuleCall};
+use crate::scan::{DeclaredProvider, ModuleCall, Requirements};
 
 /// Stands for the directory of a downloaded package in paths that users see.
 pub const PACKAGE_PLACEHOLDER: &str = "<package>";
@@ -32,7 +32,7 @@ pub struct GraphModule {
     pub is_read: bool,
     /// By address: one entry for each constraint, or one with empty constraints.
     pub providers: Arc<[DeclaredProvider]>,
-    /// Its `required_version` arguments.
+    /// Its constraints on the version of the tool.
     pub required_versions: Vec<ModuleConstraints>,
     /// The modules that it calls.
     pub calls: Vec<CallKey>,
@@ -56,16 +56,19 @@ impl ModuleWalk {
     pub fn graph(&self) -> DependencyGraph {
         let mut modules: BTreeMap<CallKey, GraphModule> = BTreeMap::new();
         let mut providers = BTreeMap::new();
+        let root_versions = self.modules.get("").map(|root| &root.scan.declarations.tool_versions);
 
         for (key, module) in &self.modules {
             let declarations = &module.scan.declarations;
             let shared = providers.entry(Arc::as_ptr(declarations));
-            let shared = shared.or_insert_with(|| self.declared_providers(declarations));
+            let shared =
+                shared.or_insert_with(|| self.declared_providers(&declarations.requirements));
 
             let node = modules.entry(key.clone()).or_default();
             node.version.clone_from(&module.version);
             node.is_read = true;
-            node.required_versions.clone_from(&declarations.required_versions);
+            node.required_versions =
+                declarations.tool_versions.constraints(self.tool, root_versions);
             node.providers = Arc::clone(shared);
 
             let calls = module.scan.module_calls.iter();
@@ -93,15 +96,16 @@ impl ModuleWalk {
         let name = call.key();
         let key = caller.call(&name).ok()?;
         let (source, constraints) = parse_call(call, self.tool).ok()?;
+        let (source, _) = self.resolve_alias(source);
 
         let location = self.graph_location(&call.version_location);
         Some((key, GraphCall { caller: caller.clone(), name, source, constraints, location }))
     }
 
-    fn declared_providers(&self, declarations: &Declarations) -> Arc<[DeclaredProvider]> {
-        let mut all = declarations.constraints.clone();
-        for (addr, location) in &declarations.locations {
-            if declarations.requirements.get(addr).is_some_and(VersionConstraints::is_empty) {
+    fn declared_providers(&self, required: &Requirements) -> Arc<[DeclaredProvider]> {
+        let mut all = required.constraints.clone();
+        for (addr, location) in &required.locations {
+            if required.providers.get(addr).is_some_and(VersionConstraints::is_empty) {
                 all.push(DeclaredProvider {
                     addr: addr.clone(),
                     constraints: VersionConstraints::default(),
@@ -120,7 +124,7 @@ impl ModuleWalk {
     }
 
     /// Hides the directory of a downloaded package, which may be temporary.
-    fn graph_location(&self, location: &Location) -> Location {
+    pub(super) fn graph_location(&self, location: &Location) -> Location {
         let package = location.file.ancestors().find(|dir| self.package_dirs.contains(*dir));
         let Some(file) = package.and_then(|dir| location.file.strip_prefix(dir).ok()) else {
             return location.clone();

@@ -55,6 +55,7 @@ use crate::scan::{
     CallSource, Declarations, ModuleCall, ModuleKind, ModuleScan, ParsedModule, ScanError,
     VALIDATE_HINT, is_stack_file,
 };
+use crate::unread_part::UnreadPart;
 
 use crate::module_walk::ancestor::Ancestor;
 use crate::module_walk::instance::{CallArguments, ModuleInstance};
@@ -76,8 +77,10 @@ const BATCH_SIZE: usize = 32;
 pub struct UnresolvedCall {
     /// Also the name of the package's directory.
     pub key: CallKey,
-    /// A registry or remote source.
+    /// A registry or remote source, with the real host in place of an `alias`.
     pub source: ModuleSource,
+    /// The name that the call has for the host of the backend, such as `localterraform.com`.
+    pub alias: Option<Hostname>,
     /// `None` if the call has no `version`.
     pub constraints: Option<ModuleConstraints>,
     pub location: Location,
@@ -91,7 +94,7 @@ pub struct UnresolvedCall {
 /// A module in the tree that has been read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TreeModule {
-    /// The source of the call, or `None` for the root module.
+    /// The source as the call writes it, or `None` for the root module.
     pub source: Option<ModuleSource>,
     /// The version, if the module comes from a registry.
     pub version: Option<ModuleVersion>,
@@ -118,6 +121,8 @@ pub struct ModuleWalk {
     workspace: Result<String, ValueRestriction>,
     /// The repository of the user's own modules.
     repository: Option<ReadRoot>,
+    /// The host that `localterraform.com` stands for, once the root module is read.
+    pub backend_host: Option<Hostname>,
     /// The Terragrunt unit, if the root module is one.
     unit: Option<Arc<WalkedUnit>>,
     reader: ModuleReader,
@@ -169,7 +174,7 @@ impl ModuleWalk {
         let caller = Ancestor::root(package);
 
         if let Some(unit) = root.read_unit()? {
-            walk.start_unit(WalkedUnit::new(unit, inputs, root.repository.clone(), &caller));
+            walk.start_unit(WalkedUnit::new(unit, inputs, root, &caller));
             return Ok(walk);
         }
 
@@ -185,6 +190,7 @@ impl ModuleWalk {
         walk.call_count = parsed.call_count();
         let instance = ModuleInstance::new(Arc::new(parsed), inputs.clone(), None);
         let scan = instance.scan()?;
+        walk.backend_host = root.backend_host(scan.declarations.state.as_ref());
         walk.follow_calls(&CallKey::root(), &instance, &scan, &Arc::new(caller));
 
         let root =
@@ -202,6 +208,7 @@ impl ModuleWalk {
             tool,
             workspace: ModuleInputs::for_root().workspace,
             repository: None,
+            backend_host: None,
             unit: None,
             reader: ModuleReader::default(),
             ready: Vec::new(),
@@ -269,6 +276,7 @@ impl ModuleWalk {
             call_id: Some(call.call_id()),
             key: call.key,
             source: Some(call.source),
+            alias: call.alias,
             version,
             package,
             dir: dir.into(),
@@ -316,7 +324,7 @@ impl ModuleWalk {
     pub fn requirements(&self) -> BTreeMap<ProviderAddr, VersionConstraints> {
         let mut all: BTreeMap<ProviderAddr, VersionConstraints> = BTreeMap::new();
         for (addr, constraints) in
-            self.declarations(|_| true).flat_map(|declared| &declared.requirements)
+            self.declarations(|_| true).flat_map(|declared| &declared.requirements.providers)
         {
             all.entry(addr.clone()).or_default().add(constraints);
         }
@@ -335,11 +343,30 @@ impl ModuleWalk {
         all.filter(move |declared| seen.insert(Arc::as_ptr(declared))).map(|declared| &**declared)
     }
 
+    /// The blocks, files and provider requirements that were not read, each once.
+    pub fn unread_parts(&self) -> Vec<UnreadPart> {
+        let mut parts = BTreeMap::new();
+        for declared in self.declarations(|_| true) {
+            for part in declared.unread.iter().chain(&declared.requirements.unread) {
+                let location = self.graph_location(&part.location);
+                parts
+                    .entry(part.location.clone())
+                    .or_insert(UnreadPart { location, ..part.clone() });
+            }
+        }
+        parts.into_values().collect()
+    }
+
+    /// Whether any module has a block of an unknown type, even one without a `source`.
+    pub fn has_unknown_blocks(&self) -> bool {
+        self.declarations(|_| true).any(|declared| declared.has_unknown_blocks)
+    }
+
     /// The first location that requires each provider.
     pub fn locations(&self) -> BTreeMap<ProviderAddr, Location> {
         let mut locations = BTreeMap::new();
         for (addr, declared_at) in
-            self.declarations(|_| true).flat_map(|declared| &declared.locations)
+            self.declarations(|_| true).flat_map(|declared| &declared.requirements.locations)
         {
             locations
                 .entry(addr.clone())
@@ -351,7 +378,7 @@ impl ModuleWalk {
     /// The registry hosts of the providers that the user's own modules require.
     pub fn first_party_hosts(&self) -> BTreeSet<&Hostname> {
         let first_party = self.declarations(|module| module.is_first_party);
-        let required = first_party.flat_map(|declared| declared.requirements.keys());
+        let required = first_party.flat_map(|declared| declared.requirements.providers.keys());
         required.map(ProviderAddr::hostname).chain(self.unit_hosts()).collect()
     }
 
@@ -359,7 +386,7 @@ impl ModuleWalk {
     pub fn third_party_hosts(&self) -> BTreeSet<Hostname> {
         let first_party = self.first_party_hosts();
         let third_party = self.declarations(|module| !module.is_first_party);
-        let required = third_party.flat_map(|declared| declared.requirements.keys());
+        let required = third_party.flat_map(|declared| declared.requirements.providers.keys());
         required
             .map(ProviderAddr::hostname)
             .filter(|host| !first_party.contains(host))
@@ -489,7 +516,7 @@ impl ModuleWalk {
         self.follow_calls(&ready.key, instance, &scan, parent);
 
         let module = TreeModule {
-            source: ready.source,
+            source: ready.source.map(|source| source.with_registry(ready.alias.as_ref())),
             version: ready.version,
             dir: ready.dir,
             scan,
@@ -571,6 +598,7 @@ impl ModuleWalk {
             self.ready.push(ReadyModule {
                 key: key.clone(),
                 source: Some(source),
+                alias: None,
                 version: None,
                 package: parent.package.clone(),
                 dir,
@@ -583,10 +611,12 @@ impl ModuleWalk {
             return Ok(());
         }
 
+        let (source, alias) = self.resolve_alias(source);
         let unresolved = UnresolvedCall {
             key: key.clone(),
             is_user_named: parent.is_user_named(&source),
             source,
+            alias,
             constraints,
             location: location.clone(),
             is_first_party: parent.is_first_party,
@@ -600,6 +630,15 @@ impl ModuleWalk {
         };
         self.waiting.insert(key.clone(), waiting);
         Ok(())
+    }
+
+    /// Replaces an alias by the host of the backend, and returns the alias, too. Locks, the cache
+    /// and mirrors then never give the packages of two hosts one name.
+    fn resolve_alias(&self, source: ModuleSource) -> (ModuleSource, Option<Hostname>) {
+        match (source.backend_alias(), &self.backend_host) {
+            (Some(alias), Some(host)) => (source.with_registry(Some(host)), Some(alias.clone())),
+            (None, _) | (_, None) => (source, None),
+        }
     }
 
     /// The directory of a local module with links resolved, as the tools record it.
@@ -656,11 +695,17 @@ impl UnresolvedCall {
         Self {
             key: CallKey::numbered(number),
             source,
+            alias: None,
             constraints,
             location: Location::new("command line", 1),
             is_first_party: true,
             is_user_named: true,
         }
+    }
+
+    /// The source as the call writes it, which is what the tools record in `modules.json`.
+    pub fn written_source(&self) -> ModuleSource {
+        self.source.with_registry(self.alias.as_ref())
     }
 
     /// Whether the call belongs in the module lock. A unit's source in a local git repository does
@@ -687,6 +732,9 @@ fn parse_call(
 ) -> Result<(ModuleSource, Option<ModuleConstraints>), ModuleCallErrorKind> {
     let text = match &call.source {
         CallSource::Literal(text) => text,
+        CallSource::NotUnderstood(cause) => {
+            return Err(ModuleCallErrorKind::NotUnderstood(cause.clone()));
+        }
         CallSource::Unknown(problem) => {
             let problem = problem.clone();
             return Err(ModuleCallErrorKind::Evaluation { problem, tool });

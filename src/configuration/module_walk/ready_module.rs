@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use provender_foundation::address::{CallKey, ModuleSource, Organisation};
+use provender_foundation::address::{CallKey, Hostname, ModuleSource, Organisation};
 use provender_foundation::diagnostic::{ExitCode, Location};
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::version::ModuleVersion;
@@ -18,6 +18,8 @@ pub(super) const MAX_DEPTH: usize = 64;
 pub(super) struct ReadyModule {
     pub(super) key: CallKey,
     pub(super) source: Option<ModuleSource>,
+    /// See `UnresolvedCall::alias`.
+    pub(super) alias: Option<Hostname>,
     pub(super) version: Option<ModuleVersion>,
     /// The package that it was downloaded with. Nothing in it may lead out of the package.
     pub(super) package: Option<ReadRoot>,

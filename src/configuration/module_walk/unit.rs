@@ -13,7 +13,6 @@ use std::sync::Arc;
 use provender_foundation::address::{CallKey, Hostname, ModuleSource, clean_path};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
-use provender_foundation::fs::ReadRoot;
 
 use crate::eval::{ModuleInputs, ValueRestriction};
 use crate::module_call_error::ModuleCallErrorKind;
@@ -21,6 +20,7 @@ use crate::module_walk::ancestor::Ancestor;
 use crate::module_walk::instance::ModuleInstance;
 use crate::module_walk::ready_module::ReadyModule;
 use crate::module_walk::{GraphCall, ModuleWalk, UnresolvedCall, WaitingCall};
+use crate::root_module::RootModule;
 use crate::scan::{DEFAULT_TEST_DIR, ModuleCall, ModuleKind, Overlay, ParsedModule, ScanError};
 use crate::terragrunt::{Unit, UnitSource, UnknownPart};
 
@@ -29,7 +29,7 @@ use crate::terragrunt::{Unit, UnitSource, UnknownPart};
 pub(super) struct WalkedUnit {
     unit: Unit,
     inputs: ModuleInputs,
-    read_root: ReadRoot,
+    root: RootModule,
     /// The unit's own directory as a caller.
     caller: Arc<Ancestor>,
 }
@@ -38,14 +38,14 @@ impl WalkedUnit {
     pub(super) fn new(
         unit: Unit,
         inputs: &ModuleInputs,
-        read_root: ReadRoot,
+        root: &RootModule,
         caller: &Ancestor,
     ) -> Self {
         let mut inputs = inputs.clone();
         // Terragrunt's `inputs` may replace the default of any variable.
         inputs.unknown_reason.get_or_insert(ValueRestriction::UnitInputs);
         // The source may be the unit's directory itself, which is not a cycle.
-        Self { unit, inputs, read_root, caller: Arc::new(caller.for_tests()) }
+        Self { unit, inputs, root: root.clone(), caller: Arc::new(caller.for_tests()) }
     }
 }
 
@@ -98,6 +98,7 @@ impl ModuleWalk {
         let call = UnresolvedCall {
             key: CallKey::unit_source(),
             source: source.clone(),
+            alias: None,
             constraints: version.map(str::parse).transpose().map_err(Diagnostic::from)?,
             location: walked.unit.source_location.clone(),
             is_first_party: parent.is_first_party,
@@ -118,6 +119,7 @@ impl ModuleWalk {
         let ready = ReadyModule {
             key: CallKey::unit_source(),
             source: None,
+            alias: None,
             version: None,
             package: parent.package.clone(),
             dir: self.local_dir(&parent, dir)?,
@@ -150,7 +152,7 @@ impl ModuleWalk {
         let source = Arc::new(ready.to_ancestor()?);
         let dir = self.root_dir.join(&ready.dir);
         let read_root = self.read_root(&ready, &source);
-        let overlay = Overlay::new(&self.root_dir, &walked.read_root, &walked.unit, &dir)
+        let overlay = Overlay::new(&self.root_dir, &walked.root.repository, &walked.unit, &dir)
             .map_err(|source| ScanError::Directory { directory: self.root_dir.clone(), source })?;
 
         let parsed = ParsedModule::read_with(
@@ -172,7 +174,9 @@ impl ModuleWalk {
         self.call_count = parsed.call_count();
         let instance = ModuleInstance::new(Arc::new(parsed), inputs, None);
         let root = ReadyModule { key: CallKey::root(), source: None, ..ready };
-        self.add_module(root, &source, &instance, instance.scan()?);
+        let scan = instance.scan()?;
+        self.backend_host = walked.root.backend_host(scan.declarations.state.as_ref());
+        self.add_module(root, &source, &instance, scan);
         Ok(())
     }
 
@@ -216,7 +220,8 @@ impl ModuleWalk {
         let is_first_party = self.unit.as_ref().is_some_and(|walked| walked.caller.is_first_party);
         let root = if is_first_party { self.modules.get("") } else { None };
 
-        let required = root.into_iter().flat_map(|root| &root.scan.declarations.locations);
+        let required =
+            root.into_iter().flat_map(|root| &root.scan.declarations.requirements.locations);
         required.filter(|(_, at)| self.is_unit_file(&at.file)).map(|(addr, _)| addr.hostname())
     }
 

@@ -1,6 +1,6 @@
 //! What the caller of a module needs to know: its inputs, outputs and providers.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -24,8 +24,8 @@ use crate::scan::{json, native, schema};
 pub struct ModuleInterface {
     pub inputs: BTreeMap<String, DeclaredValue>,
     pub outputs: BTreeMap<String, DeclaredValue>,
-    /// The required providers, including those that resources only imply. Addresses have the
-    /// default host of [`Self::TOOL`].
+    /// The required providers, including those that resources only imply, but not computed ones.
+    /// Addresses have the default host of [`Self::TOOL`].
     pub providers: BTreeMap<ProviderAddr, VersionConstraints>,
     /// The first error in the files, with its location. The other fields may then be incomplete.
     pub problem: Option<String>,
@@ -81,7 +81,8 @@ impl ModuleInterface {
             }
         }
 
-        interface.providers = required_providers(&module, &mut problems);
+        let collector = RequirementCollector::new(&module, Self::TOOL, &mut problems);
+        interface.providers = collector.requirements.providers;
         if let Err(error) = problems.into_result(Path::new(".")) {
             interface.problem = error.problems().first().map(ToString::to_string);
         }
@@ -126,24 +127,6 @@ fn read(
         Syntax::Native => native::parse(source, schema, problems),
         Syntax::Json => json::read(source, schema, problems),
     }
-}
-
-fn required_providers(
-    module: &Module,
-    problems: &mut ConfigProblems,
-) -> BTreeMap<ProviderAddr, VersionConstraints> {
-    let mut collector = RequirementCollector {
-        tool: ModuleInterface::TOOL,
-        module,
-        problems,
-        requirements: BTreeMap::new(),
-        locations: BTreeMap::new(),
-        constraints: Vec::new(),
-        built_in: BTreeSet::new(),
-    };
-
-    collector.collect();
-    collector.requirements
 }
 
 /// The text of an expression, without the indentation of its block.

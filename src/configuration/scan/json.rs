@@ -19,6 +19,7 @@ use crate::scan::problem::{ConfigProblem, ConfigProblems, escape_for_message};
 use crate::scan::schema::{BlockSchema, BodySchema};
 use crate::scan::source_file::SourceFile;
 use crate::scan::syntax::{Attribute, Block, Content};
+use crate::scan::unknown_block::{Sources, UnknownBlock};
 
 const COMMENT: &str = "//";
 
@@ -162,8 +163,12 @@ impl Reader<'_> {
                 };
                 let text = ExpressionText::Json(Arc::from(json.raw), strings);
                 content.attributes.push(Attribute::new(name.clone(), value, text, json.location()));
-            } else {
-                schema.log_skipped(name, || json.location());
+            } else if schema.is_unknown_block(name) {
+                content.unknown_blocks.push(UnknownBlock {
+                    kind: name.clone(),
+                    sources: Sources::in_value(&self.value(*json, JsonStringMode::Literal, 0), 0),
+                    location: json.location(),
+                });
             }
         }
 

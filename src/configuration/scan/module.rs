@@ -4,16 +4,17 @@ use std::collections::BTreeMap;
 
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Location;
-use provender_foundation::hcl::Constant;
-use provender_foundation::version::ModuleConstraints;
 
 use crate::eval::{ExpressionText, Variable};
 use crate::scan::declaration::{DeclarationDecoder, Import, ProviderBlock, Resource};
 use crate::scan::module_call::ModuleBlock;
 use crate::scan::problem::escape_for_message;
 use crate::scan::required_providers;
-use crate::scan::required_providers::RequiredProvider;
+use crate::scan::required_providers::ProviderEntry;
+use crate::scan::state_location::StateLocation;
 use crate::scan::syntax::{Block, Content};
+use crate::scan::tool_versions::ToolVersions;
+use crate::scan::unknown_block::UnknownBlock;
 
 const RESOURCES: [&str; 4] = ["resource", "data", "ephemeral", "action"];
 
@@ -25,8 +26,8 @@ pub(super) type ResourceKey = (&'static str, String, String);
 pub(super) struct Module {
     /// The location of the `required_providers` block in the primary files.
     required_providers_location: Option<Location>,
-    pub(super) required_providers: BTreeMap<String, RequiredProvider>,
-    pub(super) required_versions: Vec<ModuleConstraints>,
+    pub(super) required_providers: BTreeMap<String, ProviderEntry>,
+    pub(super) tool_versions: ToolVersions,
     /// By name and alias.
     pub(super) providers: BTreeMap<(String, Option<String>), ProviderBlock>,
     pub(super) resources: BTreeMap<ResourceKey, Resource>,
@@ -34,14 +35,16 @@ pub(super) struct Module {
     pub(super) calls: BTreeMap<String, ModuleBlock>,
     pub(super) variables: BTreeMap<String, Variable>,
     pub(super) locals: BTreeMap<String, ExpressionText>,
-    /// Where the state is, if there is a `backend` or `cloud` block.
+    /// Where the state is, if there is a backend.
     pub(super) state: Option<StateLocation>,
+    pub(super) unknown_blocks: Vec<UnknownBlock>,
 }
 
 impl Module {
     pub(super) fn add_file(&mut self, content: &Content, decoder: &mut DeclarationDecoder<'_>) {
-        self.state = state_location(content).or(self.state.take());
-        self.required_versions.extend(required_versions(content));
+        self.state = StateLocation::from_file(content).or(self.state.take());
+        self.tool_versions.add_file(content);
+        self.add_unknown_blocks(content);
 
         for block in content.blocks("required_providers") {
             decoder.report(&block.location, "`required_providers` must be in a `terraform` block");
@@ -80,6 +83,16 @@ impl Module {
                 );
                 decoder.report(&location, text);
             }
+        }
+    }
+
+    fn add_unknown_blocks(&mut self, file: &Content) {
+        let nested = file.blocks("terraform").flat_map(|block| &block.content.unknown_blocks);
+
+        for block in file.unknown_blocks.iter().chain(nested) {
+            // The type is not quoted, because a link can lead to any file (promise 5).
+            tracing::info!("{}: skipped a block of an unknown type", block.location);
+            self.unknown_blocks.push(block.clone());
         }
     }
 
@@ -125,12 +138,9 @@ impl Module {
         content: &Content,
         decoder: &mut DeclarationDecoder<'_>,
     ) {
-        let required_versions = required_versions(content);
-        if !required_versions.is_empty() {
-            self.required_versions = required_versions;
-        }
-
-        self.state = state_location(content).or(self.state.take());
+        self.tool_versions.override_with(content);
+        self.add_unknown_blocks(content);
+        self.state = StateLocation::from_file(content).or(self.state.take());
 
         for block in content.blocks("terraform") {
             for required in block.content.blocks("required_providers") {
@@ -206,53 +216,6 @@ fn merge_variable_block(variable: &mut Variable, block: &Content) {
 
     let is_sensitive = is_true("sensitive") == Some(true) || is_true("ephemeral") == Some(true);
     variable.is_sensitive |= is_sensitive;
-}
-
-/// The location of a root module's state.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum StateLocation {
-    /// On this disk, in files that a `backend "local"` block may specify.
-    Local { path: Option<String>, workspace_dir: Option<String> },
-    /// On this disk, at a path that the tools have to compute.
-    Unknown,
-    /// In another backend or service.
-    Remote,
-}
-
-impl Default for StateLocation {
-    fn default() -> Self {
-        Self::Local { path: None, workspace_dir: None }
-    }
-}
-
-/// Each `required_version` in a file. Invalid ones are left to the tools.
-fn required_versions(content: &Content) -> Vec<ModuleConstraints> {
-    let constraints = content.blocks("terraform").filter_map(|block| {
-        block.content.attribute("required_version")?.value.to_text()?.parse().ok()
-    });
-    constraints.collect()
-}
-
-fn state_location(content: &Content) -> Option<StateLocation> {
-    let mut all = content.blocks("terraform").flat_map(|block| &block.content.blocks);
-    let backend = all.find(|block| matches!(block.kind, "backend" | "cloud"))?;
-    if backend.labels != ["local"] {
-        return Some(StateLocation::Remote);
-    }
-
-    // `tofu` reads strings in JSON as templates, and numbers have many spellings.
-    let literal = |name| match backend.content.attribute(name).map(|attribute| &attribute.value) {
-        None | Some(Constant::Null) => Some(None),
-        Some(Constant::String(text)) if !text.contains("${") && !text.contains("%{") => {
-            Some(Some(text.clone()))
-        }
-        Some(_) => None,
-    };
-
-    Some(match (literal("path"), literal("workspace_dir")) {
-        (Some(path), Some(workspace_dir)) => StateLocation::Local { path, workspace_dir },
-        (None, _) | (_, None) => StateLocation::Unknown,
-    })
 }
 
 fn resource_blocks(content: &Content) -> impl Iterator<Item = &Block> {

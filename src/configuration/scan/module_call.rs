@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use provender_foundation::address::{ModuleSource, is_identifier};
+use provender_foundation::address::{ModuleSource, Tool, is_identifier};
 use provender_foundation::diagnostic::{Location, Snippet};
 use provender_foundation::hcl::Constant;
 use provender_foundation::version::ModuleConstraints;
@@ -14,6 +14,7 @@ use crate::scan::problem::{
     invalid_constraint_message,
 };
 use crate::scan::syntax::{Attribute, Block};
+use crate::unread_part::NotUnderstood;
 
 /// The `source` of a module call after static evaluation.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -22,6 +23,8 @@ pub enum CallSource {
     Literal(String),
     /// The source or version is not known before `plan`.
     Unknown(EvalError),
+    /// The source may be one of a newer release.
+    NotUnderstood(NotUnderstood),
 }
 
 /// A module call, with override files applied.
@@ -63,7 +66,7 @@ impl ModuleCall {
     pub(crate) fn local_path(&self) -> Option<&str> {
         match &self.source {
             CallSource::Literal(source) => ModuleSource::is_local(source).then_some(source),
-            CallSource::Unknown(_) => None,
+            CallSource::Unknown(_) | CallSource::NotUnderstood(_) => None,
         }
     }
 }
@@ -211,13 +214,20 @@ impl ModuleBlock {
         });
         let (address, constraint) = match values {
             Ok(values) => values,
-            Err(problem) => return Ok((CallSource::Unknown(problem), None)),
+            Err(problem) => {
+                let source = NotUnderstood::from_evaluation(&problem)
+                    .map_or(CallSource::Unknown(problem), CallSource::NotUnderstood);
+                return Ok((source, None));
+            }
         };
 
         let Value::String(address) = address else {
             let text = format!("the `source` of the module call `{name}` must be a string");
             return Err(problem(&source.location, text));
         };
+        if let Some(kind) = unknown_kind(&address, source.location.is_external) {
+            return Ok((CallSource::NotUnderstood(kind), None));
+        }
         if self.test_file.is_some()
             && !ModuleSource::is_local(&address)
             && !ModuleSource::is_registry(&address)
@@ -252,6 +262,28 @@ impl ModuleBlock {
 
         Ok((CallSource::Literal(address.to_string()), constraint))
     }
+}
+
+/// Names the kind of a source for which neither tool has a getter. A linked file outside the
+/// repository is not quoted (promise 5).
+fn unknown_kind(address: &str, is_external: bool) -> Option<NotUnderstood> {
+    // OpenTofu has all the getters of Terraform.
+    let Ok(ModuleSource::Remote(module)) = ModuleSource::parse(address, Tool::Tofu) else {
+        return None;
+    };
+
+    // Known mistakes stay errors, such as a host with a port, or a repository without `git::`.
+    let getter = module.getter();
+    let has_kind = address.contains("://") || address.contains("::");
+    if module.has_getter(Tool::Tofu) || !has_kind || getter == "ssh" {
+        return None;
+    }
+
+    Some(NotUnderstood(if is_external {
+        "its kind of source".to_owned()
+    } else {
+        format!("the kind of source `{}`", escape_for_message(&getter))
+    }))
 }
 
 fn validate_constraint(text: String) -> Result<String, String> {

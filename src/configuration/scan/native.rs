@@ -12,6 +12,7 @@ use crate::scan::problem::{ConfigProblem, ConfigProblems};
 use crate::scan::schema::{BlockSchema, BodySchema};
 use crate::scan::source_file::SourceFile;
 use crate::scan::syntax::{Attribute, Block, Content};
+use crate::scan::unknown_block::{Sources, UnknownBlock};
 
 /// Reads a file. Problems are added to `problems`, and the valid rest is returned.
 pub(super) fn read(
@@ -68,14 +69,20 @@ impl Reader<'_> {
         let attributes = included.map(|attribute| self.attribute(attribute, schema)).collect();
 
         let mut blocks = Vec::new();
+        let mut unknown_blocks = Vec::new();
         for block in &body.blocks {
-            match schema.block(block.kind) {
-                Some(schema) => blocks.extend(self.block(block, schema)),
-                None => schema.log_skipped(block.kind, || self.file.location(block.offset)),
+            if let Some(schema) = schema.block(block.kind) {
+                blocks.extend(self.block(block, schema));
+            } else if schema.is_unknown_block(block.kind) {
+                unknown_blocks.push(UnknownBlock {
+                    kind: block.kind.to_owned(),
+                    sources: Sources::in_body(&block.body, 0),
+                    location: self.file.location(block.offset),
+                });
             }
         }
 
-        Content { attributes, blocks }
+        Content { attributes, blocks, unknown_blocks }
     }
 
     /// An argument. It is only parsed here if its value is always needed.

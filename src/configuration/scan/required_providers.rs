@@ -8,17 +8,31 @@ use provender_foundation::diagnostic::{Location, with_causes};
 use provender_foundation::hcl::Constant;
 use provender_foundation::version::{ConstraintsError, ModuleConstraints, VersionConstraints};
 
+use crate::eval::{EvalError, EvalScope, Value};
 use crate::scan::problem::{
     CONSTRAINT_NOT_STRING, ConfigProblem, ConfigProblems, escape_for_message,
     invalid_constraint_message,
 };
 use crate::scan::syntax::{Attribute, Block};
+use crate::unread_part::{NotUnderstood, PartKind, UnreadPart, UnreadReason};
 
 /// The maximum length of a provider source in bytes. Each resource copies and compares the address
 /// of its provider, and no file system could store a longer address.
 const MAX_SOURCE_LEN: usize = 1000;
 
-/// An entry of `required_providers`.
+const SOURCE: &str = "source";
+const VERSION: &str = "version";
+
+/// An entry of `required_providers`, as far as it can be read without the values of a call.
+#[derive(Debug, Clone)]
+pub(super) enum ProviderEntry {
+    Constant(RequiredProvider),
+    /// An object whose `source` or `version` has to be evaluated, as Terraform 1.17 allows.
+    Computed(Attribute),
+    Unread(UnreadPart),
+}
+
+/// A provider with its constraints.
 #[derive(Debug, Clone)]
 pub(super) struct RequiredProvider {
     pub(super) source: ProviderSource,
@@ -31,77 +45,170 @@ pub(super) fn read(
     block: &Block,
     tool: Tool,
     problems: &mut ConfigProblems,
-) -> BTreeMap<String, RequiredProvider> {
-    let mut requirements = BTreeMap::new();
-    for entry in &block.content.attributes {
-        match parse_requirement(entry, tool) {
-            Ok(requirement) => {
-                requirements.insert(entry.name.clone(), requirement);
+) -> BTreeMap<String, ProviderEntry> {
+    let mut entries = BTreeMap::new();
+    for attribute in &block.content.attributes {
+        match parse_entry(attribute, tool) {
+            Ok(entry) => {
+                entries.insert(attribute.name.clone(), entry);
             }
-            Err(text) => problems.push(ConfigProblem::new(&entry.location, text)),
+            Err(text) => problems.push(ConfigProblem::new(&attribute.location, text)),
         }
     }
 
-    requirements
+    for nested in &block.content.unknown_blocks {
+        let subject =
+            format!("the form of the requirement of `{}`", escape_for_message(&nested.kind));
+        entries.insert(nested.kind.clone(), not_understood(None, subject, &nested.location));
+    }
+
+    entries
 }
 
-fn parse_requirement(entry: &Attribute, tool: Tool) -> Result<RequiredProvider, String> {
-    let location = entry.location.clone();
+fn parse_entry(entry: &Attribute, tool: Tool) -> Result<ProviderEntry, String> {
+    let name = escape_for_message(&entry.name);
+
     match &entry.value {
         Constant::Object(members) => {
             validate_local_name(&entry.name, tool)?;
-            let (source, constraints) = parse_object_form(&entry.name, members, tool)?;
-            Ok(RequiredProvider { source, constraints, location })
+
+            let is_computed = |key| {
+                matches!(member(members, key), Some(Constant::Reference(_) | Constant::Dynamic))
+            };
+            if is_computed(SOURCE) || is_computed(VERSION) {
+                return Ok(ProviderEntry::Computed(entry.clone()));
+            }
+            parse_object_form(entry, members, tool)
         }
         scalar @ (Constant::String(_) | Constant::Number(_) | Constant::Bool(_)) => {
             let constraints = parse_provider_constraints(scalar)?;
             // Only this form allows upper case. `AWS` then requires `hashicorp/aws`, whatever `aws`
             // is.
             let source = implied_provider(&entry.name.to_lowercase(), tool)?;
-            Ok(RequiredProvider { source, constraints, location })
+            let location = entry.location.clone();
+            Ok(ProviderEntry::Constant(RequiredProvider { source, constraints, location }))
         }
-        Constant::Null | Constant::List(_) | Constant::Reference(_) | Constant::Dynamic => {
-            let name = escape_for_message(&entry.name);
-            Err(format!("the requirement of `{name}` must be a constant string or object"))
+        Constant::List(_) | Constant::Reference(_) | Constant::Dynamic => {
+            let subject = format!("the form of the requirement of `{name}`");
+            Ok(not_understood(None, subject, &entry.location))
         }
+        Constant::Null => Err(format!("the requirement of `{name}` must be a string or an object")),
+    }
+}
+
+/// Evaluates a [`ProviderEntry::Computed`] for one call of its module. The result is not computed.
+pub(super) fn evaluate(
+    entry: &Attribute,
+    scope: &EvalScope<'_>,
+    tool: Tool,
+) -> Result<ProviderEntry, String> {
+    let Constant::Object(members) = &entry.value else {
+        return parse_entry(entry, tool);
+    };
+
+    let mut members = members.clone();
+    for key in [SOURCE, VERSION] {
+        if !matches!(member(&members, key), Some(Constant::Reference(_) | Constant::Dynamic)) {
+            continue;
+        }
+
+        let value = match scope.evaluate_member(&entry.text, key) {
+            Ok(Value::Null) => None,
+            Ok(Value::String(text)) => Some(Constant::String(text.to_string())),
+            Ok(_) => Some(Constant::Dynamic),
+            Err(error) => return Ok(without_value(entry, &members, error, tool)),
+        };
+        members.retain(|(name, _)| name != key);
+        members.extend(value.map(|value| (key.to_owned(), value)));
+    }
+
+    parse_object_form(entry, &members, tool)
+}
+
+/// The entry whose `source` or `version` cannot be evaluated.
+fn without_value(
+    entry: &Attribute,
+    members: &[(String, Constant)],
+    error: EvalError,
+    tool: Tool,
+) -> ProviderEntry {
+    let reason = match NotUnderstood::from_evaluation(&error) {
+        Some(cause) => UnreadReason::NotUnderstood(cause),
+        None => UnreadReason::Evaluation { name: escape_for_message(&entry.name), error, tool },
+    };
+
+    let kind = PartKind::Requirement(installable(parse_source(&entry.name, members, tool).ok()));
+    ProviderEntry::Unread(UnreadPart { kind, reason, location: entry.location.clone() })
+}
+
+fn not_understood(
+    source: Option<ProviderSource>,
+    subject: String,
+    location: &Location,
+) -> ProviderEntry {
+    let kind = PartKind::Requirement(installable(source));
+    ProviderEntry::Unread(UnreadPart::not_understood(kind, subject, location))
+}
+
+fn installable(source: Option<ProviderSource>) -> Option<ProviderAddr> {
+    match source? {
+        ProviderSource::Installable(addr) => Some(addr),
+        ProviderSource::BuiltIn(_) | ProviderSource::Legacy(_) => None,
     }
 }
 
 /// If a key appears twice, the later one wins.
+fn member<'m>(members: &'m [(String, Constant)], key: &str) -> Option<&'m Constant> {
+    members.iter().rfind(|(name, _)| name == key).map(|(_, value)| value)
+}
+
 fn parse_object_form(
+    entry: &Attribute,
+    members: &[(String, Constant)],
+    tool: Tool,
+) -> Result<ProviderEntry, String> {
+    let name = escape_for_message(&entry.name);
+
+    if member(members, SOURCE).and_then(Constant::to_text).is_some_and(|text| is_new_kind(&text)) {
+        let subject = format!("the kind of source of the provider `{name}`");
+        return Ok(not_understood(None, subject, &entry.location));
+    }
+    let source = parse_source(&entry.name, members, tool)?;
+
+    let is_known =
+        |key: &&String| matches!(key.as_str(), SOURCE | VERSION | "configuration_aliases");
+    if let Some(key) = members.iter().map(|(key, _)| key).find(|key| !is_known(key)) {
+        let key = escape_for_message(key);
+        let subject = format!("the argument `{key}` in the requirement of `{name}`");
+        return Ok(not_understood(Some(source), subject, &entry.location));
+    }
+
+    let constraints = match member(members, VERSION) {
+        None => VersionConstraints::default(),
+        Some(text @ Constant::String(_)) => parse_provider_constraints(text)?,
+        // Numbers are only accepted in the short form.
+        Some(_) => return Err(CONSTRAINT_NOT_STRING.to_owned()),
+    };
+
+    let location = entry.location.clone();
+    Ok(ProviderEntry::Constant(RequiredProvider { source, constraints, location }))
+}
+
+/// Whether a provider's source is a URL, such as `oci://…`. An address with `https://` in front is
+/// a common mistake instead.
+fn is_new_kind(source: &str) -> bool {
+    source.split_once("://").is_some_and(|(scheme, _)| !matches!(scheme, "http" | "https"))
+}
+
+fn parse_source(
     name: &str,
     members: &[(String, Constant)],
     tool: Tool,
-) -> Result<(ProviderSource, VersionConstraints), String> {
-    let mut source = None;
-    let mut constraints = VersionConstraints::default();
-    for (key, value) in members {
-        match key.as_str() {
-            "source" => source = Some(parse_provider_source(name, value, tool)?),
-            // Numbers are only accepted in the short form.
-            "version" => match value {
-                Constant::String(_) => constraints = parse_provider_constraints(value)?,
-                Constant::Null
-                | Constant::Bool(_)
-                | Constant::Number(_)
-                | Constant::List(_)
-                | Constant::Object(_)
-                | Constant::Reference(_)
-                | Constant::Dynamic => return Err(CONSTRAINT_NOT_STRING.to_owned()),
-            },
-            "configuration_aliases" => {}
-            _ => {
-                let key = escape_for_message(key);
-                return Err(format!("`{key}` is not an argument of a provider requirement"));
-            }
-        }
+) -> Result<ProviderSource, String> {
+    match member(members, SOURCE) {
+        Some(value) => parse_provider_source(name, value, tool),
+        None => implied_provider(name, tool),
     }
-
-    let source = match source {
-        Some(source) => source,
-        None => implied_provider(name, tool)?,
-    };
-    Ok((source, constraints))
 }
 
 fn parse_provider_source(

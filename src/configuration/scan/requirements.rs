@@ -7,11 +7,15 @@ use provender_foundation::diagnostic::Location;
 use provender_foundation::hcl::Constant;
 use provender_foundation::version::VersionConstraints;
 
+use crate::eval::EvalScope;
 use crate::scan::declaration::{Import, ProviderBlock, TargetModule};
 use crate::scan::module::Module;
 use crate::scan::problem::{ConfigProblem, ConfigProblems};
-use crate::scan::required_providers::{implied_provider, parse_provider_constraints};
+use crate::scan::required_providers::{
+    self, ProviderEntry, implied_provider, parse_provider_constraints,
+};
 use crate::scan::syntax::Attribute;
+use crate::unread_part::{PartKind, UnreadPart};
 
 /// One declaration in which a module requires a provider.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -23,22 +27,124 @@ pub struct DeclaredProvider {
     pub location: Location,
 }
 
-pub(super) struct RequirementCollector<'c> {
-    pub(super) tool: Tool,
-    pub(super) module: &'c Module,
-    pub(super) problems: &'c mut ConfigProblems,
-    pub(super) requirements: BTreeMap<ProviderAddr, VersionConstraints>,
-    pub(super) locations: BTreeMap<ProviderAddr, Location>,
-    pub(super) constraints: Vec<DeclaredProvider>,
-    pub(super) built_in: BTreeSet<String>,
+/// The providers that one module requires.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct Requirements {
+    /// The providers to install, each with its combined constraints from this module.
+    pub(crate) providers: BTreeMap<ProviderAddr, VersionConstraints>,
+    /// The first location that requires each provider.
+    pub(crate) locations: BTreeMap<ProviderAddr, Location>,
+    /// The individual provider constraints, before they are combined.
+    pub(crate) constraints: Vec<DeclaredProvider>,
+    /// The required providers that are built into the tool, by full address.
+    pub built_in: BTreeSet<String>,
+    /// The entries of `required_providers` that were not read.
+    pub(crate) unread: Vec<UnreadPart>,
 }
 
-impl RequirementCollector<'_> {
-    /// Collects the requirements of everything except test files.
-    pub(super) fn collect(&mut self) {
+/// An entry of `required_providers` that is evaluated for each call of its module.
+#[derive(Debug)]
+pub(super) struct ComputedProvider {
+    entry: Attribute,
+    /// The constraints in the `provider` blocks with its local name.
+    constraints: Vec<(VersionConstraints, Location)>,
+}
+
+impl Requirements {
+    /// Adds a provider whose entry is evaluated in `scope`.
+    pub(super) fn add_computed(
+        &mut self,
+        provider: &ComputedProvider,
+        scope: &EvalScope<'_>,
+        tool: Tool,
+        problems: &mut ConfigProblems,
+    ) {
+        let entry = match required_providers::evaluate(&provider.entry, scope, tool) {
+            Ok(entry) => entry,
+            Err(text) => return problems.push(ConfigProblem::new(&provider.entry.location, text)),
+        };
+
+        self.add_entry(&entry);
+        if let ProviderEntry::Constant(required) = &entry {
+            for (constraints, location) in &provider.constraints {
+                self.add(&required.source, constraints, location);
+            }
+        }
+    }
+
+    /// A computed entry adds nothing yet.
+    fn add_entry(&mut self, entry: &ProviderEntry) {
+        match entry {
+            ProviderEntry::Constant(required) => {
+                self.add(&required.source, &required.constraints, &required.location);
+            }
+            ProviderEntry::Unread(part) => {
+                if let PartKind::Requirement(Some(addr)) = &part.kind {
+                    let source = ProviderSource::Installable(addr.clone());
+                    self.add(&source, &VersionConstraints::default(), &part.location);
+                }
+                self.unread.push(part.clone());
+            }
+            ProviderEntry::Computed(_) => {}
+        }
+    }
+
+    /// Combines the constraints from all declarations.
+    fn add(
+        &mut self,
+        source: &ProviderSource,
+        constraints: &VersionConstraints,
+        location: &Location,
+    ) {
+        match source {
+            ProviderSource::Installable(addr) => {
+                self.providers.entry(addr.clone()).or_default().add(constraints);
+                self.locations.entry(addr.clone()).or_insert_with(|| location.clone());
+                if !constraints.is_empty() {
+                    self.constraints.push(DeclaredProvider {
+                        addr: addr.clone(),
+                        constraints: constraints.clone(),
+                        location: location.clone(),
+                    });
+                }
+            }
+            ProviderSource::BuiltIn(address) => {
+                self.built_in.insert(address.clone());
+            }
+            // Refused when `source` is read. A local name never implies one.
+            ProviderSource::Legacy(_) => {}
+        }
+    }
+}
+
+pub(super) struct RequirementCollector<'c> {
+    tool: Tool,
+    module: &'c Module,
+    problems: &'c mut ConfigProblems,
+    pub(super) requirements: Requirements,
+    pub(super) computed: Vec<ComputedProvider>,
+}
+
+impl<'c> RequirementCollector<'c> {
+    /// Collects the requirements of everything except test files and stack files.
+    pub(super) fn new(module: &'c Module, tool: Tool, problems: &'c mut ConfigProblems) -> Self {
+        let requirements = Requirements::default();
+        let mut collector = Self { tool, module, problems, requirements, computed: Vec::new() };
+        collector.collect();
+        collector
+    }
+
+    pub(super) fn add_entry(&mut self, entry: &ProviderEntry) {
+        if let ProviderEntry::Computed(entry) = entry {
+            self.computed.push(ComputedProvider { entry: entry.clone(), constraints: Vec::new() });
+        }
+        self.requirements.add_entry(entry);
+    }
+
+    fn collect(&mut self) {
         let module = self.module;
-        for requirement in module.required_providers.values() {
-            self.add(&requirement.source, &requirement.constraints, &requirement.location);
+        for entry in module.required_providers.values() {
+            self.add_entry(entry);
         }
 
         // Further resources of a provider add nothing, unless its name is invalid.
@@ -73,40 +179,25 @@ impl RequirementCollector<'_> {
     /// Adds the provider that a local name refers to in this module.
     fn add_local(&mut self, name: &str, constraints: &VersionConstraints, location: &Location) {
         let source = match self.module.required_providers.get(name) {
-            Some(requirement) => Ok(requirement.source.clone()),
+            Some(ProviderEntry::Constant(required)) => Ok(required.source.clone()),
+            Some(ProviderEntry::Computed(_)) => return self.defer(name, constraints, location),
+            Some(ProviderEntry::Unread(_)) => return,
             None => implied_provider(name, self.tool),
         };
 
         match source {
-            Ok(source) => self.add(&source, constraints, location),
+            Ok(source) => self.requirements.add(&source, constraints, location),
             Err(text) => self.problems.push(ConfigProblem::new(location, text)),
         }
     }
 
-    /// Combines the constraints from all declarations.
-    pub(super) fn add(
-        &mut self,
-        source: &ProviderSource,
-        constraints: &VersionConstraints,
-        location: &Location,
-    ) {
-        match source {
-            ProviderSource::Installable(addr) => {
-                self.requirements.entry(addr.clone()).or_default().add(constraints);
-                self.locations.entry(addr.clone()).or_insert_with(|| location.clone());
-                if !constraints.is_empty() {
-                    self.constraints.push(DeclaredProvider {
-                        addr: addr.clone(),
-                        constraints: constraints.clone(),
-                        location: location.clone(),
-                    });
-                }
-            }
-            ProviderSource::BuiltIn(address) => {
-                self.built_in.insert(address.clone());
-            }
-            // Refused when `source` is read. A local name never implies one.
-            ProviderSource::Legacy(_) => {}
+    /// Keeps constraints until the provider of their local name is computed.
+    fn defer(&mut self, name: &str, constraints: &VersionConstraints, location: &Location) {
+        let provider = self.computed.iter_mut().find(|provider| provider.entry.name == name);
+        if let Some(provider) = provider
+            && !constraints.is_empty()
+        {
+            provider.constraints.push((constraints.clone(), location.clone()));
         }
     }
 

@@ -2,32 +2,35 @@
 //! requirements.
 //!
 //! The declarations in a module's files are read only once, however often the module is called
-//! ([`ParsedModule`]). Only its own module calls depend on the values passed to it.
+//! ([`ParsedModule`]). Only its own module calls and computed requirements depend on the values
+//! passed to it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use provender_foundation::address::{ProviderAddr, Tool};
-use provender_foundation::diagnostic::Location;
+use provender_foundation::address::Tool;
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::hcl::with_large_stack;
-use provender_foundation::version::{ModuleConstraints, VersionConstraints};
 
 use crate::eval::{EvalScope, ExpressionText, InputValue, ModuleInputs, Variable};
 use crate::scan::declaration::DeclarationDecoder;
 use crate::scan::file_set::{ConfigFile, DEFAULT_TEST_DIR, FileSet, ModuleKind, Syntax};
-use crate::scan::module::{Module, StateLocation};
+use crate::scan::module::Module;
 use crate::scan::module_call::{ModuleBlock, ModuleCall};
 use crate::scan::overlay::Overlay;
 use crate::scan::problem::{ConfigProblem, ConfigProblems, ScanError};
-use crate::scan::requirements::{DeclaredProvider, RequirementCollector};
+use crate::scan::requirements::{ComputedProvider, RequirementCollector, Requirements};
 use crate::scan::schema::BodySchema;
 use crate::scan::source_file::SourceFile;
 use crate::scan::stack::Stack;
+use crate::scan::state_location::StateLocation;
 use crate::scan::syntax::Content;
 use crate::scan::test_file::TestFile;
+use crate::scan::tool_versions::ToolVersions;
+use crate::scan::unknown_block::UnknownBlock;
 use crate::scan::{json, native, schema};
+use crate::unread_part::UnreadPart;
 
 /// The maximum size of the files of one module. Links can make one file count thousands of times.
 const MAX_MODULE_BYTES: usize = 64 << 20;
@@ -35,8 +38,7 @@ const MAX_MODULE_BYTES: usize = 64 << 20;
 /// The contents of one module directory.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ModuleScan {
-    /// The declarations, which do not depend on input values and are shared by all calls of the
-    /// module.
+    /// The declarations. All calls of the module share them, unless a requirement is computed.
     pub declarations: Arc<Declarations>,
     /// The module calls in name order, followed by those in test files.
     pub module_calls: Vec<ModuleCall>,
@@ -45,17 +47,13 @@ pub struct ModuleScan {
 /// The declarations in the files of a module.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Declarations {
-    /// The providers to install, each with its combined constraints from this module.
-    pub(crate) requirements: BTreeMap<ProviderAddr, VersionConstraints>,
-    /// The first location that requires each provider.
-    pub(crate) locations: BTreeMap<ProviderAddr, Location>,
-    /// The individual provider constraints, before they are combined.
-    pub(crate) constraints: Vec<DeclaredProvider>,
-    /// The `required_version` constraints, which use the same grammar as module constraints.
-    pub(crate) required_versions: Vec<ModuleConstraints>,
-    /// The required providers that are built into the tool, by full address.
-    pub built_in: BTreeSet<String>,
-    /// Where the state is, if there is a `backend` or `cloud` block.
+    pub requirements: Requirements,
+    pub(crate) tool_versions: ToolVersions,
+    /// The blocks and files that are not understood, and may name packages.
+    pub(crate) unread: Vec<UnreadPart>,
+    /// Whether it has any block of an unknown type, which may require providers.
+    pub(crate) has_unknown_blocks: bool,
+    /// Where the state is, if there is a backend.
     pub state: Option<StateLocation>,
     /// Whether the configuration has a `provider` block.
     pub(crate) has_provider_block: bool,
@@ -87,6 +85,7 @@ pub(crate) struct ParsedModule {
     variables: BTreeMap<String, Variable>,
     locals: BTreeMap<String, ExpressionText>,
     calls: Vec<ModuleBlock>,
+    computed_providers: Vec<ComputedProvider>,
 }
 
 impl ParsedModule {
@@ -194,9 +193,15 @@ impl ParsedModule {
     fn scan_in(&self, scope: &EvalScope<'_>) -> Result<ModuleScan, ScanError> {
         let mut problems = ConfigProblems::default();
         let module_calls = self.evaluate_calls(scope, &mut problems);
-        problems.into_result(&self.directory)?;
 
-        Ok(ModuleScan { declarations: Arc::clone(&self.declarations), module_calls })
+        let mut declarations = Arc::clone(&self.declarations);
+        for provider in &self.computed_providers {
+            let requirements = &mut Arc::make_mut(&mut declarations).requirements;
+            requirements.add_computed(provider, scope, self.tool, &mut problems);
+        }
+
+        problems.into_result(&self.directory)?;
+        Ok(ModuleScan { declarations, module_calls })
     }
 
     fn evaluate_calls(
@@ -225,23 +230,18 @@ impl Scanner<'_> {
         let tests = self.read_tests(&files.tests);
         let stack = self.read_stack(&files.stack);
 
-        let mut collector = RequirementCollector {
-            tool: self.tool,
-            module: &module,
-            problems: &mut self.problems,
-            requirements: BTreeMap::new(),
-            locations: BTreeMap::new(),
-            constraints: Vec::new(),
-            built_in: BTreeSet::new(),
-        };
-        collector.collect();
+        let mut unread: Vec<_> =
+            module.unknown_blocks.iter().filter_map(UnknownBlock::to_part).collect();
+        unread.extend(files.unknown.iter().filter_map(|file| self.read_unknown_file(file)));
+
+        let mut collector = RequirementCollector::new(&module, self.tool, &mut self.problems);
         for provider in tests.iter().flat_map(|test| &test.providers) {
             collector.add_provider_block(provider);
         }
         for provider in &stack.providers {
-            collector.add(&provider.source, &provider.constraints, &provider.location);
+            collector.add_entry(provider);
         }
-        let RequirementCollector { requirements, locations, constraints, built_in, .. } = collector;
+        let RequirementCollector { requirements, computed, .. } = collector;
 
         let config_files = files.primary.iter().chain(&files.overrides).chain(&files.stack);
         let in_tests = tests.into_iter().flat_map(|test| test.calls);
@@ -250,10 +250,9 @@ impl Scanner<'_> {
             tool: self.tool,
             declarations: Arc::new(Declarations {
                 requirements,
-                locations,
-                constraints,
-                built_in,
-                required_versions: module.required_versions,
+                tool_versions: module.tool_versions,
+                unread,
+                has_unknown_blocks: !module.unknown_blocks.is_empty(),
                 state: module.state,
                 has_provider_block: !module.providers.is_empty(),
                 files: config_files.map(|file| self.directory.join(&file.path)).collect(),
@@ -261,6 +260,7 @@ impl Scanner<'_> {
             variables: module.variables,
             locals: module.locals,
             calls: module.calls.into_values().chain(stack.calls).chain(in_tests).collect(),
+            computed_providers: computed,
         };
 
         if !self.problems.is_empty() {
@@ -286,6 +286,21 @@ impl Scanner<'_> {
         }
 
         module
+    }
+
+    /// The problems in a file of an unknown kind do not count, since its syntax may be another.
+    fn read_unknown_file(&self, file: &ConfigFile) -> Option<UnreadPart> {
+        let source = match self.overlay.and_then(|overlay| overlay.read(file)) {
+            Some(replaced) => replaced,
+            None => SourceFile::read_resolved(self.directory, self.resolved, file, self.read_root),
+        };
+        let source = source.ok()?;
+
+        let content = native::parse(&source, &schema::UNKNOWN_FILE, &mut ConfigProblems::default());
+        let sources = content.unknown_blocks.iter().map(|block| block.sources).max()?;
+
+        let subject = "this kind of file".to_owned();
+        Some(UnreadPart::not_understood(sources.part_kind(), subject, &source.location(0)))
     }
 
     fn read_stack(&mut self, files: &[ConfigFile]) -> Stack {
@@ -403,7 +418,10 @@ mod tests {
 
         for (primary, later) in [(&*both, ""), (long, short), (short, long)] {
             let files = [("a.tf", &*block(primary)), ("override.tf", &*block(later))];
-            assert_eq!(scan(&files, Tool::Tofu).unwrap().declarations.requirements.len(), 2);
+            assert_eq!(
+                scan(&files, Tool::Tofu).unwrap().declarations.requirements.providers.len(),
+                2
+            );
         }
     }
 
@@ -420,7 +438,7 @@ mod tests {
         for (body, blocks) in [("[null]", 1), ("null", 0), ("[]", 0)] {
             let text = r#"{"provider": {"evil": BODY}, "terraform": {"cloud": BODY}}"#;
             let result = scan(&[("a.tf.json", &text.replace("BODY", body))], Tool::Tofu).unwrap();
-            assert_eq!(result.declarations.requirements.len(), blocks, "{body}");
+            assert_eq!(result.declarations.requirements.providers.len(), blocks, "{body}");
             assert_eq!(result.declarations.state.iter().count(), blocks, "{body}");
         }
     }
@@ -439,7 +457,7 @@ mod tests {
             let text = serde_json::json!({"import": {"to": to}}).to_string();
             let result = scan(&[("a.tf.json", &text)], tool).ok();
             assert_eq!(
-                result.map(|module| module.declarations.requirements.len()),
+                result.map(|module| module.declarations.requirements.providers.len()),
                 expected,
                 "{to}"
             );
@@ -477,7 +495,7 @@ mod tests {
         let test = "provider \"a\" {\n  version = \"~> 1.4\"\n}\nmock_provider \"b\" {}\n";
         let required = |tool| {
             let scan = scan(&[("t.tftest.hcl", test)], tool).unwrap();
-            let required = scan.declarations.requirements.iter();
+            let required = scan.declarations.requirements.providers.iter();
             required.map(|(addr, constraints)| format!("{addr} {constraints}")).collect::<Vec<_>>()
         };
 
@@ -492,7 +510,7 @@ mod tests {
         let resources = "resource \"a\" \"x\" {\n  provider = null.west\n}\nresource \"a\" \"y\" {\n  provider = oci\n}\nresource \"a\" \"z\" {\n  provider = null\n}\n";
 
         let scan = scan(&[("a.tf", aliases), ("b.tf", resources)], Tool::Terraform).unwrap();
-        let required = scan.declarations.requirements.keys();
+        let required = scan.declarations.requirements.providers.keys();
         let required: Vec<String> = required.map(ToString::to_string).collect();
 
         assert_eq!(
@@ -506,7 +524,7 @@ mod tests {
         let text = "symbols \"a\" {\n  b = 1\n}\nlocals {\n  a = 1 + * 2\n  b = { x = 1, x = \"./b\" }\n}\nresource \"a_b\" \"c\" {\n  d = not HCL at all\n}\nmodule \"m\" {\n  source = local.b.x\n}\n";
         let scan = scan(&[("a.tf", text)], Tool::Tofu).unwrap();
 
-        assert_eq!(scan.declarations.requirements.len(), 1);
+        assert_eq!(scan.declarations.requirements.providers.len(), 1);
         let source = CallSource::Literal("./b".to_owned());
         assert_eq!(scan.module_calls[0].source, source);
 

@@ -1,7 +1,5 @@
 //! The blocks and arguments of the language that this program needs, with their labels.
 
-use provender_foundation::diagnostic::Location;
-
 use crate::eval::JsonStringMode;
 
 /// The parts of a body to read. Everything else is skipped, because this program does not need it
@@ -13,7 +11,7 @@ pub(super) struct BodySchema {
     /// Arguments that are only parsed if an expression refers to them.
     deferred: Names,
     pub(super) blocks: &'static [BlockSchema],
-    /// Block types that are known but not needed. If this is set, all others are logged.
+    /// Block types that are known but not needed. If this is set, all others are unknown blocks.
     known_unused: Option<&'static [&'static str]>,
 }
 
@@ -57,12 +55,9 @@ impl BodySchema {
         self.blocks.iter().find(|block| block.kind == kind)
     }
 
-    /// Logs that a block is skipped, if its type is unknown. The type is not quoted, because a link
-    /// can lead to any file (promise 5).
-    pub(super) fn log_skipped(&self, kind: &str, location: impl FnOnce() -> Location) {
-        if self.known_unused.is_some_and(|known_unused| !known_unused.contains(&kind)) {
-            tracing::info!("{}: skipped a block of an unknown type", location());
-        }
+    /// Whether a block of a type that is not in [`Self::blocks`] may belong to a newer release.
+    pub(super) fn is_unknown_block(&self, kind: &str) -> bool {
+        self.known_unused.is_some_and(|known_unused| !known_unused.contains(&kind))
     }
 }
 
@@ -88,8 +83,26 @@ const fn ignored(kind: &'static str, labels: usize) -> BlockSchema {
     block(kind, labels, body(&[], &[]))
 }
 
+/// A body of which no block type is known.
+const UNKNOWN: BodySchema = BodySchema { known_unused: Some(&[]), ..body(&[], &[]) };
+
+/// A file of an unknown kind.
+pub(super) static UNKNOWN_FILE: BodySchema = UNKNOWN;
+
 const REQUIRED_PROVIDERS: BlockSchema =
-    block("required_providers", 0, BodySchema { eager: Names::All, ..body(&[], &[]) });
+    evaluated("required_providers", 0, BodySchema { eager: Names::All, ..UNKNOWN });
+
+const TERRAFORM: BodySchema = BodySchema {
+    known_unused: Some(&["provider_meta", "experiments", "language"]),
+    ..body(&["required_version"], &[REQUIRED_PROVIDERS, BACKEND, CLOUD, STATE_STORE, ENCRYPTION])
+};
+
+const BACKEND: BlockSchema = block("backend", 1, body(&["path", "workspace_dir", "hostname"], &[]));
+const CLOUD: BlockSchema = block("cloud", 0, body(&["hostname"], &[]));
+const STATE_STORE: BlockSchema = ignored("state_store", 1);
+const ENCRYPTION: BlockSchema = ignored("encryption", 0);
+
+const COMPATIBLE_WITH: BlockSchema = block("compatible_with", 0, body(&["opentofu"], &[]));
 
 /// `for_each` only shows which tool the module is for.
 const PROVIDER: BlockSchema =
@@ -117,19 +130,7 @@ pub(super) static CONFIGURATION: BodySchema =
     BodySchema { known_unused: Some(&["output", "moved", "removed"]), ..body(&[], BLOCKS) };
 
 const BLOCKS: &[BlockSchema] = &[
-    block(
-        "terraform",
-        0,
-        body(
-            &["required_version"],
-            &[
-                REQUIRED_PROVIDERS,
-                block("backend", 1, body(&["path", "workspace_dir"], &[])),
-                block("cloud", 0, body(&["hostname"], &[])),
-                ignored("encryption", 0),
-            ],
-        ),
-    ),
+    block("terraform", 0, TERRAFORM),
     PROVIDER,
     block("resource", 2, body(&["provider"], &[])),
     DATA,
@@ -144,7 +145,7 @@ const BLOCKS: &[BlockSchema] = &[
     block("import", 0, body(&["provider", "to"], &[])),
     block("variable", 1, deferred(&VARIABLE_ARGUMENTS, Names::Only(&["type", "default"]))),
     evaluated("locals", 0, deferred(&[], Names::All)),
-    ignored("language", 0),
+    block("language", 0, body(&[], &[COMPATIBLE_WITH])),
     // Belongs in a `terraform` block.
     ignored("required_providers", 0),
 ];

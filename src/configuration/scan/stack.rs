@@ -4,13 +4,13 @@ use provender_foundation::address::Tool;
 
 use crate::scan::module_call::ModuleBlock;
 use crate::scan::problem::ConfigProblems;
-use crate::scan::required_providers::{self, RequiredProvider};
+use crate::scan::required_providers::{self, ProviderEntry};
 use crate::scan::syntax::{Block, Content};
 
 /// What a stack declares. Components and embedded stacks count as module calls.
 #[derive(Debug, Default)]
 pub(super) struct Stack {
-    pub(super) providers: Vec<RequiredProvider>,
+    pub(super) providers: Vec<ProviderEntry>,
     pub(super) calls: Vec<ModuleBlock>,
     /// The number of `removed` blocks, which have a source but no name.
     removed: usize,

@@ -4,12 +4,14 @@ use provender_foundation::diagnostic::Location;
 use provender_foundation::hcl::Constant;
 
 use crate::eval::{ExpressionText, ValueRestriction};
+use crate::scan::unknown_block::UnknownBlock;
 
 /// The part of a file or block that the schema selects.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Content {
     pub(super) attributes: Vec<Attribute>,
     pub(super) blocks: Vec<Block>,
+    pub(super) unknown_blocks: Vec<UnknownBlock>,
 }
 
 impl Content {
@@ -27,8 +29,14 @@ impl Content {
             content: block.content.with_locations(map),
             location: map(&block.location),
         });
+        let unknown_blocks = (self.unknown_blocks.iter())
+            .map(|block| UnknownBlock { location: map(&block.location), ..block.clone() });
 
-        Self { attributes: attributes.collect(), blocks: blocks.collect() }
+        Self {
+            attributes: attributes.collect(),
+            blocks: blocks.collect(),
+            unknown_blocks: unknown_blocks.collect(),
+        }
     }
 
     /// Marks all expressions as [`ExpressionText::Unit`].

@@ -1,4 +1,5 @@
-//! Finds parts of a root module that only one of the tools reads.
+//! Looks at a root module before it is scanned: for parts that only one of the tools reads, and for
+//! its backend. Unreadable files and invalid parts are ignored.
 
 use std::path::Path;
 
@@ -8,11 +9,11 @@ use provender_foundation::hcl::with_large_stack;
 use crate::scan::file_set::{ConfigFile, FileSet, ModuleKind, Syntax};
 use crate::scan::problem::ConfigProblems;
 use crate::scan::source_file::SourceFile;
+use crate::scan::state_location::StateLocation;
 use crate::scan::syntax::{Block, Content};
 use crate::scan::{json, native, schema};
 
 /// The hints at a tool in the files of the root module in `directory`, each with its location.
-/// Unreadable files are ignored.
 pub(crate) fn find_tool_hints(directory: &Path) -> Vec<(Tool, String)> {
     // OpenTofu reads all files that Terraform reads.
     let files = FileSet::list(directory, Tool::Tofu, ModuleKind::Root).unwrap_or_default();
@@ -24,29 +25,33 @@ pub(crate) fn find_tool_hints(directory: &Path) -> Vec<(Tool, String)> {
 
     let tofu_only = tofu_only.into_iter().map(|(file, _)| (Tool::Tofu, file.name));
     let shared = with_large_stack(|| {
-        let hints = shared.iter().flat_map(|(file, schema)| hints_in_file(directory, file, schema));
-        hints.collect::<Vec<_>>()
+        let contents = shared.iter().map(|(file, schema)| read_file(directory, file, schema));
+        contents.flat_map(|content| hints_in_content(&content)).collect::<Vec<_>>()
     });
     let stack = files.stack.into_iter().map(|file| (Tool::Terraform, file.name));
 
     tofu_only.chain(stack).chain(shared.unwrap_or_default()).collect()
 }
 
-fn hints_in_file(
-    directory: &Path,
-    file: &ConfigFile,
-    schema: &'static schema::BodySchema,
-) -> Vec<(Tool, String)> {
+/// The backend in the files of `directory`. As in the tools, the last file with one decides.
+pub(crate) fn read_state_location(directory: &Path, tool: Tool) -> Option<StateLocation> {
+    let files = FileSet::list(directory, tool, ModuleKind::Child).ok()?;
+    let mut files = files.primary.iter().chain(&files.overrides).rev();
+
+    let read = |file| StateLocation::from_file(&read_file(directory, file, &schema::CONFIGURATION));
+    with_large_stack(|| files.find_map(read)).ok()?
+}
+
+fn read_file(directory: &Path, file: &ConfigFile, schema: &'static schema::BodySchema) -> Content {
     let Ok(source) = SourceFile::read(directory, file, None) else {
-        return Vec::new();
+        return Content::default();
     };
 
     let mut problems = ConfigProblems::default();
-    let content = match file.syntax {
+    match file.syntax {
         Syntax::Native => native::read(&source, schema, &mut problems),
         Syntax::Json => json::read(&source, schema, &mut problems),
-    };
-    hints_in_content(&content)
+    }
 }
 
 fn hints_in_content(content: &Content) -> Vec<(Tool, String)> {

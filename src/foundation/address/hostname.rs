@@ -21,6 +21,9 @@ use crate::address::idn;
 use crate::address::idn::Idn;
 use crate::diagnostic::{Classification, Classify, ExitCode};
 
+/// OpenTofu uses the second name for its `remote` backend.
+const BACKEND_ALIASES: [&str; 2] = ["localterraform.com", "localtofu.com"];
+
 const HTTPS_PORT: u16 = 443;
 
 /// A valid host name with an optional port, in both of its forms.
@@ -56,6 +59,16 @@ impl Hostname {
     /// The Unicode form with the same port. Used for lock files, messages and paths on disk.
     pub fn for_display(&self) -> &str {
         &self.display
+    }
+
+    /// Whether it stands for the host of a root module's `cloud` or `remote` backend
+    /// (facts/providers 1.17).
+    pub fn is_backend_alias(&self) -> bool {
+        BACKEND_ALIASES.contains(&self.for_comparison())
+    }
+
+    pub(crate) fn backend_aliases() -> impl Iterator<Item = Self> {
+        BACKEND_ALIASES.into_iter().flat_map(str::parse)
     }
 
     /// The port, unless it is 443 or not given.

@@ -13,17 +13,24 @@ pub fn has_foreground_command() -> bool {
     HAS_COMMAND.load(Ordering::Relaxed)
 }
 
-/// Runs `command`, calls `after`, and ends this process with the command's exit code or signal.
-/// Returns only if the command cannot start.
+/// Runs `command`, calls `after`, and ends this process with the command's exit code or signal,
+/// unless `after` returns another code. Returns only if the command cannot start.
 #[expect(clippy::exit, reason = "an exit code has more than 8 bits on Windows")]
-pub fn run_and_exit(mut command: Command, after: impl FnOnce(ExitStatus)) -> Diagnostic {
+pub fn run_and_exit(
+    mut command: Command,
+    after: impl FnOnce(ExitStatus) -> Option<ExitCode>,
+) -> Diagnostic {
     HAS_COMMAND.store(true, Ordering::Relaxed);
     let status = match run(&mut command) {
         Ok(status) => status,
         Err(error) => return start_error(&command, &error),
     };
 
-    after(status);
+    // `after` may need a credentials helper, although earlier work has ended with `kill_all`.
+    super::running().get_or_insert_default();
+    if let Some(code) = after(status) {
+        std::process::exit(code.number().into());
+    }
 
     #[cfg(unix)]
     if let Some(signal) = std::os::unix::process::ExitStatusExt::signal(&status) {

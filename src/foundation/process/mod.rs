@@ -54,7 +54,7 @@ pub fn replace_with(mut command: std::process::Command) -> Diagnostic {
 /// Other systems cannot replace a process, so this one waits for `command`.
 #[cfg(not(unix))]
 pub fn replace_with(command: std::process::Command) -> Diagnostic {
-    run_and_exit(command, |_| {})
+    run_and_exit(command, |_| None)
 }
 
 /// The path of this program.

@@ -97,6 +97,12 @@ pub const TF_DATA_DIR: &str = "TF_DATA_DIR";
 /// The workspace whose local state is read, instead of the selected one. Ignored if empty.
 pub const TF_WORKSPACE: &str = "TF_WORKSPACE";
 
+/// The host of a `cloud` block that names none. Ignored if empty.
+pub const TF_CLOUD_HOSTNAME: &str = "TF_CLOUD_HOSTNAME";
+
+/// A JSON object whose keys are the providers that already run, as under a debugger.
+pub const TF_REATTACH_PROVIDERS: &str = "TF_REATTACH_PROVIDERS";
+
 /// The program that Terragrunt runs. Ignored if empty.
 pub const TG_TF_PATH: &str = "TG_TF_PATH";
 

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use provender_configuration::{ModuleWalk, UnresolvedCall};
+use provender_configuration::{ModuleWalk, PartKind, UnresolvedCall};
 use provender_foundation::address::{CallKey, ModuleAddr, ModuleSource, RegistryModule, Tool};
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::provider::{ProviderRequirement, VersionLimit};
@@ -193,6 +193,13 @@ impl MirrorTree {
         self.label_failures();
 
         let required = self.walk.requirements();
+        for part in self.walk.unread_parts() {
+            if part.kind == PartKind::Local {
+                tracing::warn!("{}", with_causes(&part.to_diagnostic()));
+            } else {
+                failures.push(part.to_diagnostic());
+            }
+        }
         failures.extend(self.walk.failures.into_iter().map(Diagnostic::from));
 
         let requirement = |(addr, constraints)| ProviderRequirement {

@@ -154,7 +154,7 @@ impl Needed {
                 gaps.add_module_error(root.error(VERB, error.clone()));
             }
             gaps.unknown.extend(unknown_provider_errors(root, &needs, VERB));
-            gaps.unknown.extend(needs.unknown);
+            gaps.unknown.extend(needs.unknown.into_iter().chain(needs.unknown_modules));
         }
 
         gaps

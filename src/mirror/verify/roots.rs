@@ -90,6 +90,7 @@ impl RootNeeds {
                 self.summary.failures.extend(unknown_provider_errors(root, &needs, VERB));
             } else {
                 needs.modules.iter().for_each(|module| self.add_module(root, module));
+                self.summary.failures.extend(needs.unknown_modules);
             }
             self.summary.failures.extend(needs.unknown);
         }

@@ -17,6 +17,7 @@ use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
 use crate::cache::PackageCache;
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::options::not_a_directory;
+use crate::context::overrides::{DevOverride, dev_overrides};
 use crate::context::package_sources::{PackageSources, Sources};
 use crate::context::purpose::{Purpose, SourceKind};
 use crate::context::run_context::RunContext;
@@ -31,8 +32,8 @@ use crate::report::Reporter;
 pub struct Clients {
     pub http: Client,
     pub source: Box<dyn PackageSource>,
-    /// Providers under development, with the directories of their plugins.
-    pub dev_overrides: BTreeMap<ProviderAddr, PathBuf>,
+    /// Providers under development, which are not installed.
+    pub dev_overrides: BTreeMap<ProviderAddr, DevOverride>,
     /// The tools' plugin cache, if configured.
     pub plugin_cache: Option<PluginCache>,
     pub modules: ModuleResolver,
@@ -76,7 +77,7 @@ impl RunContext<'_> {
 
         Ok(Clients {
             source: Box::new(PolicySource::new(providers, self.policy())),
-            dev_overrides: sources.dev_overrides(),
+            dev_overrides: dev_overrides(sources.dev_overrides(), self.environment, sources.tool),
             plugin_cache: self.plugin_cache(&sources.config, sources.tool),
             modules: self.module_resolver(sources, modules),
             http: if uses_netrc { sources.http.clone() } else { sources.http.without_netrc() },
@@ -210,6 +211,7 @@ impl RunContext<'_> {
             expired_keys: self.expired_keys(tool),
             network_mode: self.settings.network_mode,
             dir: self.dir.clone(),
+            backend_host: self.backend_host.clone(),
             remote: self.shared.remote.for_tool(tool),
             mirrors: Arc::clone(&self.shared.mirrors),
             checkout: self.settings.checkout.clone(),

@@ -30,6 +30,7 @@ pub struct RunOptions<'a> {
     pub excluded: &'a [DirPattern],
     pub variables: &'a [VariableArg],
     pub allowed_env: &'a [String],
+    pub test_dir: Option<&'a str>,
 
     pub source: SourceArg<'a>,
     pub platforms: &'a [String],

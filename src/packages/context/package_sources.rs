@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use url::Url;
 
-use provender_foundation::address::{ProviderAddr, RepositoryTemplate, Tool};
+use provender_foundation::address::{Hostname, ProviderAddr, RepositoryTemplate, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::settings::{
     Checkout, CliConfig, Environment, InstallationMethod, InstallationMethodKind,
@@ -27,8 +27,9 @@ use crate::context::remote_access::RemoteAccess;
 use crate::context::settings::NetworkMode;
 use crate::module::ModuleMirror;
 use crate::provider::{
-    AcceptedLayouts, ChainedSource, HashTrust, NetworkMirrorSource, OciMirrorSource, OfflineSource,
-    OriginPolicy, OriginSource, PackageSource, SourceChain, SourceFilter, SourceTrust,
+    AcceptedLayouts, AliasSource, ChainedSource, HashTrust, NetworkMirrorSource, OciMirrorSource,
+    OfflineSource, OriginPolicy, OriginSource, PackageSource, SourceChain, SourceFilter,
+    SourceTrust,
 };
 
 /// Where providers and modules come from.
@@ -74,6 +75,8 @@ pub struct PackageSources {
     pub network_mode: NetworkMode,
     /// Base of the relative paths in installation methods: the directory of the root module.
     pub(crate) dir: PathBuf,
+    /// What `localterraform.com` stands for. Installation methods see the alias, as in the tools.
+    pub(super) backend_host: Option<Hostname>,
     pub(crate) implied_dirs: Vec<PathBuf>,
     /// The directories of `-plugin-dir`, or the name of the variable that cannot be parsed.
     pub(crate) plugin_dirs: Result<Vec<PathBuf>, &'static str>,
@@ -104,11 +107,12 @@ impl PackageSources {
                 self.registries()
             }
             (SourceKind::Mirror(location, layouts), _) => {
-                return Ok(self.mirrors.mirror(self, location, *layouts));
+                return Ok(self.mirror(location, *layouts));
             }
             (SourceKind::NetworkMirror(url), _) => {
-                self.network_mirror(url.clone(), HashTrust::Matching)
+                self.resolving_alias(self.network_mirror(url.clone(), HashTrust::Matching))
             }
+            (SourceKind::OciMirror(template), _) => self.oci_mirror(template),
             (SourceKind::InstallationMethods, _) => Box::new(self.chain()?),
             (SourceKind::InstallationMethodsExcept(target), Some(block)) => {
                 Box::new(self.configured_chain(block, Some(target)))
@@ -181,7 +185,16 @@ impl PackageSources {
             revoked_keys: self.revocations.clone(),
         };
 
-        Box::new(OriginSource::new(registry, rules))
+        self.resolving_alias(Box::new(OriginSource::new(registry, rules)))
+    }
+
+    fn mirror(&self, location: &MirrorLocation, layouts: AcceptedLayouts) -> Sources {
+        let Sources { providers, modules } = self.mirrors.mirror(self, location, layouts);
+        Sources { providers: self.resolving_alias(providers), modules }
+    }
+
+    fn resolving_alias(&self, source: Box<dyn PackageSource>) -> Box<dyn PackageSource> {
+        AliasSource::wrap(source, self.backend_host.as_ref())
     }
 
     /// A source for the network mirror at `url`. When offline, all its queries fail.
@@ -209,7 +222,7 @@ impl PackageSources {
         let link = ChainedSource {
             name: format!("the mirror `{location}`"),
             filter: SourceFilter::All,
-            source: self.mirrors.mirror(self, location, AcceptedLayouts::Any).providers,
+            source: self.mirror(location, AcceptedLayouts::Any).providers,
             trust: SourceTrust::Trusted,
         };
         SourceChain::new(vec![link], "`--mirror`".to_owned())

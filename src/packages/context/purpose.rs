@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use url::Url;
 
+use provender_foundation::address::RepositoryTemplate;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::settings::TofuSetting;
 use provender_protocols::http::DownloadPurpose;
@@ -25,6 +26,8 @@ pub enum Purpose<'a> {
     Resolve,
     /// For `providers lock`, which ignores installation methods (facts/providers 5.13).
     LockLikeTool,
+    /// For `providers lock -oci-mirror`.
+    LockFromOci(&'a RepositoryTemplate),
     /// To compare installed files with their packages, which is rarely necessary.
     VerifyInstalled,
     /// For `verify --registry`, which trusts nothing in the checkout (promise 3).
@@ -53,6 +56,8 @@ pub enum SourceKind {
     Mirror(MirrorLocation, AcceptedLayouts),
     /// A network mirror, which is read as the tools read it: by its index files.
     NetworkMirror(Url),
+    /// Repositories in an OCI registry, which are read as `tofu` reads them.
+    OciMirror(RepositoryTemplate),
 }
 
 impl Purpose<'_> {
@@ -82,6 +87,7 @@ impl Purpose<'_> {
             }
             Self::InstallFromPluginDirs => SourceKind::InstallationMethods,
             Self::LockLikeTool => mirror_or(SourceKind::Registries)?,
+            Self::LockFromOci(template) => SourceKind::OciMirror(template.clone()),
             Self::VerifyRegistry | Self::PublishOnRequest => SourceKind::Registries,
             Self::VerifyMirror(MirrorLocation::Http(url)) => SourceKind::NetworkMirror(url.clone()),
             Self::VerifyMirror(mirror) => SourceKind::Mirror(mirror.clone(), AcceptedLayouts::Any),
@@ -112,6 +118,7 @@ impl Purpose<'_> {
             | Self::InstallFromPluginDirs
             | Self::Resolve
             | Self::LockLikeTool
+            | Self::LockFromOci(_)
             | Self::VerifyInstalled
             | Self::VerifyRegistry
             | Self::VerifyMirror(_) => DownloadPurpose::LocalUse,
@@ -144,6 +151,7 @@ mod tests {
             Ok(SourceKind::Registries) => "registry".to_owned(),
             Ok(SourceKind::Mirror(location, _)) => location.to_string(),
             Ok(SourceKind::NetworkMirror(url)) => url.to_string(),
+            Ok(SourceKind::OciMirror(template)) => format!("oci {template}"),
             Err(_) => "error".to_owned(),
         }
     }

@@ -37,6 +37,8 @@ pub struct RunContext<'e> {
     pub tool: Tool,
     chosen_by: ChosenBy,
     pub project: ProjectSettings,
+    /// What `localterraform.com` stands for in the addresses of providers.
+    pub(super) backend_host: Option<Hostname>,
 
     pub cache: RunCache,
     cache_dirs: OnceLock<Vec<PathBuf>>,
@@ -90,6 +92,7 @@ impl<'e> RunContext<'e> {
             tool: choice.tool,
             chosen_by: choice.chosen_by,
             project: settings.project_files.for_run().clone(),
+            backend_host: None,
             cache: RunCache::new(options, environment, &dir, working_dir, &settings.checkout)?,
             cache_dirs: OnceLock::new(),
             shared: Arc::new(shared),
@@ -148,6 +151,12 @@ impl<'e> RunContext<'e> {
         Self { dir: dir.to_owned(), ..self.clone() }
     }
 
+    /// A copy of the context for root modules whose backend is on this host.
+    #[must_use]
+    pub fn with_backend_host(&self, backend_host: Option<Hostname>) -> Self {
+        Self { backend_host, ..self.clone() }
+    }
+
     /// The context of a recursive run in `dir`. Fails if one of its project files is invalid.
     pub(super) fn for_search_in(&self, dir: &Path) -> Result<Self, Diagnostic> {
         let project = self.settings.project_files.for_dir(dir)?;
@@ -171,6 +180,7 @@ impl<'e> RunContext<'e> {
 
         root.with_denied_dirs(self.cache_dirs())
             .with_variables(self.settings.variables.clone())
+            .with_test_dir(self.settings.test_dir.as_deref())
             .with_allowed_env(self.settings.unit_environment.allowed_names())
             .with_detected_kind(&self.settings.unit_environment)
     }
@@ -221,6 +231,7 @@ impl<'e> RunContext<'e> {
     pub fn policy(&self) -> Arc<ReleasePolicy> {
         let settings = &self.settings;
         let rules = self.project.rules(settings.min_age(), settings.project_files.for_run());
+        let rules = rules.with_backend_host(self.backend_host.clone());
 
         let mut policies = self.shared.policies.lock();
         if let Some(known) = policies.iter().find(|policy| policy.rules == rules) {

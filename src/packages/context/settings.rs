@@ -103,6 +103,8 @@ pub struct Settings {
     /// Whether `excluded` comes from `--exclude`, and not from project files.
     pub has_exclude_option: bool,
     pub(super) variables: Vec<VariableArg>,
+    /// The `-test-directory` of `providers lock`.
+    pub(super) test_dir: Option<String>,
     pub unit_environment: UnitEnvironment,
     /// `--platform`, if given.
     pub(super) platforms: Option<BTreeSet<Platform>>,
@@ -162,6 +164,7 @@ impl Settings {
                 patterns => patterns.to_vec(),
             },
             variables: resolve_variables(options.variables, dir)?,
+            test_dir: options.test_dir.map(str::to_owned),
             unit_environment: UnitEnvironment::new(environment, &allowed_env(options, environment)),
             platforms: match options.platforms {
                 [] => None,

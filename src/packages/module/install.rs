@@ -10,7 +10,7 @@ use std::path::Path;
 use tracing::Instrument;
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
-use provender_configuration::{ModuleWalk, RootModule, UnresolvedCall};
+use provender_configuration::{ModuleWalk, NotUnderstood, RootModule, UnresolvedCall};
 use provender_foundation::address::{CallKey, ModuleSource};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs;
@@ -177,8 +177,9 @@ impl ModuleVisitor for RootModuleInstaller<'_, '_> {
 
         for call in &accepted {
             let record = self.manifest.records.get(&call.key);
-            let matches_call = record
-                .is_some_and(|record| record.satisfies(&call.source, call.constraints.as_ref()));
+            let matches_call = record.is_some_and(|record| {
+                record.satisfies(&call.written_source(), call.constraints.as_ref())
+            });
             if !matches_call || self.lock_mode == LockMode::Upgrade {
                 self.manifest.remove_subtree(&call.key);
             }
@@ -378,6 +379,15 @@ impl RootModuleInstaller<'_, '_> {
         }
         self.lock_check.report(self.installer.reporter);
 
+        // Otherwise the part of the configuration that the record belongs to has its own warning.
+        if let Some(key) = self.manifest.foreign_keys().next()
+            && self.walk.unread_parts().is_empty()
+        {
+            let cause =
+                NotUnderstood(format!("the record `{}` in `modules.json`", key.escape_debug()));
+            tracing::warn!("{cause}; its package stays, but is not locked or mirrored");
+        }
+
         InstalledModules { walk: self.walk, outcomes: self.outcomes }
     }
 }
@@ -394,7 +404,7 @@ pub fn start_walk(root: &RootModule) -> Result<ModuleWalk, Diagnostic> {
     let walk = ModuleWalk::start(root, &root.inputs())?;
     let is_empty =
         walk.modules.get("").is_some_and(|module| module.scan.declarations.files.is_empty());
-    if is_empty && !walk.has_unknown_parts() {
+    if is_empty && !walk.has_unknown_parts() && walk.unread_parts().is_empty() {
         let message = format!("`{}` contains no configuration files", root.dir.user_display());
         let hint = "add `--recursive` for all root modules below, or choose one with `--chdir DIR`";
         return Err(ExitCode::Local.error(message).hint(hint));

@@ -98,7 +98,7 @@ pub(super) fn manifest_entry(
     version: Option<&ModuleVersion>,
     dir: String,
 ) -> ModuleRecord {
-    ModuleRecord { source: call.source.to_string(), version: version.cloned(), dir }
+    ModuleRecord { source: call.written_source().to_string(), version: version.cloned(), dir }
 }
 
 /// The state of a call that is not locked. As in the tools, the manifest decides.
@@ -161,7 +161,7 @@ impl LockedCall<'_> {
             // The tools would replace the directory, so no plan depends on it.
             return self.check_own_package(record, Tolerance::Nothing).await;
         };
-        if !old.satisfies(&self.call.source, self.call.constraints.as_ref()) {
+        if !old.satisfies(&self.call.written_source(), self.call.constraints.as_ref()) {
             return Ok(InstallState::Outdated);
         }
 

@@ -17,6 +17,7 @@ use provender_foundation::address::{CallKey, ModuleSource, Tool, clean_path};
 use provender_foundation::diagnostic::{Classification, Classify, ExitCode};
 use provender_foundation::json;
 use provender_foundation::json::JsonError;
+use provender_foundation::secret::redact_url;
 use provender_foundation::version::{ModuleConstraints, ModuleVersion, ModuleVersionError};
 
 /// The name of the manifest in the directory of installed modules.
@@ -27,6 +28,9 @@ pub(crate) const MODULES_MANIFEST_NAME: &str = "modules.json";
 pub struct ModulesManifest {
     /// By key. The root module's key is empty.
     pub records: BTreeMap<CallKey, ModuleRecord>,
+    /// The records whose keys no module call can have, such as OpenTofu's `symbols:NAME`. They are
+    /// not understood, and are written back as they were read.
+    foreign: BTreeMap<String, RawRecord>,
 }
 
 /// The location of one module in the tree.
@@ -44,6 +48,19 @@ impl ModuleRecord {
     /// The record of the root module, which is always the same.
     pub(crate) fn root() -> Self {
         Self { source: String::new(), version: None, dir: ".".to_owned() }
+    }
+
+    /// Whether its source is the `locked` one, which has no secrets, and the real host in place of
+    /// an alias.
+    pub fn has_locked_source(&self, locked: &str, tool: Tool) -> bool {
+        let parse = |text| ModuleSource::parse(text, tool);
+
+        match (parse(&self.source), parse(locked)) {
+            (Ok(recorded), Ok(locked)) if recorded.backend_alias().is_some() => {
+                locked.with_registry(recorded.backend_alias()) == recorded
+            }
+            (_, _) => redact_url(&self.source) == locked,
+        }
     }
 
     /// Whether the module in this record satisfies a call of `source` with these constraints (facts
@@ -68,7 +85,7 @@ struct RawManifest {
 }
 
 /// The fields are in the order in which the tools write them.
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 struct RawRecord {
     #[serde(deserialize_with = "json::null_as_default")]
@@ -88,24 +105,22 @@ impl ModulesManifest {
     ///
     /// Fails for invalid JSON, a repeated key, or a record with an invalid directory or version.
     pub fn parse(bytes: &[u8], tool: Tool) -> Result<Self, ModulesManifestError> {
-        let mut records = BTreeMap::new();
+        let mut manifest = Self::default();
         if bytes.is_empty() {
-            return Ok(Self { records });
+            return Ok(manifest);
         }
 
         for raw in json::from_slice::<RawManifest>(bytes)?.modules {
-            let key = parse_call_key(&raw.key);
-            let record = parse_record(raw, tool)?;
-            // Records with invalid keys cannot belong to any call.
-            let Some(key) = key else {
+            let Some(key) = parse_call_key(&raw.key) else {
+                manifest.foreign.insert(raw.key.clone(), raw);
                 continue;
             };
-            if records.insert(key.clone(), record).is_some() {
+            if manifest.records.insert(key.clone(), parse_record(raw, tool)?).is_some() {
                 return Err(ModulesManifestError::DuplicateKey(key.to_string()));
             }
         }
 
-        Ok(Self { records })
+        Ok(manifest)
     }
 
     /// The contents of the file: a single line without a line break at its end.
@@ -116,7 +131,34 @@ impl ModulesManifest {
             version: record.version.as_ref().map(ToString::to_string),
             dir: record.dir.clone(),
         };
-        json::to_go_string(&RawManifest { modules: self.records.iter().map(raw).collect() })
+
+        let own = self.records.iter().map(raw);
+        let mut modules: Vec<_> = own.chain(self.foreign.values().cloned()).collect();
+        modules.sort_unstable_by(|a, b| a.key.cmp(&b.key));
+        json::to_go_string(&RawManifest { modules })
+    }
+
+    /// The keys of the records that are not understood.
+    pub fn foreign_keys(&self) -> impl Iterator<Item = &str> {
+        self.foreign.keys().map(String::as_str)
+    }
+
+    /// All records by their keys, including those that are not understood.
+    pub fn all_records(&self) -> BTreeMap<String, ModuleRecord> {
+        let mut all = BTreeMap::new();
+        all.extend(self.records.iter().map(|(key, record)| (key.to_string(), record.clone())));
+
+        for RawRecord { key, source, version, dir } in self.foreign.values().cloned() {
+            let version = version.and_then(|version| version.parse().ok());
+            all.insert(key, ModuleRecord { source, version, dir });
+        }
+        all
+    }
+
+    /// Removes one record, which need not be understood.
+    pub(crate) fn remove(&mut self, key: &str) {
+        self.records.remove(key);
+        self.foreign.remove(key);
     }
 
     /// The keys of all records below `key`.

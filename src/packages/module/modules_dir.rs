@@ -240,7 +240,7 @@ impl ModulesDir {
         call: &UnresolvedCall,
     ) -> Option<&'m ModuleRecord> {
         let record = manifest.records.get(&call.key)?;
-        let matches_call = record.satisfies(&call.source, call.constraints.as_ref());
+        let matches_call = record.satisfies(&call.written_source(), call.constraints.as_ref());
         let is_complete = !fs::is_incomplete(self.package_dir(&call.key).unchecked());
         (matches_call && is_complete && self.is_trusted_dir(&call.key, &record.dir, &record.source))
             .then_some(record)
@@ -260,6 +260,21 @@ impl ModulesDir {
         let bytes = fs::read_capped(path.unchecked(), MAX_MANIFEST_BYTES)?;
         ModulesManifest::parse(&bytes, tool)
             .with_context(|| format!("cannot parse the module manifest `{}`", path.user_display()))
+    }
+
+    /// Removes the record `key`, and the package that the tools install under that name. The
+    /// directory in the record plays no part, since it may be anywhere (promise 2). Blocks.
+    pub fn uninstall(&self, key: &str) -> Result<(), Diagnostic> {
+        let mut manifest = self.read_manifest(self.tool)?;
+        manifest.remove(key);
+        fs::write_atomically(&self.manifest_path(), manifest.render().as_bytes())?;
+
+        if Path::new(key).file_name().is_some_and(|name| name == key)
+            && key != MODULES_MANIFEST_NAME
+        {
+            fs::remove_dir_all(&self.dir.join(key))?;
+        }
+        Ok(())
     }
 
     /// Creates an empty manifest in a data directory with a custom name. Later runs then recognise

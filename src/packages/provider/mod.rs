@@ -48,6 +48,7 @@ pub use resolution::{
 };
 pub use scheduler::{Prepared, WorkerSlot, run_largest_first};
 pub use seen_signers::{SeenSigners, add_for_new_providers, add_signers, today};
+pub(crate) use source::AliasSource;
 pub use source::{
     AcceptedLayouts, ChainedSource, DownloadUrl, ExpectedChecksums, FilesystemMirrorSource,
     HashTrust, MirrorUse, NetworkMirrorSource, OfflineSource, OriginPolicy, OriginSource,
@@ -56,6 +57,7 @@ pub use source::{
 };
 pub(crate) use source::{OciMirrorSource, PolicySource};
 pub use streaming_unpack::UnpackMode;
+pub use version_selection::check_provider_release;
 pub(crate) use version_selection::with_min_age_hint;
 pub use version_selection::{
     Eligibility, VersionCandidates, VersionChoice, VersionSelection, select_latest, versions_error,

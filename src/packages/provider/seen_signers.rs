@@ -19,7 +19,10 @@ pub struct SeenSigners(Arc<Mutex<KnownSigners>>);
 impl SeenSigners {
     /// Records the signer of a verified package.
     pub(crate) fn record(&self, addr: &ProviderAddr, trust_source: &TrustSource) {
-        if let TrustSource::Key(signer) = trust_source {
+        // An alias names other providers in other root modules.
+        if let TrustSource::Key(signer) = trust_source
+            && !addr.hostname().is_backend_alias()
+        {
             let keys = [signer.fingerprint.clone()];
             self.lock().add(addr, keys, &today());
         }

@@ -274,27 +274,32 @@ impl<'a> VersionCandidates<'a> {
         &self,
         version: &Version,
     ) -> Result<Option<Box<BlockedRelease>>, Diagnostic> {
-        let addr = self.addr;
-        let rules = &self.policy.rules;
-        if let Err(denied) = rules.check_provider(addr, version) {
-            return Ok(Some(denied));
-        }
-
-        let Some(limit) = rules.provider_age_limit(addr, version) else {
-            return Ok(None);
-        };
         if self.locked == Some(version) {
-            return Ok(None);
+            return Ok(self.policy.rules.check_provider(self.addr, version).err());
         }
-
-        let released = self.source.release_date(addr, version).await;
-        let released = released.map_err(|error| {
-            with_min_age_hint(error)
-                .context(format!("cannot find out when `{addr}` {version} was released"))
-        })?;
-
-        Ok(self.policy.check_provider_age(addr, version, limit, released))
+        check_provider_release(self.source, self.policy, self.addr, version).await
     }
+}
+
+/// Why `policy` does not allow a version that no lock file has.
+pub async fn check_provider_release(
+    source: &dyn PackageSource,
+    policy: &ReleasePolicy,
+    addr: &ProviderAddr,
+    version: &Version,
+) -> Result<Option<Box<BlockedRelease>>, Diagnostic> {
+    if let Err(denied) = policy.rules.check_provider(addr, version) {
+        return Ok(Some(denied));
+    }
+    let Some(limit) = policy.rules.provider_age_limit(addr, version) else {
+        return Ok(None);
+    };
+
+    let released = source.release_date(addr, version).await.map_err(|error| {
+        with_min_age_hint(error)
+            .context(format!("cannot find out when `{addr}` {version} was released"))
+    })?;
+    Ok(policy.check_provider_age(addr, version, limit, released))
 }
 
 /// The error for a source that cannot list the versions of a provider.

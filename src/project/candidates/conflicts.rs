@@ -61,7 +61,7 @@ impl MovedCalls {
         conflicts.collect()
     }
 
-    /// The calls whose new `required_version` contradicts the others.
+    /// The calls whose new constraint on the tool contradicts the others.
     pub(super) fn tool_conflicts(
         &self,
         constraints: &[Constraint],
@@ -77,7 +77,7 @@ impl MovedCalls {
         let conflicts = causes.into_iter().map(|(call, constraint)| Conflict {
             call: call.clone(),
             reason: format!(
-                "it needs the tool in version `{}`, which another `required_version` excludes",
+                "it needs the tool in version `{}`, which another module excludes",
                 constraint.text
             ),
         });

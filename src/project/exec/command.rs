@@ -66,6 +66,7 @@ pub fn exec(context: &RunContext<'_>, request: &ExecRequest<'_>) -> Result<Infal
         if marker.close().is_ok() {
             warn_about_unused_shims();
         }
+        None
     }))
 }
 

@@ -2,37 +2,43 @@
 
 use std::ffi::OsString;
 
-use provender_configuration::lockfile::LOCK_FILE_NAME;
-use provender_configuration::{ModuleWalk, RootKind, RootModule, data_dir};
-use provender_foundation::address::Platform;
+use provender_configuration::lockfile::{LOCK_FILE_NAME, ModuleLock};
+use provender_configuration::{
+    ModuleWalk, PartKind, RootKind, RootModule, data_dir, find_backend_host,
+};
+use provender_foundation::address::{ModuleSource, Platform};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
 use provender_foundation::fs::RootedPath;
+use provender_foundation::settings::{CliConfigProblem, CliConfigWarning, InstallationProblem};
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::{
-    ChangedFiles, ModulesDir, locked_versions_note, read_module_lock,
+    ChangedFiles, ModuleRecord, ModulesDir, locked_versions_note, read_module_lock,
 };
 use provender_packages::provider::{LockMode, ProvidersDir};
 use provender_packages::report::{Action, Reporter, SilentReporter, Summary, Warnings};
 
+use crate::exec::audit::{Selections, StateUse};
 use crate::exec::from_module::{copy_into, is_empty_target, parse_source};
+use crate::exec::lock_file_state::LockFileState;
 use crate::exec::restrictions::Restriction;
-use crate::exec::rollback::{LockFileState, Rollback};
+use crate::exec::snapshot::Snapshot;
 use crate::exec::tool_call::{ToolCall, ToolCommand};
 use crate::exec::working_dir::WorkingDir;
-use crate::roots::{read_locks, root_requirements};
+use crate::roots::{RootRequirements, Unread, read_locks, root_requirements};
 use crate::{DependencyScope, InstallRequest, RootContext, UnusedEntries, install_roots};
 
 /// What a shim does after the installation.
 pub enum NextStep {
-    /// Runs the tool, with `args` after the user's arguments. If it fails, `rollback` is applied.
-    RunTool { args: Vec<OsString>, rollback: Option<Box<Rollback>> },
+    /// Runs the tool, with `args` after the user's arguments. `snapshot` says what to check or undo
+    /// afterwards.
+    RunTool { args: Vec<OsString>, snapshot: Option<Box<Snapshot>> },
     /// Fails with these errors, without starting the tool.
     Stop(Vec<Diagnostic>),
 }
 
 impl NextStep {
     pub fn run_tool(args: Vec<OsString>) -> Self {
-        Self::RunTool { args, rollback: None }
+        Self::RunTool { args, snapshot: None }
     }
 }
 
@@ -60,10 +66,11 @@ enum Modules {
 
 /// The installation for one call of the tool.
 struct CallInstaller<'a> {
-    context: &'a RunContext<'a>,
+    context: RunContext<'a>,
     call: &'a ToolCall,
     root: RootModule,
-    has_module_lock: bool,
+    /// `None` if it locks nothing.
+    module_lock: Option<ModuleLock>,
     progress: ShimProgress,
 }
 
@@ -74,14 +81,10 @@ pub async fn install_for_call(
     dir: &WorkingDir,
     progress: ShimProgress,
 ) -> Result<NextStep, Diagnostic> {
-    let context = &context.with_dir(&dir.path);
-    let installer = CallInstaller::new(context, call, dir, progress)?;
-
-    if let Err(error) = call.validate() {
-        return Ok(installer.leave_to_tool(vec![error], Modules::Incomplete));
-    }
-    let (ToolCommand::Init, Some(source)) = (call.command, call.value("from-module")) else {
-        return installer.install().await;
+    let (ToolCommand::Init, Some(source), Ok(())) =
+        (call.command, call.value("from-module"), call.validate())
+    else {
+        return CallInstaller::new(context, call, dir, progress)?.install().await;
     };
 
     if !is_empty_target(&dir.path)? {
@@ -89,9 +92,13 @@ pub async fn install_for_call(
         return Ok(NextStep::run_tool(Vec::new()));
     }
 
+    let installer = CallInstaller::new(context, call, dir, progress)?;
     match parse_source(source, &dir.path, context.tool) {
-        Ok(source) => copy_into(context, &source, &dir.path).await?,
-        Err(error) => return Ok(installer.leave_to_tool(vec![error], Modules::Incomplete)),
+        Ok(source) => copy_into(&installer.context, &source, &dir.path).await?,
+        Err(error) => {
+            let step = installer.leave_to_tool(vec![error], Modules::Incomplete);
+            return Ok(installer.with_snapshot(step, installer.read_lock_file(), Vec::new()));
+        }
     }
 
     let mut step = CallInstaller::new(context, call, dir, progress)?.install().await?;
@@ -105,39 +112,64 @@ pub async fn install_for_call(
 impl<'a> CallInstaller<'a> {
     /// Fails if the module lock is broken, because the tool would ignore it (promise 4).
     fn new(
-        context: &'a RunContext<'a>,
+        context: &RunContext<'a>,
         call: &'a ToolCall,
         dir: &WorkingDir,
         progress: ShimProgress,
     ) -> Result<Self, Diagnostic> {
+        let backend_host = find_backend_host(&dir.path, context.tool, context.environment);
+        let context = context.with_dir(&dir.path).with_backend_host(backend_host);
+
         let read = |dir| context.root_module(dir, context.tool_choice());
         let mut root = read(dir.path.clone());
         // Terragrunt has already copied all files here, so its own files do not make this a unit.
         root.kind = RootKind::Plain;
         root.module_lock_owner = dir.unit.clone().map(read).map(Box::new);
 
-        let has_module_lock = read_module_lock(&root)?.is_some_and(|lock| !lock.calls.is_empty());
-        Ok(Self { context, call, root, has_module_lock, progress })
+        let module_lock = read_module_lock(&root)?.filter(|lock| !lock.calls.is_empty());
+        Ok(Self { context, call, root, module_lock, progress })
     }
 
     async fn install(&self) -> Result<NextStep, Diagnostic> {
-        let lock_path = self.root.dir.join(LOCK_FILE_NAME);
-        let before = LockFileState::read(&lock_path);
+        let original = self.read_lock_file();
 
         let mut installed = Vec::new();
-        let mut step = self.run_passes(&mut installed).await?;
+        let step = match self.call.validate() {
+            Ok(()) => self.run_passes(&mut installed).await?,
+            Err(error) => self.leave_to_tool(vec![error], Modules::Incomplete),
+        };
 
-        // A lock file that cannot be read is not written, either.
-        if let NextStep::RunTool { rollback, .. } = &mut step
-            && let Ok(before) = before
-        {
-            let after = LockFileState::read(&lock_path)?;
-            if after != before {
-                *rollback = Some(Box::new(Rollback { lock_path, before, after, installed }));
-            }
-        }
+        Ok(self.with_snapshot(step, original, installed))
+    }
 
-        Ok(step)
+    /// `None` for a lock file that cannot be read, and so is not written either.
+    fn read_lock_file(&self) -> Option<LockFileState> {
+        LockFileState::read(&self.root.dir.join(LOCK_FILE_NAME)).ok()
+    }
+
+    /// Adds what has to be checked or undone after the tool has run.
+    fn with_snapshot(
+        &self,
+        step: NextStep,
+        original: Option<LockFileState>,
+        installed: Vec<RootedPath>,
+    ) -> NextStep {
+        let NextStep::RunTool { args, .. } = step else { return step };
+
+        let has_rules = self.module_lock.is_some() || self.context.policy().rules.can_block();
+        let skips_state =
+            [self.call.switch("backend"), self.call.switch("cloud")].contains(&Some(false));
+
+        let snapshot = Snapshot {
+            root: self.root.clone(),
+            written: self.read_lock_file().filter(|now| original.as_ref() != Some(now)),
+            original,
+            installed,
+            selections: has_rules.then(|| Selections::read(&self.root).0),
+            module_lock: self.module_lock.clone(),
+            state_use: if skips_state { StateUse::Skipped } else { StateUse::Read },
+        };
+        NextStep::RunTool { args, snapshot: snapshot.is_needed().then(|| Box::new(snapshot)) }
     }
 
     /// Adds the directories of the providers that it installs to `installed`.
@@ -159,7 +191,86 @@ impl<'a> CallInstaller<'a> {
             self.explain_module_lock(&summary, pass);
         }
 
-        Ok(NextStep::run_tool(self.tool_args()))
+        Ok(self.after_success())
+    }
+
+    /// Stops if a part that is not understood would make the tool go around a [`Restriction`].
+    fn after_success(&self) -> NextStep {
+        let tool = self.context.tool;
+        let restriction = Restriction::from_settings(&self.context);
+        let mut args = self.tool_args();
+        if restriction.is_none() && self.module_lock.is_none() && !self.call.upgrades() {
+            return NextStep::run_tool(args);
+        }
+
+        let Ok(required) = root_requirements(&self.root, Warnings::Hide) else {
+            return NextStep::run_tool(args);
+        };
+        let unread = &required.unread;
+
+        let mut locked_calls = self.module_lock.iter().flat_map(|lock| lock.calls.keys());
+        if self.call.gets_modules() && locked_calls.any(|key| unread.is_in_unread_call(key)) {
+            return NextStep::Stop(vec![Restriction::ModuleLock.error(tool)]);
+        }
+
+        if let Some(restriction) = restriction {
+            let leaves_modules =
+                self.call.gets_modules() && !unread.unlocked_downloads(None).is_empty();
+            if self.leaves_providers(&required)
+                || (leaves_modules && !self.has_tool_downloads(unread))
+            {
+                let hint = format!(
+                    "run `{tool} init` once without `exec`, to install what is not understood"
+                );
+                return NextStep::Stop(vec![restriction.error(tool).hint(hint)]);
+            }
+            if leaves_modules {
+                args.push("-get=false".into());
+            }
+        }
+
+        if self.call.upgrades() && !unread.is_empty() {
+            tracing::warn!("the parts that are not understood are not upgraded");
+        }
+        NextStep::run_tool(args)
+    }
+
+    /// Whether the tool would select a provider for a part that is not understood.
+    fn leaves_providers(&self, required: &RootRequirements) -> bool {
+        let unread = &required.unread;
+        let locks = read_locks(&self.root).unwrap_or_default();
+        let mut unlocked =
+            required.requirements.keys().filter(|addr| !locks.providers.contains_key(addr));
+
+        self.call.command == ToolCommand::Init
+            && (unlocked.any(|addr| unread.constraint_on(addr).is_some())
+                || !unread.unlocked_providers(&locks).is_empty())
+    }
+
+    /// Whether an earlier `init` has installed the downloads that are not understood, and none of
+    /// them is denied. It has recorded them like modules, so `-get=false` keeps it from downloading.
+    fn has_tool_downloads(&self, unread: &Unread) -> bool {
+        let tool = self.root.tool;
+        let manifest = ModulesDir::for_root(&self.root).read_manifest(tool).unwrap_or_default();
+        let records = manifest.all_records();
+
+        let blocks = unread.parts.iter().filter(|part| part.kind == PartKind::Download);
+        let is_complete = manifest.foreign_keys().count() >= blocks.count()
+            && unread.calls.iter().all(|key| records.contains_key(key));
+
+        let rules = &self.context.policy().rules;
+        let is_denied = |record: &ModuleRecord| match (
+            ModuleSource::parse(&record.source, tool),
+            &record.version,
+        ) {
+            (Ok(ModuleSource::Registry(module)), Some(version)) => {
+                rules.check_module(&module.addr, version).is_err()
+            }
+            (_, _) => false,
+        };
+        let has_denied = manifest.foreign_keys().any(|key| is_denied(&records[key]));
+
+        self.call.command == ToolCommand::Init && is_complete && !has_denied
     }
 
     fn passes(&self) -> Vec<InstallPass<'a>> {
@@ -187,7 +298,7 @@ impl<'a> CallInstaller<'a> {
         let mut passes = Vec::new();
         if call.gets_modules() {
             passes.push(modules);
-        } else if self.has_module_lock && !self.lacks_modules() {
+        } else if self.module_lock.is_some() && !self.lacks_modules() {
             // The tool would accept modules that are not the locked ones (promise 4).
             passes.push(InstallPass { lock_mode: LockMode::Keep, ..modules });
         }
@@ -216,7 +327,7 @@ impl<'a> CallInstaller<'a> {
         &self,
         pass: InstallPass<'_>,
     ) -> Result<Result<Summary, Diagnostic>, Diagnostic> {
-        let context = self.context;
+        let context = &self.context;
         let clients = context.clients(pass.purpose)?;
         let cache = context.writable_cache();
         let reporter: Box<dyn Reporter> = match self.progress {
@@ -240,7 +351,7 @@ impl<'a> CallInstaller<'a> {
 
     /// Prints a note if the module lock has overruled an option of the call.
     fn explain_module_lock(&self, summary: &Summary, pass: InstallPass<'_>) {
-        if !self.has_module_lock || summary.modules.is_empty() {
+        if self.module_lock.is_none() || summary.modules.is_empty() {
             return;
         }
 
@@ -290,11 +401,12 @@ impl<'a> CallInstaller<'a> {
         let unevaluated =
             root_requirements(&self.root, Warnings::Hide).map(|required| required.failures);
 
-        let is_fatal = |error: &Diagnostic| {
-            !matches!(error.exit_code(), ExitCode::Local | ExitCode::Difference)
-                && !unevaluated.as_ref().is_ok_and(|failures| failures.contains(error))
+        let tool_may_succeed = |error: &Diagnostic| {
+            matches!(error.exit_code(), ExitCode::Local | ExitCode::Difference)
+                || unevaluated.as_ref().is_ok_and(|failures| failures.contains(error))
+                || (error.exit_code() == ExitCode::NotFound && self.has_unknown_method())
         };
-        if errors.iter().any(is_fatal) {
+        if !errors.iter().all(tool_may_succeed) {
             return NextStep::Stop(errors);
         }
         if let Some(restriction) = summary.modules.iter().find_map(Restriction::from_outcome) {
@@ -310,13 +422,20 @@ impl<'a> CallInstaller<'a> {
         )
     }
 
+    /// Whether the tool may have a source of providers that is not understood.
+    fn has_unknown_method(&self) -> bool {
+        self.context.cli_config().warnings.iter().any(|CliConfigWarning { problem, .. }| {
+            matches!(problem, CliConfigProblem::Installation(InstallationProblem::UnknownMethod(_)))
+        })
+    }
+
     /// Lets the tool install the rest, unless that would leave a [`Restriction`] unchecked.
     fn leave_to_tool(&self, mut errors: Vec<Diagnostic>, modules: Modules) -> NextStep {
         let tool = self.context.tool;
-        let restriction = if self.has_module_lock && modules == Modules::Incomplete {
+        let restriction = if self.module_lock.is_some() && modules == Modules::Incomplete {
             Some(Restriction::ModuleLock)
         } else {
-            Restriction::from_settings(self.context)
+            Restriction::from_settings(&self.context)
         };
         if let Some(restriction) = restriction {
             errors.push(restriction.error(tool));
@@ -364,7 +483,8 @@ impl<'a> CallInstaller<'a> {
     /// Whether the tool has to finish `-upgrade`, because a state that only it reads may need a
     /// locked provider.
     fn leaves_upgrade_to_tool(&self) -> bool {
-        if Restriction::from_settings(self.context).is_some() {
+        let has_policy = self.context.policy().rules.can_block();
+        if has_policy || Restriction::from_settings(&self.context).is_some() {
             return false;
         }
 

@@ -5,24 +5,30 @@
 //! - `files` writes shims and tells them from the real tools. `bypass` warns if they are not used.
 //! - `tool_call` reads the tool's command line, and `real_tool` finds and starts the tool.
 //! - `install` does the work, `working_dir` says where, and `from_module` fills that directory first.
-//! - `restrictions` applies if the installation fails, and `rollback` if the tool does.
+//! - `restrictions` decides whether the tool may download what is left.
+//! - `audit` checks what the tool has added. `snapshot` undoes that, or the shim's changes if the
+//!   tool fails.
 
+mod audit;
 mod bypass;
 mod command;
 mod files;
 mod from_module;
 mod install;
 mod invocation;
+mod lock_file_state;
 mod real_tool;
 mod restrictions;
-mod rollback;
+mod snapshot;
 mod tool_call;
 mod working_dir;
 
+pub use audit::{Additions, Violation};
 pub use command::{ExecRequest, ShimFiles, create_shims, exec};
 pub use files::tool_named;
 pub use install::{NextStep, ShimProgress, install_for_call};
 pub use invocation::Invocation;
 pub use real_tool::RealTool;
+pub use snapshot::Snapshot;
 pub use tool_call::ToolCall;
 pub use working_dir::WorkingDir;

@@ -1,7 +1,7 @@
 //! The program that a shim starts in the end.
 
 use std::ffi::OsString;
-use std::process::Command;
+use std::process::{Command, ExitStatus};
 
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
@@ -11,7 +11,6 @@ use provender_foundation::settings::{Environment, environment};
 
 use crate::exec::files::{ToolSearchPath, tool_named};
 use crate::exec::invocation::Invocation;
-use crate::exec::rollback::Rollback;
 
 /// The `terraform` or `tofu` on `PATH` that is not a shim.
 pub struct RealTool {
@@ -47,25 +46,20 @@ impl RealTool {
         Ok(Self { tool: target.unwrap_or(tool), command })
     }
 
-    /// Runs the tool, and exits as it does. Returns only if it cannot start. `on_error` gets the
-    /// error of a `rollback` that fails.
+    /// Runs the tool in place of this process. Returns only if it cannot start.
+    pub fn replace_process(mut self, args: &[OsString]) -> Diagnostic {
+        self.command.args(args);
+        replace_with(self.command)
+    }
+
+    /// Runs the tool, and exits as it does unless `after` returns another code. Returns only if it
+    /// cannot start.
     pub fn run(
         mut self,
         args: &[OsString],
-        rollback: Option<Box<Rollback>>,
-        on_error: &dyn Fn(&Diagnostic),
+        after: impl FnOnce(ExitStatus) -> Option<ExitCode>,
     ) -> Diagnostic {
         self.command.args(args);
-        let Some(rollback) = rollback else {
-            return replace_with(self.command);
-        };
-
-        run_and_exit(self.command, |status| {
-            if !status.success()
-                && let Err(error) = rollback.apply()
-            {
-                on_error(&error.into());
-            }
-        })
+        run_and_exit(self.command, after)
     }
 }

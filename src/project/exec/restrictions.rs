@@ -1,11 +1,13 @@
 //! Decides whether the tool may install by itself what a shim could not.
+//!
+//! A minimum age is no restriction, because `audit` applies it to whatever the tool has added.
 
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::context::RunContext;
 use provender_packages::report::ModuleOutcome;
 
-/// A rule for downloads that the tools do not apply.
+/// A rule that the tool would break by a download itself, so that a later check is too late.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Restriction {
     /// Promise 4.
@@ -14,7 +16,7 @@ pub(super) enum Restriction {
     PinnedCommit,
     Mirror,
     Offline,
-    ReleasePolicy,
+    DenyRule,
 }
 
 impl Restriction {
@@ -24,8 +26,8 @@ impl Restriction {
             Some(Self::Mirror)
         } else if !context.is_online() {
             Some(Self::Offline)
-        } else if context.policy().rules.can_block() {
-            Some(Self::ReleasePolicy)
+        } else if context.policy().rules.can_deny() {
+            Some(Self::DenyRule)
         } else {
             None
         }
@@ -43,7 +45,7 @@ impl Restriction {
             Self::PinnedCommit => "not verify the pinned commit",
             Self::Mirror => "ignore the mirror",
             Self::Offline => "ignore `--offline`",
-            Self::ReleasePolicy => "ignore the release policy",
+            Self::DenyRule => "ignore the `deny` rules",
         };
 
         ExitCode::Local.error(format!("`{tool}` was not started, because it would {subject}"))

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use provender_configuration::lockfile::ProviderLock;
 use provender_configuration::{RootModule, UnresolvedCall};
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
+use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::{break_hard_links, run_blocking};
 use provender_packages::cache::{CacheError, LinkMode, PackageCache};
 use provender_packages::module::InstalledModules;
@@ -93,6 +93,10 @@ impl<'a> RootInstall<'a> {
             request.unused_entries == UnusedEntries::Ignore || !resolved.required().is_complete();
 
         results.failures.extend(resolved.required().failures.iter().cloned());
+        if request.lock_mode == LockMode::Locked {
+            results.failures.extend(resolved.unlocked_downloads());
+            results.failures.extend(resolved.unlocked_providers());
+        }
         let state = RootState::new(root, RootOptions { verb: VERB, reporter }, resolved, results);
 
         // This run writes the entries of the providers that it installs anew.
@@ -388,6 +392,11 @@ fn providers_to_install(
         constraints.retain(|addr, _| locked.contains_key(addr));
     }
 
+    for (addr, _) in resolved.unselectable_providers() {
+        tracing::warn!("`{addr}` is left to `init`, as an unread part may have constraints on it");
+        constraints.remove(&addr);
+    }
+
     // An unread state or module could need any locked provider, so the installed ones are checked.
     if !resolved.required().is_complete() {
         for (addr, lock) in locked.iter().filter(|(addr, _)| providers_dir.may_contain(addr)) {
@@ -405,12 +414,9 @@ fn exclude_dev_overrides(
     root: &RootContext<'_>,
 ) -> BTreeSet<ProviderAddr> {
     let mut overridden = BTreeSet::new();
-    for (addr, dir) in root.dev_overrides {
+    for (addr, reason) in root.dev_overrides {
         if constraints.remove(addr).is_some() {
-            tracing::warn!(
-                "`{addr}` is not installed: `dev_overrides` in the CLI configuration points to `{}`",
-                dir.user_display()
-            );
+            tracing::warn!("`{addr}` is not installed: {reason}");
             overridden.insert(addr.clone());
         }
     }

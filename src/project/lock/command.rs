@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use provender_foundation::address::{ModuleRequest, ProviderAddr};
+use provender_foundation::address::{ModuleRequest, ProviderAddr, RepositoryTemplate};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::report::WriteMode;
@@ -22,17 +22,19 @@ pub struct LockSelection<'a> {
     pub scope: DependencyScope,
     /// `--upgrade`: selects the newest versions that the constraints allow.
     pub is_upgrade: bool,
-    pub rules: LockRules,
+    pub rules: LockRules<'a>,
 }
 
 /// Decides the sources of providers, and what happens to unused entries.
 #[derive(Debug, Clone, Copy)]
-pub enum LockRules {
+pub enum LockRules<'a> {
     Default,
     /// `--prune`.
     Prune,
-    /// The rules of the tools' `providers lock`.
-    LikeTool,
+    /// The rules of the tools' `providers lock`, with the template of its `-oci-mirror`.
+    LikeTool {
+        oci_mirror: Option<&'a RepositoryTemplate>,
+    },
 }
 
 /// What `lock` has done in each root module, or would do.
@@ -95,7 +97,9 @@ pub async fn lock(
     let (purpose, unused_entries) = match selection.rules {
         LockRules::Default => (Purpose::Resolve, UnusedEntries::RemoveIfSafe),
         LockRules::Prune => (Purpose::Resolve, UnusedEntries::Remove),
-        LockRules::LikeTool => (Purpose::LockLikeTool, UnusedEntries::Ignore),
+        LockRules::LikeTool { oci_mirror } => {
+            (oci_mirror.map_or(Purpose::LockLikeTool, Purpose::LockFromOci), UnusedEntries::Ignore)
+        }
     };
     let mode = SearchMode::strict_if(options.is_check);
     let found = RootModules::find(context, mode, purpose).await?;

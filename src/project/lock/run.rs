@@ -19,8 +19,8 @@ use crate::resolve::{
     UnusedEntries,
 };
 use crate::roots::{
-    DependencyScope, LOCK_VERB, RootContext, RootsSummary, unlocked_unit_error,
-    warn_about_lost_platforms,
+    DependencyScope, LOCK_VERB, RootContext, RootsSummary, unlocked_provider_error,
+    unlocked_unit_error, warn_about_lost_platforms,
 };
 
 /// Locks the modules that the root modules call, and the providers that they require.
@@ -97,7 +97,13 @@ fn providers_to_lock(resolved: &ResolvedRoot, request: &LockRequest<'_>) -> Prov
 
     if !locks_everything(resolved, request) {
         constraints.retain(|addr, _| request.only_providers.contains(addr));
-    } else if request.unused_entries == UnusedEntries::Ignore {
+        return constraints;
+    }
+
+    for (addr, _) in resolved.unselectable_providers() {
+        constraints.remove(&addr);
+    }
+    if request.unused_entries == UnusedEntries::Ignore {
         // The tools' `providers lock` does not read the state.
         constraints.retain(|addr, _| !resolved.required().state_only.contains(addr));
     }
@@ -117,20 +123,49 @@ fn plan<'r>(
         return plan.only_selected_providers();
     }
 
-    let error = check_unit_is_locked(root, &resolved);
+    let mut errors = unlocked_provider_errors(root, &resolved);
+    if request.options.is_check {
+        errors.extend(resolved.unlocked_downloads());
+    }
+
     let plan = LockPlan::new(root, resolved, request.unused_entries, &keep, reporter);
-    if let Some(error) = error {
+    for error in errors {
         plan.state.fail(error);
     }
     plan
+}
+
+/// The errors for the providers that only the tool can lock.
+fn unlocked_provider_errors(root: &RootContext<'_>, resolved: &ResolvedRoot) -> Vec<Diagnostic> {
+    if let Some(error) = check_unit_is_locked(root, resolved) {
+        return vec![error];
+    }
+
+    let unselectable = resolved.unselectable_providers();
+    if unselectable.is_empty() {
+        return resolved.unlocked_providers();
+    }
+
+    let errors = unselectable.into_iter().map(|(addr, cause)| {
+        // A requirement without a value has failed already, with advice on how to supply one.
+        if resolved.required().failures.contains(&cause) {
+            return cause;
+        }
+
+        let name = addr.for_display(resolved.tool());
+        let hint = hint!("if that part has no constraints on it, run ", ["lock", name]);
+        unlocked_provider_error(Some(&addr), cause).hint(hint)
+    });
+    errors.collect()
 }
 
 /// The error for a unit with unread parts whose providers are not all locked. Such a part may
 /// reject the version that would be selected, and `init` would then fail.
 fn check_unit_is_locked(root: &RootContext<'_>, resolved: &ResolvedRoot) -> Option<Diagnostic> {
     let required = resolved.required();
+    let is_partly_read = required.unread.has_modules() || !required.unread.unit_parts.is_empty();
     if !root.module.is_unit()
-        || required.unread.is_empty()
+        || !is_partly_read
         || resolved.scope() == DependencyScope::Modules
         || resolved.errors().next().is_some()
     {

@@ -186,7 +186,7 @@ impl<'t> ModuleTree<'t> {
         package: CallPackage,
     ) {
         let record = self.manifest.records.get(&call.key);
-        let record = record.filter(|record| record.source == call.source.to_string());
+        let record = record.filter(|record| record.source == call.written_source().to_string());
         let installed = record.and_then(|record| record.version.clone());
 
         // With another package, `init` also selects the modules below it again (facts/modules 3).

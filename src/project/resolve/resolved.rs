@@ -174,6 +174,32 @@ impl ResolvedRoot {
         self.providers().filter_map(|(_, version)| version.as_ref().err())
     }
 
+    /// The errors for the downloads of code in scope that are not understood, and not locked.
+    pub(crate) fn unlocked_downloads(&self) -> Vec<Diagnostic> {
+        if self.scope == DependencyScope::Providers {
+            return Vec::new();
+        }
+        self.required.unread.unlocked_downloads(self.locks.modules.as_ref())
+    }
+
+    /// The errors for the requirements in scope that are not understood, and not locked.
+    pub(crate) fn unlocked_providers(&self) -> Vec<Diagnostic> {
+        if self.scope == DependencyScope::Modules {
+            return Vec::new();
+        }
+        self.required.unread.unlocked_providers(&self.locks.usable)
+    }
+
+    /// The required providers that are not locked, and on which an unread part may have
+    /// constraints. The tool could refuse any version that is selected for them.
+    pub(crate) fn unselectable_providers(&self) -> Vec<(ProviderAddr, Diagnostic)> {
+        let required = self.required.requirements.keys();
+        let unlocked = required.filter(|addr| self.locks.provider_version(addr).is_none());
+        let with_cause =
+            |addr: &ProviderAddr| Some((addr.clone(), self.required.unread.constraint_on(addr)?));
+        unlocked.filter_map(with_cause).collect()
+    }
+
     /// Everything that failed: sources that cannot be computed, packages, and providers.
     pub(crate) fn errors(&self) -> impl Iterator<Item = &Diagnostic> {
         let packages = self.failed_calls().map(|(_, error)| error);

@@ -7,7 +7,7 @@ use futures_util::StreamExt;
 use futures_util::stream::LocalBoxStream;
 
 use provender_configuration::lockfile::NonCanonicalConstraints;
-use provender_configuration::{ModuleWalk, RootModule};
+use provender_configuration::{ModuleWalk, NotUnderstood, RootModule};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::read_ahead;
 use provender_foundation::hcl::share_large_stack;
@@ -52,6 +52,11 @@ impl RootFilesReader {
         let mut files = self.0.next().await.expect("each root module has a result")?;
 
         let on_disk = files.locks.on_disk.clone();
+        for addr in on_disk.other_blocks.extended_providers() {
+            let cause = NotUnderstood(format!("a part of the lock entry of `{addr}`"));
+            tracing::warn!("{cause}; that part stays until the version changes");
+        }
+
         files.locks.usable = adopt_terraform_locks(on_disk, root.tool, Warnings::Show);
         Ok(files)
     }

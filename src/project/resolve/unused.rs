@@ -44,7 +44,7 @@ pub(super) enum OtherUsers {
 impl OtherUsers {
     /// Looks for the other users of `locks`. Reads nothing if all entries are required. Blocks.
     pub(super) fn find(root: &RootModule, required: &RootRequirements, locks: &Locks) -> Self {
-        if !required.unread.is_empty() {
+        if required.unread.may_need_providers() {
             return Self::Unknown(KeepReason::UnreadConfiguration);
         }
         if required.backend.is_some() || required.has_unread_state {

@@ -17,6 +17,11 @@ pub(crate) fn read_locks(root: &RootModule) -> Result<Locks, Diagnostic> {
     read_locks_with(root, NonCanonicalConstraints::Reject)
 }
 
+/// Like [`read_locks`], for callers that do not depend on the form of `constraints`.
+pub(crate) fn read_locks_leniently(root: &RootModule) -> Result<Locks, Diagnostic> {
+    read_locks_with(root, NonCanonicalConstraints::Accept)
+}
+
 /// Like [`read_locks`], but can accept `constraints` that are not in canonical form.
 pub(crate) fn read_locks_with(
     root: &RootModule,

@@ -24,8 +24,8 @@ mod unread;
 
 pub use lock_file::read_lock_file;
 pub(crate) use lock_file::{
-    WriteOutcome, adopt_terraform_locks, lock_file_to_read, read_locks, read_locks_with,
-    write_if_changed,
+    WriteOutcome, adopt_terraform_locks, lock_file_to_read, read_locks, read_locks_leniently,
+    read_locks_with, write_if_changed,
 };
 pub(crate) use lock_hashes::{hashes_after_install, hashes_after_link};
 pub(crate) use others::find_other_roots;
@@ -44,4 +44,6 @@ pub(crate) use selection::{
 pub(crate) use sources::RootSources;
 pub use units::warn_about_unknown_parts;
 pub(crate) use units::{unlocked_unit_error, unverifiable_module_error};
-pub(crate) use unread::Unread;
+#[cfg(test)]
+pub(crate) use unread::UnknownSource;
+pub(crate) use unread::{Unread, unlocked_provider_error};

@@ -3,16 +3,14 @@
 //!
 //! Modules that are not installed are listed, and state in a remote backend is not read. The
 //! requirements are incomplete then (`RootRequirements::is_complete`), and callers must not remove
-//! locks that seem unused. A module call whose source cannot be evaluated is a failure, but does
-//! not stop the others.
+//! locks that seem unused. A source or requirement without a value is a failure, but does not stop
+//! the others. What is not understood is only a warning.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use provender_configuration::lockfile::{
-    LOCK_FILE_NAME, MODULE_LOCK_NAME, NonCanonicalConstraints,
-};
+use provender_configuration::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use provender_configuration::{
     DependencyGraph, ModuleCallError, ModuleCallErrorKind, ModuleWalk, RootModule, StateLocation,
     UnresolvedCall, read_state_providers, state_files,
@@ -25,9 +23,9 @@ use provender_foundation::version::{Prereleases, VersionConstraints};
 use provender_packages::module::{ModulesDir, start_walk};
 use provender_packages::report::Warnings;
 
-use crate::roots::lock_file::{adopt_terraform_locks, lock_file_to_read, read_locks_with};
+use crate::roots::lock_file::{adopt_terraform_locks, lock_file_to_read, read_locks_leniently};
 use crate::roots::units::unreadable_unit_error;
-use crate::roots::unread::Unread;
+use crate::roots::unread::{UnknownSource, Unread};
 
 /// The providers that a root module requires, and how complete that list is.
 #[derive(Debug, Default)]
@@ -48,13 +46,15 @@ pub(crate) struct RootRequirements {
     pub(crate) lock_path: PathBuf,
     /// The backend that is declared or may be generated; `None` for the default local state.
     pub(crate) backend: Option<StateLocation>,
+    /// The host that `localterraform.com` stands for.
+    pub(crate) backend_host: Option<Hostname>,
     /// The parts of the configuration that were not read.
     pub(crate) unread: Unread,
     /// Whether there is a state that was not read, and may need further providers.
     pub(crate) has_unread_state: bool,
     /// Why a local state could not be read.
     pub(crate) state_error: Option<Diagnostic>,
-    /// Module calls whose source or version cannot be evaluated, unless the lock file is used instead.
+    /// The sources and requirements that cannot be evaluated, unless the lock file is used instead.
     pub(crate) failures: Vec<Diagnostic>,
     /// The calls of modules that are not installed, if only installed modules were read.
     pub(crate) not_installed: Vec<UnresolvedCall>,
@@ -87,6 +87,7 @@ impl RootRequirements {
             lock_path: root.dir.join(LOCK_FILE_NAME),
             graph,
             backend,
+            backend_host: walk.backend_host.clone(),
             unread,
             ..Self::default()
         };
@@ -99,16 +100,24 @@ impl RootRequirements {
         for failure in walk.failures {
             required.add_failure(failure, root, warnings)?;
         }
+        for part in required.unread.parts.clone() {
+            if !part.is_not_understood() {
+                required.add_evaluation_error(part.to_diagnostic(), root, warnings);
+            }
+        }
+        required.unread.warn_if_not_understood(warnings);
 
         if root.is_cache_only() && !required.unread.is_empty() {
             required.reject_unreadable_unit(root)?;
+            require_locked_providers(&mut required, root)?;
+        } else if required.unread.relies_on_lock_file() {
             require_locked_providers(&mut required, root)?;
         }
 
         Ok(required)
     }
 
-    /// Records a call whose source cannot be computed. Any other `failure` is returned.
+    /// Records a call whose source is unknown. Any other `failure` is returned.
     fn add_failure(
         &mut self,
         failure: ModuleCallError,
@@ -118,19 +127,27 @@ impl RootRequirements {
         if let ModuleCallErrorKind::Scan(error) = failure.problem {
             return Err(error.into());
         }
-        if !failure.problem.is_evaluation_error() {
+        let is_not_understood = failure.problem.is_not_understood();
+        if !is_not_understood && !failure.problem.is_evaluation_error() {
             return Err(failure.into());
         }
 
         let key = failure.key.clone();
         let error = Diagnostic::from(failure);
+        if !is_not_understood {
+            self.add_evaluation_error(error.clone(), root, warnings);
+        }
+        self.unread.unknown_sources.push(UnknownSource { key, error, is_not_understood });
+        Ok(())
+    }
+
+    /// Reports an expression without a value. A unit may get that value from Terragrunt.
+    fn add_evaluation_error(&mut self, error: Diagnostic, root: &RootModule, warnings: Warnings) {
         if root.is_unit() {
             warnings.log(&format!("using the unit's lock file: {}", with_causes(&error)));
         } else {
-            self.failures.push(error.clone());
+            self.failures.push(error);
         }
-        self.unread.unknown_sources.push((key, error));
-        Ok(())
     }
 
     fn reject_unreadable_unit(&self, root: &RootModule) -> Result<(), Diagnostic> {
@@ -174,7 +191,7 @@ impl RootRequirements {
 
     /// Whether every module and the state were read; otherwise there may be more requirements.
     pub(crate) fn is_complete(&self) -> bool {
-        self.unread.is_empty() && !self.has_unread_state
+        !self.unread.may_need_providers() && !self.has_unread_state
     }
 
     /// Whether a part that was read requires the provider.
@@ -240,7 +257,8 @@ pub(crate) fn requires_providers(root: &RootModule) -> Result<bool, Diagnostic> 
 /// The hosts of the registries that the user's own modules need.
 pub(crate) fn trusted_hosts(root: &RootModule) -> Result<BTreeSet<Hostname>, Diagnostic> {
     let (walk, _) = walk_installed(root)?;
-    Ok(walk.first_party_hosts().into_iter().cloned().collect())
+    let own = walk.first_party_hosts().into_iter().chain(&walk.backend_host);
+    Ok(own.cloned().collect())
 }
 
 /// Reads the modules that are installed, and returns the calls of the others, too.
@@ -270,7 +288,7 @@ fn require_locked_providers(
     required: &mut RootRequirements,
     root: &RootModule,
 ) -> Result<(), Diagnostic> {
-    let locks = read_locks_with(root, NonCanonicalConstraints::Accept)?;
+    let locks = read_locks_leniently(root)?;
     let locks = adopt_terraform_locks(locks, root.tool, Warnings::Hide).providers;
 
     // An unread `required_providers` can give a local name another address than the implied one.
@@ -292,8 +310,13 @@ fn require_locked_providers(
             required.lock_only.insert(addr.clone());
         }
 
+        // A block that is not understood must not keep old constraints in force forever.
+        let may_have_more = root.is_cache_only()
+            || required.lock_only.contains(&addr)
+            || required.unread.constraint_on(&addr).is_some();
+
         let constraints = required.requirements.entry(addr).or_default();
-        if constraints.allows(&lock.version, Prereleases::Included) {
+        if may_have_more && constraints.allows(&lock.version, Prereleases::Included) {
             constraints.add(&lock.constraints);
         }
     }
@@ -311,7 +334,7 @@ fn allow_locked_prereleases(
         return Ok(());
     }
 
-    let locks = read_locks_with(root, NonCanonicalConstraints::Accept)?;
+    let locks = read_locks_leniently(root)?;
     for (addr, lock) in adopt_terraform_locks(locks, root.tool, Warnings::Hide).providers {
         if lock.version.is_prerelease() && required.state_only.contains(&addr) {
             required.requirements.insert(addr, VersionConstraints::exactly(&lock.version));
@@ -341,7 +364,9 @@ fn add_state_file(
     }
 
     for addr in state.providers {
-        if !required.requirements.contains_key(&addr) {
+        if required.lock_only.contains(&addr) {
+            required.state_only.insert(addr);
+        } else if !required.requirements.contains_key(&addr) {
             let addr = root.state_addresses.translate(addr);
             if let Entry::Vacant(entry) = required.requirements.entry(addr.clone()) {
                 entry.insert(VersionConstraints::default());

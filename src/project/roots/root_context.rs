@@ -1,12 +1,11 @@
 //! A root module and the sources of its packages.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
 
 use provender_configuration::RootModule;
 use provender_configuration::lockfile::Locks;
 use provender_foundation::address::{Platform, ProviderAddr};
-use provender_packages::context::Clients;
+use provender_packages::context::{Clients, DevOverride};
 use provender_packages::module::ModuleResolver;
 use provender_packages::provider::{PackageSource, PluginCache, ProviderFetcher};
 use provender_protocols::http::Client;
@@ -34,9 +33,8 @@ pub struct RootContext<'s> {
     pub source: &'s dyn PackageSource,
     /// Selects and locates the packages of its module calls.
     pub module_resolver: &'s ModuleResolver,
-    /// Providers under development and their directories (`dev_overrides`). They are not installed,
-    /// and their locks stay.
-    pub dev_overrides: &'s BTreeMap<ProviderAddr, PathBuf>,
+    /// Providers under development. They are not installed, and their locks stay.
+    pub dev_overrides: &'s BTreeMap<ProviderAddr, DevOverride>,
     /// The tools' plugin cache, if the user has one.
     pub plugin_cache: Option<&'s PluginCache>,
     /// The client for provider packages, with the passwords that its tool would send.

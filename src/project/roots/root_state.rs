@@ -9,9 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use provender_configuration::RootKind;
-use provender_configuration::lockfile::{
-    LOCK_FILE_NAME, Locks, NonCanonicalConstraints, ProviderLock,
-};
+use provender_configuration::lockfile::{LOCK_FILE_NAME, Locks, ProviderLock};
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{Diagnostic, RootOption, Scope, hint};
 use provender_foundation::hash::{HashScheme, PackageHash};
@@ -21,7 +19,7 @@ use provender_packages::report::{
 };
 
 use crate::resolve::{ProviderConstraints, ResolvedRoot, Selection};
-use crate::roots::lock_file::read_locks_with;
+use crate::roots::lock_file::read_locks_leniently;
 use crate::roots::root_context::RootContext;
 
 /// The verb in errors of `lock`, which have other hints than those of `install`.
@@ -248,11 +246,10 @@ impl<'r> RootState<'r> {
 
     /// The hashes that another process has added to the lock file, e.g. for other platforms.
     fn concurrently_added_locks(&self) -> BTreeMap<ProviderAddr, Arc<ProviderLock>> {
-        let current = read_locks_with(&self.root.module, NonCanonicalConstraints::Accept)
-            .unwrap_or_else(|error| {
-                tracing::info!("cannot read the lock file again: {error}");
-                Locks::default()
-            });
+        let current = read_locks_leniently(&self.root.module).unwrap_or_else(|error| {
+            tracing::info!("cannot read the lock file again: {error}");
+            Locks::default()
+        });
 
         let mut current = current.providers;
         for (addr, lock) in &mut current {

@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use provender_configuration::{RootModule, ToolChoice, plugin_dirs};
-use provender_foundation::address::{Platform, Tool};
+use provender_configuration::{RootModule, ToolChoice, find_backend_host, plugin_dirs};
+use provender_foundation::address::{Hostname, Platform, Tool};
 use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::hcl::parallel_map;
 use provender_packages::cache::PackageCache;
 use provender_packages::context::{Clients, Purpose, RunContext, SourceKind};
 use provender_packages::provider::{ProviderFetcher, ReleasePolicy};
@@ -31,6 +32,7 @@ struct SourceKey {
     policy: *const ReleasePolicy,
     /// The base of relative paths.
     dir: PathBuf,
+    backend_host: Option<Hostname>,
 }
 
 impl RootSources {
@@ -44,18 +46,22 @@ impl RootSources {
         let has_relative_plugin_dir = plugin_dirs(context.environment)
             .is_ok_and(|dirs| dirs.iter().any(|dir| dir.is_relative()));
 
+        let roots: Vec<_> = roots.into_iter().collect();
+        let environment = context.environment;
+        let hosts = parallel_map(&roots, |(dir, tool)| find_backend_host(dir, *tool, environment));
+
         let mut sources = Self { clients: Vec::new(), roots: Vec::new() };
         let mut keys = Vec::new();
-        for (dir, tool) in roots {
-            let mut context =
-                context.for_root(dir, ToolChoice { tool, ..context.tool_choice() })?;
+        for ((dir, tool), backend_host) in roots.into_iter().zip(hosts) {
+            let context = context.for_root(dir, ToolChoice { tool, ..context.tool_choice() })?;
+            let mut context = context.with_backend_host(backend_host.clone());
             let kind = context.source_kind(purpose)?;
             if has_relative_plugin_dir && kind == SourceKind::InstallationMethods {
                 context = context.with_dir(dir);
             }
 
             let policy = Arc::as_ptr(&context.policy());
-            let key = SourceKey { tool, kind, policy, dir: context.dir.clone() };
+            let key = SourceKey { tool, kind, policy, dir: context.dir.clone(), backend_host };
             let index = keys.iter().position(|known| *known == key).unwrap_or(keys.len());
             if index == keys.len() {
                 keys.push(key);

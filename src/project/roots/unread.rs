@@ -1,21 +1,38 @@
-//! The parts of a root module's configuration that could not be read.
+//! The parts of a root module's configuration that could not be read, and whether its lock files
+//! stand in for them.
 
 use std::collections::BTreeSet;
 
-use provender_configuration::{DependencyGraph, ModuleWalk, UnknownPart};
-use provender_foundation::diagnostic::Diagnostic;
+use provender_configuration::lockfile::{Locks, ModuleLock};
+use provender_configuration::{DependencyGraph, ModuleWalk, PartKind, UnknownPart, UnreadPart};
+use provender_foundation::address::ProviderAddr;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_packages::report::Warnings;
 
 /// What is missing from a module graph. Each part may call modules and require providers.
 #[derive(Debug, Default)]
 pub(crate) struct Unread {
-    /// The keys of the calls whose source cannot be computed, or whose package is not available.
+    /// The keys of the calls whose source is unknown, or whose package is not available.
     pub(crate) calls: BTreeSet<String>,
-    /// The keys of the calls whose source cannot be computed, with their errors.
-    pub(crate) unknown_sources: Vec<(String, Diagnostic)>,
+    /// The calls whose source cannot be computed, or is not understood.
+    pub(crate) unknown_sources: Vec<UnknownSource>,
+    /// The blocks, files and provider requirements that were not read.
+    pub(crate) parts: Vec<UnreadPart>,
     /// The parts of a Terragrunt unit that cannot be computed.
     pub(crate) unit_parts: Vec<UnknownPart>,
     /// Whether no file of the root module itself was read, as for a unit without its source.
     pub(crate) is_everything: bool,
+    /// Whether a block has an unknown type. Without a `source`, it only keeps unused locks.
+    pub(crate) has_unknown_blocks: bool,
+}
+
+/// A call that may lead to any module.
+#[derive(Debug)]
+pub(crate) struct UnknownSource {
+    pub(crate) key: String,
+    pub(crate) error: Diagnostic,
+    /// `false` if it lacks a value that the user can supply.
+    pub(crate) is_not_understood: bool,
 }
 
 impl Unread {
@@ -29,18 +46,88 @@ impl Unread {
         Self {
             calls,
             unknown_sources: Vec::new(),
+            parts: walk.unread_parts(),
             unit_parts: walk.unknown_parts().to_vec(),
             is_everything: root.is_none_or(|root| root.scan.declarations.files.is_empty()),
+            has_unknown_blocks: walk.has_unknown_blocks(),
         }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        !self.has_modules() && self.unit_parts.is_empty()
+        !self.has_modules() && self.unit_parts.is_empty() && self.parts.is_empty()
     }
 
-    /// Whether whole modules are missing, and not only parts that a unit adds to its source.
+    /// Names each part that is not understood.
+    pub(crate) fn warn_if_not_understood(&self, warnings: Warnings) {
+        const DOWNLOAD: &str = "leaving a download to the tool";
+
+        for call in self.calls_not_understood() {
+            warnings.log(&format!("{DOWNLOAD}: {}", with_causes(&call.error)));
+        }
+        for part in self.parts.iter().filter(|part| part.is_not_understood()) {
+            let outcome = match part.kind {
+                PartKind::Download => DOWNLOAD,
+                PartKind::Local | PartKind::Requirement(_) => "going by the lock file",
+            };
+            warnings.log(&format!("{outcome}: {}", with_causes(&part.to_diagnostic())));
+        }
+    }
+
+    /// Whether something that was not read may need a provider that nothing else requires.
+    pub(crate) fn may_need_providers(&self) -> bool {
+        !self.is_empty() || self.has_unknown_blocks
+    }
+
+    /// Whether whole modules are missing, and not only parts of them.
     pub(crate) fn has_modules(&self) -> bool {
         self.is_everything || !self.calls.is_empty()
+    }
+
+    /// Whether a part is not understood, or a requirement has no value. The locked providers then
+    /// count as required.
+    pub(super) fn relies_on_lock_file(&self) -> bool {
+        !self.parts.is_empty() || self.calls_not_understood().next().is_some()
+    }
+
+    /// Why no version of `addr` can be selected: a part that may have constraints on it.
+    pub(crate) fn constraint_on(&self, addr: &ProviderAddr) -> Option<Diagnostic> {
+        let may_constrain = |part: &&UnreadPart| match &part.kind {
+            PartKind::Requirement(provider) => provider.as_ref().is_none_or(|other| other == addr),
+            PartKind::Local | PartKind::Download => false,
+        };
+
+        let part = self.parts.iter().find(may_constrain).map(UnreadPart::to_diagnostic);
+        part.or_else(|| self.calls_not_understood().next().map(|call| call.error.clone()))
+    }
+
+    /// The errors for the downloads of code that are not understood, and that the module lock does
+    /// not stand in for.
+    pub(crate) fn unlocked_downloads(&self, lock: Option<&ModuleLock>) -> Vec<Diagnostic> {
+        let is_locked = |key: &str| lock.is_some_and(|lock| lock.calls.contains_key(key));
+        let calls = self.calls_not_understood().filter(|call| !is_locked(&call.key));
+        let blocks = self.parts.iter().filter(|part| part.kind == PartKind::Download);
+
+        let errors =
+            calls.map(|call| call.error.clone()).chain(blocks.map(UnreadPart::to_diagnostic));
+        errors.map(unlocked_download_error).collect()
+    }
+
+    /// The unread requirements that `locks` do not stand in for. Any entry may be that of a
+    /// requirement whose provider is unknown.
+    pub(crate) fn unlocked_requirements(&self, locks: &Locks) -> Vec<&UnreadPart> {
+        let is_unlocked = |part: &&UnreadPart| match &part.kind {
+            PartKind::Requirement(Some(addr)) => !locks.providers.contains_key(addr),
+            PartKind::Requirement(None) => locks.providers.is_empty(),
+            PartKind::Local | PartKind::Download => false,
+        };
+        self.parts.iter().filter(is_unlocked).collect()
+    }
+
+    /// The errors for those [`Self::unlocked_requirements`] that are not understood.
+    pub(crate) fn unlocked_providers(&self, locks: &Locks) -> Vec<Diagnostic> {
+        let parts = self.unlocked_requirements(locks).into_iter();
+        let parts = parts.filter(|part| part.is_not_understood());
+        parts.map(|part| unlocked_provider_error(None, part.to_diagnostic())).collect()
     }
 
     /// Whether an unread part may have the call with this key.
@@ -53,4 +140,29 @@ impl Unread {
         let mut callers = key.match_indices('.').map(|(end, _)| &key[..end]);
         self.calls.contains(key) || callers.any(|caller| self.calls.contains(caller))
     }
+
+    fn calls_not_understood(&self) -> impl Iterator<Item = &UnknownSource> {
+        self.unknown_sources.iter().filter(|call| call.is_not_understood)
+    }
+}
+
+fn unlocked_download_error(cause: Diagnostic) -> Diagnostic {
+    cause
+        .context("the tool would download code that no lock file lists")
+        .with_exit_code(ExitCode::Difference)
+        .hint("to go on without modules, add `--providers-only`")
+}
+
+/// The error for a provider that only the tool can lock, because of `cause`. `addr` is `None` if
+/// the provider is unknown.
+pub(crate) fn unlocked_provider_error(
+    addr: Option<&ProviderAddr>,
+    cause: Diagnostic,
+) -> Diagnostic {
+    let provider = addr.map_or("a provider".to_owned(), |addr| format!("`{addr}`"));
+
+    cause
+        .context(format!("{provider} is not locked, and only the tool can select its version"))
+        .with_exit_code(ExitCode::Difference)
+        .hint_first("run `init` once, and commit the lock file")
 }

@@ -145,7 +145,8 @@ struct RequiredProviders {
 
 impl RequiredProviders {
     fn for_root(root: &RootContext<'_>) -> Self {
-        match root_requirements(&root.module, Warnings::Hide) {
+        let required = root_requirements(&root.module, Warnings::Hide);
+        match required.inspect(|required| required.unread.warn_if_not_understood(Warnings::Show)) {
             Ok(required) => Self {
                 is_incomplete: !(required.not_installed.is_empty() && required.failures.is_empty()),
                 providers: (required.requirements.into_keys())

@@ -195,7 +195,7 @@ impl CallCheck<'_> {
 
         let source = redact_url(&record.source);
         let locked = self.locked;
-        if source != locked.source {
+        if !record.has_locked_source(&locked.source, self.finder.fetcher.resolver().tool()) {
             let finding = self.finding(FindingKind::Mismatch).at(package_dir.unchecked());
             let finding = finding.actual(&source).expected(&locked.source);
             return Ok(Some(finding.because("another source is installed")));
@@ -293,6 +293,8 @@ struct WalkResult {
     locked: BTreeMap<CallKey, UnresolvedCall>,
     /// The calls whose modules could not be read, each with a final `.`.
     unread: Vec<String>,
+    /// The calls whose sources are not understood. Their lock entries stand in for them.
+    not_understood: Vec<String>,
     /// Whether an installed module is not locked.
     has_unlocked: bool,
     findings: Vec<Finding>,
@@ -303,7 +305,9 @@ struct WalkResult {
 impl WalkResult {
     /// Whether `install` would use the lock entry with this key.
     fn uses_entry(&self, key: &CallKey) -> bool {
-        self.locked.contains_key(key) || self.unread.iter().any(|prefix| key.starts_with(prefix))
+        self.locked.contains_key(key)
+            || self.not_understood.iter().any(|other| other == key.as_str())
+            || self.unread.iter().any(|prefix| key.starts_with(prefix))
     }
 }
 
@@ -341,8 +345,21 @@ impl ModuleTreeCheck<'_> {
             calls.findings.extend(self.check_local_call(key, module));
         }
 
-        let failures = walk.failures.into_iter();
-        calls.failures.extend(failures.map(Diagnostic::from));
+        for key in self.manifest.foreign_keys() {
+            let key = key.escape_debug();
+            tracing::warn!(
+                "cannot verify `{key}` in `modules.json`, because no lock file can list it"
+            );
+        }
+        for failure in walk.failures {
+            if failure.problem.is_not_understood() {
+                calls.unread.push(format!("{}.", failure.key));
+                calls.not_understood.push(failure.key);
+            } else {
+                calls.failures.push(failure.into());
+            }
+        }
+
         Ok(calls)
     }
 
@@ -371,7 +388,9 @@ impl ModuleTreeCheck<'_> {
         record: &ModuleRecord,
     ) -> Result<Option<PathBuf>, WrongDirectory> {
         let locked = self.lock.calls.get(key);
-        let Some(locked) = locked.filter(|entry| entry.source == redact_url(&record.source)) else {
+        let Some(locked) =
+            locked.filter(|entry| record.has_locked_source(&entry.source, self.root.tool))
+        else {
             return Ok(self.modules_dir.own_package(key, &record.dir));
         };
 

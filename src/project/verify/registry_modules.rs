@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use provender_configuration::{PartKind, UnreadPart};
 use provender_packages::report::{
     Action, Finding, FindingKind, FindingSubject, ModuleOutcome, ModuleSubject, SilentReporter,
 };
@@ -86,10 +87,15 @@ fn compare_calls(verified: &mut ModuleVerification, resolved: &ResolvedRoot) {
     verified.outcomes.extend(outcomes.into_values());
 }
 
-/// Fails for the calls that cannot be computed, since their lock entries alone are not trusted.
+/// Fails for the downloads whose sources are unknown, since lock entries alone are not trusted.
 fn reject_unread_parts(verified: &mut ModuleVerification, resolved: &ResolvedRoot) {
     let unread = &resolved.required().unread;
-    verified.failures.extend(unread.unknown_sources.iter().map(|(_, error)| error.clone()));
+    let calls = unread.unknown_sources.iter().map(|call| call.error.clone());
+    let blocks = unread.parts.iter().filter(|part| part.kind == PartKind::Download);
+
+    for error in calls.chain(blocks.map(UnreadPart::to_diagnostic)) {
+        verified.failures.push(error.hint("to go on, skip the root module with `--exclude GLOB`"));
+    }
 
     for key in resolved.locks().modules.iter().flat_map(|lock| lock.calls.keys()) {
         if !resolved.calls().contains_key(key) && !unread.is_in_unread_call(key) {

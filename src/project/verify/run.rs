@@ -5,7 +5,7 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::thread;
 
-use provender_configuration::ToolChoice;
+use provender_configuration::{ToolChoice, find_backend_host};
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::{Purpose, RunContext};
@@ -106,20 +106,28 @@ async fn check_published(
     let reporter = context.reporter();
     let cache = context.writable_cache();
 
-    // Each tool has its own CLI configuration and its own rules for signatures.
+    // Each tool has its own CLI configuration and its own rules for signatures, and each backend
+    // host has its own providers under the name `localterraform.com`.
+    let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for lock in locks {
+        let dir = lock.path.parent().unwrap_or(&context.dir);
+        let backend_host = find_backend_host(dir, lock.tool, context.environment);
+        groups.entry((lock.tool, backend_host)).or_default().push(lock);
+    }
+
     let mut clients = Vec::new();
-    for tool in locks.iter().map(|lock| lock.tool).collect::<BTreeSet<_>>() {
+    for ((tool, backend_host), locks) in groups {
         let context = context.with_tool(ToolChoice { tool, ..context.tool_choice() });
-        clients.push((tool, context.clients(Purpose::VerifyRegistry)?));
+        let context = context.with_backend_host(backend_host);
+        clients.push((locks, context.clients(Purpose::VerifyRegistry)?));
     }
 
     let mut providers = Vec::new();
-    for (tool, clients) in &clients {
-        let locks: Vec<_> = locks.iter().filter(|lock| lock.tool == *tool).cloned().collect();
+    for (locks, clients) in &clients {
         providers.push(PublishedProviders {
             source: &*clients.source,
             fetcher: clients.fetcher(&*reporter, cache.as_ref()),
-            request: locks_request(context, &locks, context.settings.jobs)?,
+            request: locks_request(context, locks, context.settings.jobs)?,
         });
     }
 

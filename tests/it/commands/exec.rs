@@ -10,7 +10,7 @@ use crate::support::{Outcome, ProviderSpec};
 
 const PRINT_ARGS: &str = "echo \"$@\"";
 
-fn write_program(fixture: &Fixture, path: &str, script: &str) {
+pub(super) fn write_program(fixture: &Fixture, path: &str, script: &str) {
     let path = fixture.cx.path(path);
     fs::create_dir_all(path.parent().unwrap()).unwrap();
     fs::write(&path, format!("#!/bin/sh\n{script}\n")).unwrap();
@@ -243,12 +243,13 @@ fn errors_stop_the_tool_if_it_would_ignore_a_restriction() {
     fixture.cx.write("unknown/main.tf", "module \"m\" { source = var.unknown }");
     fixture.cx.write("broken/main.tf", "module {");
     fixture.cx.write("empty/README", "");
+    fixture.cx.write("deny.hcl", "deny \"acme/other\" {}\n");
     fixture.root_in("good", [("acme/net", "")]);
 
     for (option, name) in [
         ("--mirror=mirror", "the mirror"),
         ("--offline", "`--offline`"),
-        ("--min-age=7d", "the release policy"),
+        ("--config=deny.hcl", "the `deny` rules"),
     ] {
         for (dir, flags) in
             [("unknown", ""), ("broken", ""), ("good", "-var a=b;c"), ("good", "dir")]

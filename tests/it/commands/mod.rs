@@ -24,6 +24,8 @@ mod lock;
 mod login;
 mod mirror;
 #[cfg(unix)]
+mod new_versions;
+#[cfg(unix)]
 mod publish;
 mod security;
 #[cfg(unix)]

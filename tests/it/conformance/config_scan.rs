@@ -68,6 +68,7 @@ fn skip_reason(case: &Value) -> Option<&'static str> {
         Some("core_version_mismatch") => {
             Some("no tool is run, so there is no version to compare `required_version` with")
         }
+        Some("required_providers_unknown_key") => Some("a newer release may know the argument"),
         Some("unknown_block") => Some("a block of a newer release is no error"),
         _ => None,
     }
@@ -104,7 +105,7 @@ fn walk(root: &Path, tool: Tool) -> Result<Tree, ScanError> {
     }
 
     for (key, module) in &walk.modules {
-        tree.built_in.extend(module.scan.declarations.built_in.clone());
+        tree.built_in.extend(module.scan.declarations.requirements.built_in.clone());
         for call in &module.scan.module_calls {
             if let CallSource::Literal(source) = &call.source {
                 let prefix = if key.is_empty() { String::new() } else { format!("{key}.") };
@@ -115,7 +116,7 @@ fn walk(root: &Path, tool: Tool) -> Result<Tree, ScanError> {
 
     for failure in walk.failures {
         match failure.problem {
-            ModuleCallErrorKind::Evaluation { .. } => {
+            ModuleCallErrorKind::Evaluation { .. } | ModuleCallErrorKind::NotUnderstood(_) => {
                 tree.dynamic.insert(failure.key);
             }
             ModuleCallErrorKind::Source(_) => {

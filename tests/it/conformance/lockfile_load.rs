@@ -47,7 +47,9 @@ fn input(case: &Value) -> Option<String> {
 fn has_other_blocks(case: &Value) -> bool {
     let is_refused = |error: &Value| error["summary"] == "Unsupported block type";
     let errors = case["errors_by_line"].as_array();
-    case["warnings"].is_array() || errors.is_some_and(|errors| errors.iter().any(is_refused))
+    case["warnings"].is_array()
+        || case["name"] == "nested block"
+        || errors.is_some_and(|errors| errors.iter().any(is_refused))
 }
 
 fn tool(case: &Value) -> Tool {

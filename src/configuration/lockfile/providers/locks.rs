@@ -51,6 +51,16 @@ pub struct OtherBlocks {
     pub(crate) before: String,
     /// The blocks after the first provider.
     pub(crate) after: String,
+    /// The unknown arguments and blocks in `provider` blocks. They describe one version, and stay
+    /// as long as that does.
+    pub(crate) nested: BTreeMap<ProviderAddr, (Version, String)>,
+}
+
+impl OtherBlocks {
+    /// The providers whose entries have parts that are not understood.
+    pub fn extended_providers(&self) -> impl Iterator<Item = &ProviderAddr> {
+        self.nested.keys()
+    }
 }
 
 /// One `provider` block: the locked version and the hashes of its packages.

@@ -92,6 +92,8 @@ struct ProviderArguments {
     has_version: bool,
     constraints: VersionConstraints,
     hashes: Vec<PackageHash>,
+    /// The lines of arguments and blocks that a newer release may have written.
+    unknown: String,
 }
 
 impl Reader<'_> {
@@ -137,6 +139,10 @@ impl Reader<'_> {
         // A placeholder for a missing or invalid version, so that a second block is still detected.
         // The file is refused anyway.
         let version = arguments.version.unwrap_or_else(|| Version::new(0, 0, 0));
+        if !arguments.unknown.is_empty() {
+            let nested = (version.clone(), arguments.unknown.clone());
+            self.locks.other_blocks.nested.insert(addr.clone(), nested);
+        }
         if let Entry::Vacant(entry) = self.locks.providers.entry(addr) {
             let ProviderArguments { constraints, hashes, .. } = arguments;
             entry.insert(Arc::new(ProviderLock { version, constraints, hashes }));
@@ -145,10 +151,6 @@ impl Reader<'_> {
 
     fn read_arguments(&mut self, block: &Block<'_>) -> ProviderArguments {
         let mut arguments = ProviderArguments::default();
-        for inner in &block.body.blocks {
-            // A nested block would be lost when the file is written.
-            self.problems.add(inner.offset, format!("unexpected block `{}`", inner.kind));
-        }
 
         for attribute in &block.body.attributes {
             match attribute.name {
@@ -158,8 +160,13 @@ impl Reader<'_> {
                 }
                 "constraints" => arguments.constraints = self.read_constraints(attribute),
                 "hashes" => arguments.hashes = self.read_hashes(attribute),
-                _ => self.reject_argument(attribute),
+                name => {
+                    arguments.unknown.extend(["  ", name, " = ", attribute.expression, "\n"]);
+                }
             }
+        }
+        for inner in &block.body.blocks {
+            arguments.unknown.extend(["  ", inner.text, "\n"]);
         }
 
         arguments

@@ -20,8 +20,14 @@ impl Locks {
     fn render_with_header(&self, header: String) -> String {
         let mut text = header + "\n# Manual edits may be lost in future updates.\n";
         text.push_str(&self.other_blocks.before);
-        let providers = self.providers.iter();
-        text.extend(providers.map(|(addr, lock)| Block { addr, lock }.to_string()));
+
+        for (addr, lock) in &self.providers {
+            let nested = self.other_blocks.nested.get(addr);
+            let nested = nested.filter(|(version, _)| *version == lock.version);
+            let nested = nested.map_or("", |(_, text)| text);
+            text.push_str(&Block { addr, lock, nested }.to_string());
+        }
+
         text + &self.other_blocks.after
     }
 }
@@ -46,6 +52,8 @@ pub fn parse_header_tool(text: &str) -> Option<Tool> {
 struct Block<'l> {
     addr: &'l ProviderAddr,
     lock: &'l ProviderLock,
+    /// Lines that are not understood.
+    nested: &'l str,
 }
 
 impl Display for Block<'_> {
@@ -68,7 +76,7 @@ impl Display for Block<'_> {
             writeln!(f, "  ]")?;
         }
 
-        writeln!(f, "}}")
+        writeln!(f, "{}}}", self.nested)
     }
 }
 

@@ -44,6 +44,10 @@ impl ModuleAddr {
         &self.target_system
     }
 
+    pub(crate) fn with_hostname(&self, hostname: &Hostname) -> Self {
+        Self { hostname: hostname.clone(), ..self.clone() }
+    }
+
     /// The address as users of `tool` write it, without the default host.
     pub fn for_display(&self, tool: Tool) -> String {
         if self.hostname.for_display() == tool.default_host() {

@@ -5,6 +5,7 @@
 
 use std::fmt;
 
+use crate::address::hostname::Hostname;
 use crate::address::module::package_dir::{OutsidePackageError, PackageDir};
 use crate::address::module::registry::ModuleAddr;
 use crate::address::module::remote::RemoteModule;
@@ -99,6 +100,24 @@ impl ModuleSource {
                 | Err(ModuleSourceError::InvalidName { .. }
                     | ModuleSourceError::InvalidTargetSystem { .. })
         )
+    }
+
+    /// The host of a registry source, if it stands for the host of the backend.
+    pub fn backend_alias(&self) -> Option<&Hostname> {
+        let Self::Registry(module) = self else { return None };
+        Some(module.addr.hostname()).filter(|host| host.is_backend_alias())
+    }
+
+    /// The same registry source on `host`. Other sources, and `None`, change nothing.
+    #[must_use]
+    pub fn with_registry(&self, host: Option<&Hostname>) -> Self {
+        match (self, host) {
+            (Self::Registry(module), Some(host)) => Self::Registry(RegistryModule {
+                addr: module.addr.with_hostname(host),
+                subdir: module.subdir.clone(),
+            }),
+            (Self::Registry(_), None) | (Self::Local(_) | Self::Remote(_), _) => self.clone(),
+        }
     }
 
     /// The normal form without secrets, for messages.

@@ -179,6 +179,19 @@ impl ProviderAddr {
         Some(Self::from_normalized_parts(hostname, namespace, ty))
     }
 
+    /// The same provider on `backend_host` if its host is an alias of that, and otherwise itself.
+    #[must_use]
+    pub fn resolve_alias(&self, backend_host: Option<&Hostname>) -> Self {
+        match backend_host {
+            Some(host) if self.0.hostname.is_backend_alias() => Self::from_normalized_parts(
+                host.clone(),
+                self.0.namespace.clone(),
+                self.0.ty.clone(),
+            ),
+            Some(_) | None => self.clone(),
+        }
+    }
+
     /// The address for messages, without the host if it is the default one of `tool`
     /// (facts/providers 12.7).
     pub fn for_display(&self, tool: Tool) -> String {

@@ -1,6 +1,6 @@
 //! Problems in `provider_installation`. Each one drops only the method or block that it is in.
 
-use crate::address::{OciNameError, ProviderAddrError, ProviderPatternError};
+use crate::address::{OciNameError, ProviderAddrError, ProviderPatternError, Tool};
 use crate::settings::cli_config::arguments::IgnoredSetting;
 
 /// A mistake in `provider_installation`. Its message says what is ignored because of it.
@@ -16,7 +16,10 @@ pub enum InstallationProblem {
         "in JSON, each method of `provider_installation` must be a list of objects, e.g. `\"direct\": [{{}}]`; the tools ignore these methods"
     )]
     JsonMethodsNotLists,
-    #[error("`{0}` is not an installation method; it is ignored")]
+    #[error(
+        "the installation method `{0}` is not understood, and is ignored; `provender` knows the stable features of {known}",
+        known = Tool::NEWEST_KNOWN
+    )]
     UnknownMethod(String),
     #[error("`filesystem_mirror` needs a `path`; it is ignored")]
     NoPath,

@@ -356,7 +356,7 @@ mod tests {
         let text = "provider_installation {\n  Direct {\n  }\n  filesystem_mirror {\n    PATH = \"/a\"\n  }\n}\n";
         let config = load(Tool::Terraform, text);
         assert_eq!(methods(&config), ["`filesystem_mirror` of `/a`"]);
-        let expected = ["`Direct` is not an installation method; it is ignored"];
+        let expected = [InstallationProblem::UnknownMethod("Direct".to_owned()).to_string()];
         assert_eq!(warnings(&config), expected);
 
         let config = load(Tool::Terraform, "Provider_Installation {\n}\n");

@@ -2,7 +2,7 @@
 
 use std::iter;
 
-use crate::address::{ModuleAddr, ProviderAddr};
+use crate::address::{Hostname, ModuleAddr, ProviderAddr};
 use crate::settings::project_file::age_rules::{AgeLimit, AgeRules};
 use crate::settings::project_file::blocked_release::{BlockReason, BlockedRelease, ReleaseName};
 use crate::settings::project_file::release_pattern::{KnownProviders, ReleasePattern};
@@ -23,6 +23,8 @@ pub struct ReleaseRules {
     pub(super) is_selection_only: bool,
     /// The rules of the project files below this one. Each has to accept a release, too.
     pub(super) nested: Vec<Self>,
+    /// What `localterraform.com` stands for. A rule may use either name.
+    pub(super) backend_host: Option<Hostname>,
 }
 
 /// An `allow` or `deny` block.
@@ -54,7 +56,14 @@ impl ReleaseRules {
             age: AgeRules::none(),
             is_selection_only: false,
             nested: Vec::new(),
+            backend_host: None,
         }
+    }
+
+    /// The same rules for a root module whose backend is on this host.
+    #[must_use]
+    pub fn with_backend_host(self, backend_host: Option<Hostname>) -> Self {
+        Self { backend_host, ..self }
     }
 
     /// Whether this file has no rule of any kind.
@@ -71,10 +80,15 @@ impl ReleaseRules {
     pub fn can_block(&self) -> bool {
         let overrides = self.age.min_age_overrides.iter().map(|(_, min_age)| min_age);
 
-        self.rules.iter().any(|rule| rule.action == RuleAction::Deny)
+        self.can_deny()
             || self.age.not_after.is_some()
             || overrides.chain(&self.age.min_age).any(|min_age| !min_age.is_zero())
             || self.nested.iter().any(Self::can_block)
+    }
+
+    /// Whether any file has a `deny` block.
+    pub fn can_deny(&self) -> bool {
+        self.blocks().any(|rule| rule.action == RuleAction::Deny)
     }
 
     /// Only the `allow` and `deny` blocks.
@@ -95,7 +109,7 @@ impl ReleaseRules {
         version: &Version,
     ) -> Result<(), Box<BlockedRelease>> {
         let name = || ReleaseName::provider(addr, version);
-        self.check(name, |releases| releases.matches_provider(addr, version))
+        self.check(name, self.provider_matcher(addr, version))
     }
 
     /// Applies the rules to one version of a registry module.
@@ -109,7 +123,7 @@ impl ReleaseRules {
         version: &ModuleVersion,
     ) -> Result<(), Box<BlockedRelease>> {
         let name = || ReleaseName::module(addr, version);
-        self.check(name, |releases| releases.matches_module(addr, version))
+        self.check(name, self.module_matcher(addr, version))
     }
 
     /// Describes the blocks that seem to have a typo. `known` lists the providers of a mirror. It
@@ -135,12 +149,34 @@ impl ReleaseRules {
 
     /// The limit for the age of a provider's version; `None` if it may have any age.
     pub fn provider_age_limit(&self, addr: &ProviderAddr, version: &Version) -> Option<AgeLimit> {
-        self.age_limit(|releases| releases.matches_provider(addr, version))
+        self.age_limit(self.provider_matcher(addr, version))
     }
 
     /// The limit for the age of a module's version; `None` if it may have any age.
     pub fn module_age_limit(&self, addr: &ModuleAddr, version: &ModuleVersion) -> Option<AgeLimit> {
-        self.age_limit(|releases| releases.matches_module(addr, version))
+        self.age_limit(self.module_matcher(addr, version))
+    }
+
+    fn provider_matcher(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> impl Fn(&ReleasePattern) -> bool {
+        let names = [addr.clone(), addr.resolve_alias(self.backend_host.as_ref())];
+        move |releases| names.iter().any(|name| releases.matches_provider(name, version))
+    }
+
+    /// Modules come with their real host.
+    fn module_matcher(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> impl Fn(&ReleasePattern) -> bool {
+        let mut names = vec![addr.clone()];
+        if self.backend_host.as_ref() == Some(addr.hostname()) {
+            names.extend(Hostname::backend_aliases().map(|alias| addr.with_hostname(&alias)));
+        }
+        move |releases| names.iter().any(|name| releases.matches_module(name, version))
     }
 
     fn check(

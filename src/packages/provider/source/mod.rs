@@ -3,8 +3,10 @@
 //! `package_source` defines the `PackageSource` trait, and `package_meta` its result. `origin`,
 //! `network_mirror`, `oci_mirror` and `filesystem_mirror` implement it. `chain` combines sources as
 //! `provider_installation` does, `policy_source` adds the release policy, and `offline` replaces a
-//! remote source under `--offline`. Mirrors with catalogs are read by `mirror::source`.
+//! remote source under `--offline`. `alias_source` resolves `localterraform.com`.
+//! Mirrors with catalogs are read by `mirror::source`.
 
+mod alias_source;
 mod chain;
 mod error;
 mod filesystem_mirror;
@@ -18,6 +20,7 @@ mod package_source;
 mod policy_source;
 mod release_checksums;
 
+pub(crate) use alias_source::AliasSource;
 pub use chain::{ChainedSource, SourceChain, SourceFilter};
 pub use error::SourceError;
 pub use filesystem_mirror::{AcceptedLayouts, FilesystemMirrorSource};

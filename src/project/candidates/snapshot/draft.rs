@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::rc::Rc;
 
 use provender_configuration::lockfile::LockedModule;
-use provender_configuration::{DeclaredProvider, DependencyGraph, GraphCall, RootModule};
+use provender_configuration::{DeclaredProvider, DependencyGraph, GraphCall, PartKind, RootModule};
 use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr};
 use provender_foundation::diagnostic::{Location, UserDisplay};
 use provender_foundation::fs::normalize_path;
@@ -60,6 +60,12 @@ impl DraftReader<'_> {
             tool_constraints: tool_constraints(&required.graph),
             unread: required.unread.calls.iter().map(|key| (key.clone(), None)).collect(),
             unknown_sources: required.unread.unknown_sources.len()
+                + required
+                    .unread
+                    .parts
+                    .iter()
+                    .filter(|part| part.kind == PartKind::Download)
+                    .count()
                 + usize::from(required.unread.is_everything && required.unread.calls.is_empty()),
             errors: self.resolved.errors().cloned().collect(),
             ..Snapshot::default()
@@ -114,6 +120,8 @@ impl DraftReader<'_> {
             && (dependency.locked.is_none() || !lacks_only_locked_packages(self.resolved))
         {
             dependency.blocked = Some(format!("module `{key}` was not read, and may exclude it"));
+        } else if required.unread.constraint_on(addr).is_some() {
+            dependency.blocked = Some("an unread part may exclude it".to_owned());
         }
 
         for (key, declared) in required.graph.dependents(addr) {

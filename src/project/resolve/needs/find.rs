@@ -57,8 +57,9 @@ pub async fn find_needs(roots: &[NamedRoot], reading: ModuleReading<'_>) -> Vec<
             }
         }
 
-        let unknown = needs.unknown.into_iter();
-        needs.unknown = unknown.map(|cause| root.unknown_error(reading.verb, cause)).collect();
+        for error in needs.unknown.iter_mut().chain(&mut needs.unknown_modules) {
+            *error = root.unknown_error(reading.verb, error.clone());
+        }
         all.push(needs);
     }
 
@@ -125,6 +126,8 @@ fn derive_needs(root: &RootModule, resolved: ResolvedRoot) -> (Needs, Vec<Unreac
     let may_call_any_module =
         *is_everything && calls.is_empty() && resolved.locks.modules.is_none();
 
+    let unknown_modules = required.unread.unlocked_downloads(resolved.locks.modules.as_ref());
+
     let NeedsRules { stale_providers, stale_modules, .. } = rules;
     let modules = resolved.calls.into_values().collect();
     let needs = Needs {
@@ -134,6 +137,7 @@ fn derive_needs(root: &RootModule, resolved: ResolvedRoot) -> (Needs, Vec<Unreac
         stale_providers,
         stale_modules,
         unknown,
+        unknown_modules,
         has_lock_file,
     };
     (needs, unreached)
@@ -152,6 +156,7 @@ fn job_for_entry(root: &RootModule, module: UnreachedModule) -> Result<ModuleJob
     let call = UnresolvedCall {
         key,
         source,
+        alias: None,
         constraints: entry.version.as_ref().and_then(|version| version.to_string().parse().ok()),
         location,
         is_first_party: is_user_named,

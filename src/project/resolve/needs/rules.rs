@@ -1,5 +1,6 @@
 //! Derives the needs of a resolved root module.
 
+use provender_configuration::PartKind;
 use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{CallKey, ProviderAddr};
 use provender_foundation::diagnostic::Diagnostic;
@@ -54,7 +55,7 @@ impl<'r> NeedsRules<'r> {
         let required = &self.resolved.required;
         let locks = &self.resolved.locks.usable.providers;
         let need = |addr: &ProviderAddr| ProviderNeed {
-            addr: addr.clone(),
+            addr: addr.resolve_alias(required.backend_host.as_ref()),
             lock: locks.get(addr).cloned(),
             constraints: required.requirements.get(addr).cloned(),
             host_by: self.host_by(addr),
@@ -62,7 +63,13 @@ impl<'r> NeedsRules<'r> {
 
         let unrequired = locks.keys().filter(|addr| !required.requirements.contains_key(addr));
         let kept = unrequired.filter(|addr| self.keeps_provider(addr));
-        required.requirements.keys().chain(kept).map(need).collect()
+
+        // No version can be selected for these. They are among the unknown needs.
+        let unlocked = required.unread.unlocked_requirements(&self.resolved.locks.usable);
+        let is_known = |addr: &&ProviderAddr| {
+            unlocked.iter().all(|part| part.kind != PartKind::Requirement(Some((*addr).clone())))
+        };
+        required.requirements.keys().filter(is_known).chain(kept).map(need).collect()
     }
 
     fn keeps_provider(&self, addr: &ProviderAddr) -> bool {
@@ -115,21 +122,34 @@ impl<'r> NeedsRules<'r> {
         unreached
     }
 
-    /// The errors of the sources that cannot be computed: those that a lock file stands in for, and
-    /// the others.
+    /// The errors of the sources and requirements that are unknown: those that a lock file stands in
+    /// for, and the others.
     pub(super) fn unknown_sources(
         &self,
         has_lock_file: bool,
     ) -> (Vec<Diagnostic>, Vec<Diagnostic>) {
         let mut covered = Vec::new();
         let mut unknown = Vec::new();
-        for (key, error) in &self.resolved.required.unread.unknown_sources {
-            let modules = self.resolved.locks.modules.as_ref();
-            let is_locked = modules.is_some_and(|lock| lock.calls.contains_key(key.as_str()));
+        let unread = &self.resolved.required.unread;
 
+        for call in &unread.unknown_sources {
+            let modules = self.resolved.locks.modules.as_ref();
+            let is_locked = modules.is_some_and(|lock| lock.calls.contains_key(call.key.as_str()));
+
+            if call.is_not_understood && !is_locked {
+                // It is among the unlocked downloads, and its providers may be unknown, too.
+                continue;
+            }
             if is_locked && has_lock_file { &mut covered } else { &mut unknown }
-                .push(error.clone());
+                .push(call.error.clone());
         }
+
+        let unlocked = unread.unlocked_requirements(&self.resolved.locks.usable);
+        for part in unread.parts.iter().filter(|part| !part.is_not_understood()) {
+            if unlocked.contains(&part) { &mut unknown } else { &mut covered }
+                .push(part.to_diagnostic());
+        }
+        unknown.extend(unread.unlocked_providers(&self.resolved.locks.usable));
 
         (covered, unknown)
     }

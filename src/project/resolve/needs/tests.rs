@@ -9,7 +9,7 @@ use provender_packages::provider::VersionChoice;
 use crate::resolve::needs::rules::NeedsRules;
 use crate::resolve::resolved::{CallPackage, ResolvedCall, ResolvedRoot, RootLocks};
 use crate::resolve::unused::{KeepReason, OtherUsers};
-use crate::roots::{DependencyScope, RootRequirements};
+use crate::roots::{DependencyScope, RootRequirements, UnknownSource};
 
 const NET: &str = "a.example/acme/net";
 const SITE: &str = "a.example/acme/site/any";
@@ -120,7 +120,9 @@ fn module_lock_stands_in_only_for_the_calls_that_it_has() {
     for key in ["locked", "new"] {
         let unread = &mut root.required.unread;
         unread.calls.insert(key.to_owned());
-        unread.unknown_sources.push((key.to_owned(), ExitCode::Local.error(key)));
+        let error = ExitCode::Local.error(key);
+        let call = UnknownSource { key: key.to_owned(), error, is_not_understood: false };
+        unread.unknown_sources.push(call);
     }
 
     assert_eq!(unreached(&root), ["locked true", "locked.inner false"]);

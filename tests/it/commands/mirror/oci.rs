@@ -389,6 +389,20 @@ fn oci_mirror_of_the_cli_configuration_serves_providers() {
 }
 
 #[test]
+fn providers_lock_takes_the_template_of_an_oci_mirror() {
+    let (fixture, oci) = fixture(["1.0.0"]);
+    mirror(&fixture, &oci.url("m"), &[]).expect_code(0);
+    fixture.registry.clear_requests();
+    fixture.root([("acme/net", "1.0.0")]);
+
+    let template = oci.url("m").replace("oci://", "") + "/{hostname}/acme/{type}";
+    fixture.run(["providers", "lock", "-oci-mirror", &template]).expect_code(0);
+
+    assert!(fixture.lock_file().unwrap().contains("acme/net"));
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+}
+
+#[test]
 fn names_that_registries_cannot_have_are_explained() {
     let fixture = Fixture::standard();
     for url in ["oci://registry.example/Upper", "oci://registry.example/a/${type}"] {

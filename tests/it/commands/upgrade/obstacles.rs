@@ -16,7 +16,10 @@ fn module_moves_to_its_newest_version_without_an_obstacle() {
         (module([("acme/net", ">= 2.0")]), "needs `--major`"),
         (module([("acme/net", "< 1.0")]), "is not available"),
         (module([("acme/gone", "")]), "is not available"),
-        ("terraform { required_version = \">= 1.6\" }".to_owned(), "`required_version`"),
+        (
+            "terraform { required_version = \">= 1.6\" }".to_owned(),
+            "needs the tool in version `>= 1.6`",
+        ),
         (call("inner", &format!("{HOST}/acme/gone/any")), "far.inner"),
         ("module {".to_owned(), "main.tf"),
     ] {
@@ -141,4 +144,27 @@ fn unreachable_module_limits_providers_by_its_locked_constraints() {
 
     assert_eq!(fixture.cx.read("main.tf"), text("1.1.0"));
     fixture.run(["lock", "--check", "--platform", LINUX]).expect_code(0);
+}
+
+#[test]
+fn language_block_decides_which_tofu_a_module_needs() {
+    let language =
+        |text| format!("language {{\n compatible_with {{ opentofu = \"{text}\" }}\n}}\n");
+    let required = "terraform { required_version = \">= 1.14\" }\n".to_owned();
+
+    for (tool, text, expected) in [
+        ("tofu", language(">= 1.13"), "1.1.0"),
+        ("tofu", language(">= 1.12") + &required, "1.2.0"),
+        ("tofu", required.clone(), "1.2.0"),
+        ("terraform", language(">= 1.13"), "1.2.0"),
+    ] {
+        let mut fixture = registry_with_modules();
+        fixture.cx.env("PROVENDER_TOOL", tool);
+        publish_module(&fixture, "far", &[("1.0.0", ""), ("1.1.0", ""), ("1.2.0", &text)]);
+        fixture.cx.write("main.tf", far("\"1.0.0\"") + &language("~> 1.12.0"));
+
+        let result = upgrade_as_announced(&fixture, &[]);
+
+        assert!(result.starts_with(&format!("acme/far/any 1.0.0 {expected}")), "{text}\n{result}");
+    }
 }

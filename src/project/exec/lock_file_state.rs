@@ -1,7 +1,4 @@
-//! Undoes the shim's changes to the lock file if the tool fails.
-//!
-//! The tools write the lock file last. An unknown option, an unreachable backend or a wrong
-//! `required_version` leaves it as it was, but by then the shim has written it.
+//! A lock file as it is on disk, so that it can be restored.
 
 use std::fs::Permissions;
 use std::io;
@@ -37,41 +34,23 @@ impl LockFileState {
         }
     }
 
-    fn restore(self, path: &Path) -> Result<(), DiskError> {
+    pub(super) fn restore(&self, path: &Path) -> Result<(), DiskError> {
         let result = match self {
             Self::Missing => std::fs::remove_file(path),
             Self::File(bytes, permissions) => {
-                fs::write_atomically(&RootedPath::from_file(path), &bytes)?;
-                std::fs::set_permissions(path, permissions)
+                fs::write_atomically(&RootedPath::from_file(path), bytes)?;
+                std::fs::set_permissions(path, permissions.clone())
             }
-            Self::Symlink(target) => {
-                std::fs::remove_file(path).and_then(|()| symlink(target, path))
-            }
+            Self::Symlink(target) => remove_if_exists(path).and_then(|()| symlink(target, path)),
         };
 
         result.map_err(DiskError::wrap("restore", path))
     }
 }
 
-/// A change that the shim has made to a lock file.
-pub struct Rollback {
-    pub(super) lock_path: PathBuf,
-    pub(super) before: LockFileState,
-    pub(super) after: LockFileState,
-    /// The directories of the providers that were installed with it.
-    pub(super) installed: Vec<RootedPath>,
-}
-
-impl Rollback {
-    /// Undoes the change, unless the tool or anyone else has written the lock file since.
-    pub(super) fn apply(self) -> Result<(), DiskError> {
-        if LockFileState::read(&self.lock_path)? != self.after {
-            return Ok(());
-        }
-
-        self.before.restore(&self.lock_path)?;
-
-        // Without their hashes, the tool would unpack over files that the cache shares.
-        self.installed.iter().try_for_each(fs::remove_dir_all)
+fn remove_if_exists(path: &Path) -> io::Result<()> {
+    match std::fs::remove_file(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        result => result,
     }
 }

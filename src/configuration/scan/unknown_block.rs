@@ -1,0 +1,92 @@
+//! Blocks of types that this program does not know. One with a `source` probably makes a newer
+//! release of the tools download code, as OpenTofu's `symbols` does.
+
+use provender_foundation::address::ModuleSource;
+use provender_foundation::diagnostic::Location;
+use provender_foundation::hcl::structure::Body;
+use provender_foundation::hcl::{Constant, parse_expression};
+
+use crate::scan::problem::escape_for_message;
+use crate::unread_part::{PartKind, UnreadPart};
+
+const SOURCE: &str = "source";
+
+/// How many levels of nested blocks and objects are searched for a `source`.
+const MAX_DEPTH: usize = 4;
+
+#[derive(Debug, Clone)]
+pub(super) struct UnknownBlock {
+    pub(super) kind: String,
+    pub(super) sources: Sources,
+    pub(super) location: Location,
+}
+
+/// The `source` arguments in a block, at any level. Later variants matter more.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
+pub(super) enum Sources {
+    #[default]
+    None,
+    Local,
+    /// At least one is not a local path, or has to be computed.
+    Remote,
+}
+
+impl UnknownBlock {
+    /// `None` for a block without a `source`. Most new blocks have nothing to do with packages.
+    pub(super) fn to_part(&self) -> Option<UnreadPart> {
+        let subject = format!("the block type `{}`", escape_for_message(&self.kind));
+        let part = UnreadPart::not_understood(self.sources.part_kind(), subject, &self.location);
+        (self.sources != Sources::None).then_some(part)
+    }
+}
+
+impl Sources {
+    pub(super) fn part_kind(self) -> PartKind {
+        match self {
+            Self::None | Self::Local => PartKind::Local,
+            Self::Remote => PartKind::Download,
+        }
+    }
+
+    /// Searches a block in the native syntax.
+    pub(super) fn in_body(body: &Body<'_>, depth: usize) -> Self {
+        if depth > MAX_DEPTH {
+            return Self::None;
+        }
+
+        let arguments = body.attributes.iter().map(|attribute| {
+            let parsed = parse_expression(attribute.expression);
+            let value = parsed.map_or(Constant::Dynamic, |parsed| Constant::evaluate(&parsed));
+            Self::in_member(attribute.name, &value, depth)
+        });
+        let blocks = body.blocks.iter().map(|block| Self::in_body(&block.body, depth + 1));
+        arguments.chain(blocks).max().unwrap_or_default()
+    }
+
+    /// Searches the value of an argument, or a block in the JSON syntax.
+    pub(super) fn in_value(value: &Constant, depth: usize) -> Self {
+        let found = match value {
+            Constant::Object(members) if depth <= MAX_DEPTH => {
+                members.iter().map(|(name, value)| Self::in_member(name, value, depth)).max()
+            }
+            Constant::List(items) => items.iter().map(|item| Self::in_value(item, depth)).max(),
+            Constant::Object(_)
+            | Constant::Null
+            | Constant::Bool(_)
+            | Constant::Number(_)
+            | Constant::String(_)
+            | Constant::Reference(_)
+            | Constant::Dynamic => None,
+        };
+        found.unwrap_or_default()
+    }
+
+    fn in_member(name: &str, value: &Constant, depth: usize) -> Self {
+        if name != SOURCE {
+            return Self::in_value(value, depth + 1);
+        }
+
+        let is_local = value.to_text().is_some_and(|source| ModuleSource::is_local(&source));
+        if is_local { Self::Local } else { Self::Remote }
+    }
+}

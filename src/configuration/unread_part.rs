@@ -1,0 +1,98 @@
+//! The parts of a configuration that may name packages, but that this program cannot read.
+//!
+//! The tools will always know more than this program. A form that it does not know is therefore
+//! *not understood*, and not invalid: commands say so, go by the lock files, and remove nothing.
+
+use provender_foundation::address::{ProviderAddr, Tool};
+use provender_foundation::diagnostic::{
+    Citation, Classification, Classify, Diagnostic, ExitCode, Location,
+};
+
+use crate::eval::EvalError;
+
+/// A form that may belong to a newer release of the tools. Holds its name, such as "the function
+/// `convert`".
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{0} is not understood; `provender` knows the stable features of {known}", known = Tool::NEWEST_KNOWN)]
+pub struct NotUnderstood(pub String);
+
+impl NotUnderstood {
+    /// `None` if the expression has no value for another reason, which the user can correct.
+    pub(crate) fn from_evaluation(error: &EvalError) -> Option<Self> {
+        let EvalError::UnsupportedFunction { name } = error else { return None };
+        Some(Self(format!("the function `{}`", name.escape_debug())))
+    }
+}
+
+impl Classify for NotUnderstood {
+    fn classify(&self) -> Classification {
+        ExitCode::Local.hint("if your tool accepts it, a newer `provender` may understand it")
+    }
+}
+
+/// A block, a file or a provider requirement that was not read. For module calls, see
+/// [`crate::ModuleCallError`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct UnreadPart {
+    pub kind: PartKind,
+    pub(crate) reason: UnreadReason,
+    pub location: Location,
+}
+
+/// What an [`UnreadPart`] may make the tool download.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum PartKind {
+    /// A block or a file without a remote `source`. It may still require providers.
+    Local,
+    /// A block or a file with a remote `source`, for which no lock file has an entry.
+    Download,
+    /// An entry of `required_providers`, with its provider if that is known.
+    Requirement(Option<ProviderAddr>),
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum UnreadReason {
+    NotUnderstood(NotUnderstood),
+    /// The requirement with this local name has an expression without a value.
+    Evaluation {
+        name: String,
+        error: EvalError,
+        tool: Tool,
+    },
+}
+
+impl UnreadPart {
+    /// `subject` names the form. It is not quoted from a linked file outside the repository
+    /// (promise 5).
+    pub(crate) fn not_understood(kind: PartKind, subject: String, location: &Location) -> Self {
+        let subject = if location.is_external {
+            "a part of a linked file outside the repository".to_owned()
+        } else {
+            subject
+        };
+
+        let reason = UnreadReason::NotUnderstood(NotUnderstood(subject));
+        Self { kind, reason, location: location.clone() }
+    }
+
+    /// `false` if it is understood, and lacks a value that the user can supply.
+    pub fn is_not_understood(&self) -> bool {
+        matches!(self.reason, UnreadReason::NotUnderstood(_))
+    }
+
+    /// Says why it was not read, and where it is.
+    pub fn to_diagnostic(&self) -> Diagnostic {
+        let error = match &self.reason {
+            UnreadReason::NotUnderstood(cause) => {
+                cause.to_diagnostic().context("cannot read a part of the configuration")
+            }
+            UnreadReason::Evaluation { name, error, tool } => ExitCode::NotFound
+                .error(format!("cannot compute the requirement of the provider `{name}`"))
+                .caused_by(error)
+                .with_hints(error.hints(*tool)),
+        };
+
+        let line = Location::new(&self.location.file, self.location.line);
+        error.citing(&line, Citation::Parentheses).with_snippet(self.location.snippet.clone())
+    }
+}

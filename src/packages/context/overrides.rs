@@ -1,0 +1,54 @@
+//! Providers that the tools do not install, because their developer supplies them.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::PathBuf;
+
+use serde_json::{Map, Value};
+
+use provender_foundation::address::{ProviderAddr, Tool};
+use provender_foundation::diagnostic::UserDisplay;
+use provender_foundation::settings::Environment;
+use provender_foundation::settings::environment::TF_REATTACH_PROVIDERS;
+
+/// Where the tools get a provider under development. Displays as the reason not to install it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum DevOverride {
+    /// The directory in `dev_overrides` (facts/providers 9.6).
+    Directory(PathBuf),
+    /// A process that `TF_REATTACH_PROVIDERS` names.
+    Running,
+}
+
+impl fmt::Display for DevOverride {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Directory(dir) => {
+                write!(
+                    f,
+                    "`dev_overrides` in the CLI configuration points to `{}`",
+                    dir.user_display()
+                )
+            }
+            Self::Running => write!(f, "`{TF_REATTACH_PROVIDERS}` says that it is running"),
+        }
+    }
+}
+
+/// The providers in the directories `dirs`, and the running ones. An invalid variable is left to
+/// the tools, which refuse it.
+pub(super) fn dev_overrides(
+    dirs: BTreeMap<ProviderAddr, PathBuf>,
+    environment: &Environment,
+    tool: Tool,
+) -> BTreeMap<ProviderAddr, DevOverride> {
+    let text = environment.non_empty(TF_REATTACH_PROVIDERS).unwrap_or("{}");
+    let running: Map<String, Value> = serde_json::from_str(text).unwrap_or_default();
+
+    let mut all = BTreeMap::new();
+    all.extend(dirs.into_iter().map(|(addr, dir)| (addr, DevOverride::Directory(dir))));
+    for addr in running.keys().flat_map(|name| ProviderAddr::parse(name, tool)) {
+        all.insert(addr, DevOverride::Running);
+    }
+    all
+}

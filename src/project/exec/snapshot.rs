@@ -1,0 +1,118 @@
+//! What a root module has before the tool runs, and what is undone afterwards.
+//!
+//! The tools write the lock file last. An unknown option, an unreachable backend or a wrong
+//! `required_version` leaves it as it was, but by then the shim has written it. So a failed call
+//! restores it, and so does a violation that `audit` finds.
+
+use provender_configuration::RootModule;
+use provender_configuration::lockfile::{LOCK_FILE_NAME, ModuleLock};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_foundation::fs::{self, RootedPath};
+use provender_packages::module::ModulesDir;
+use provender_packages::provider::ProvidersDir;
+
+use crate::exec::audit::{AddedPackage, Additions, Selections, StateUse, Violation};
+use crate::exec::lock_file_state::LockFileState;
+use crate::roots::read_locks;
+
+/// A root module after the shim's installation.
+pub struct Snapshot {
+    pub(super) root: RootModule,
+    /// The lock file before the shim ran; `None` if it cannot be read, and so is not written.
+    pub(super) original: Option<LockFileState>,
+    /// The lock file after the shim ran, if that has changed it.
+    pub(super) written: Option<LockFileState>,
+    /// The directories of the providers that the shim has installed.
+    pub(super) installed: Vec<RootedPath>,
+    /// `None` if there is neither a release policy nor a module lock.
+    pub(super) selections: Option<Selections>,
+    pub(super) module_lock: Option<ModuleLock>,
+    pub(super) state_use: StateUse,
+}
+
+impl Snapshot {
+    /// Whether anything has to be done after the tool.
+    pub(super) fn is_needed(&self) -> bool {
+        self.written.is_some() || self.selections.is_some()
+    }
+
+    /// What the tool has selected by itself; `None` if nothing has to be checked. Blocks.
+    pub fn additions(&self) -> Option<Additions<'_>> {
+        let before = self.selections.as_ref()?;
+
+        let (after, error) = Selections::read(&self.root);
+        if let Some(error) = error {
+            let tool = self.root.tool;
+            tracing::warn!("cannot check what `{tool}` has installed: {}", with_causes(&error));
+        }
+
+        let added = after.without(before);
+        (!added.is_empty()).then(|| Additions {
+            root: &self.root,
+            module_lock: self.module_lock.as_ref(),
+            state_use: self.state_use,
+            before,
+            added,
+        })
+    }
+
+    /// Undoes the shim's change to the lock file after the tool has failed, unless the tool or
+    /// anyone else has written that file since. Blocks.
+    pub fn roll_back(self) -> Result<(), Diagnostic> {
+        let path = self.root.dir.join(LOCK_FILE_NAME);
+        let (Some(original), Some(written)) = (&self.original, &self.written) else {
+            return Ok(());
+        };
+        if LockFileState::read(&path)? != *written {
+            return Ok(());
+        }
+
+        original.restore(&path)?;
+
+        // Without their hashes, the tool would unpack over files that the cache shares.
+        Ok(self.installed.iter().try_for_each(fs::remove_dir_all)?)
+    }
+
+    /// Restores the lock file, and removes the packages of `violations` with their records. Returns
+    /// the errors to print. Blocks.
+    pub fn reject(self, violations: Vec<Violation>) -> Vec<Diagnostic> {
+        let mut failures = Vec::from_iter(self.restore_lock_file().err());
+        let mut errors = Vec::new();
+        for Violation { package, error } in violations {
+            failures.extend(self.remove(&package).err());
+            errors.push(error);
+        }
+
+        if failures.is_empty() {
+            let message = "the lock file is restored, and what breaks the rules is removed";
+            failures.push(ExitCode::Local.error(message));
+        }
+        [errors, failures].concat()
+    }
+
+    fn restore_lock_file(&self) -> Result<(), Diagnostic> {
+        let path = self.root.dir.join(LOCK_FILE_NAME);
+        if let Some(original) = &self.original
+            && LockFileState::read(&path)? != *original
+        {
+            original.restore(&path)?;
+        }
+
+        // The other providers stay, but no longer share files with the cache unless they are locked.
+        if let Ok(locks) = read_locks(&self.root) {
+            self.providers_dir().break_unlocked_links(&locks, None)?;
+        }
+        Ok(())
+    }
+
+    fn remove(&self, package: &AddedPackage) -> Result<(), Diagnostic> {
+        match package {
+            AddedPackage::Provider(id) => Ok(fs::remove_dir_all(&self.providers_dir().dir(id))?),
+            AddedPackage::Module(key) => ModulesDir::for_root(&self.root).uninstall(key),
+        }
+    }
+
+    fn providers_dir(&self) -> ProvidersDir {
+        ProvidersDir::new(self.root.data_dir.join("providers"))
+    }
+}

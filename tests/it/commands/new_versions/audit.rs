@@ -1,0 +1,135 @@
+//! `exec` checks what the tool has added. A script stands in for a release with unknown features.
+
+use std::fs;
+use std::time::Duration;
+
+use provender_foundation::address::Platform;
+
+use crate::commands::exec::write_program;
+use crate::commands::fixture::{Fixture, HOST};
+use crate::commands::install::modules::{far, registry_with_modules};
+use crate::support::{Outcome, ProviderSpec};
+
+const MANIFEST: &str = ".terraform/modules/modules.json";
+
+/// `acme/net` is old and required. `acme/dns` was released just now.
+fn fixture(project_file: &str) -> Fixture {
+    let fixture = registry_with_modules();
+    let platform = Platform::current().to_string();
+    let spec = |address| ProviderSpec::new(address).platforms([platform.as_str()]).version("1.0.0");
+    fixture.registry.publish(&spec("acme/net").age(Duration::from_hours(30 * 24)));
+    fixture.registry.publish(&spec("acme/dns"));
+
+    fixture.root([("acme/net", "")]);
+    fixture.cx.write("provender.hcl", project_file);
+    fixture
+}
+
+fn provider_dir(ty: &str) -> String {
+    format!(".terraform/providers/{HOST}/acme/{ty}/1.0.0/{}", Platform::current())
+}
+
+/// The commands that install and lock `acme/dns`.
+fn add_provider() -> String {
+    let entry = format!("provider \"{HOST}/acme/dns\" {{\n  version = \"1.0.0\"\n}}");
+    format!("mkdir -p {}\necho '{entry}' >>.terraform.lock.hcl", provider_dir("dns"))
+}
+
+/// The commands that install `acme/far/any` under this key.
+fn add_module(key: &str) -> String {
+    let dir = format!(".terraform/modules/{key}");
+    let record = format!(
+        r#"{{"Key":"{key}","Source":"{HOST}/acme/far/any","Version":"1.0.0","Dir":"{dir}"}}"#
+    );
+    let other = r#"{"Key":"other","Source":"https://example.test/a.zip","Dir":"other"}"#;
+    format!("mkdir -p {dir}\necho '{{\"Modules\":[{record},{other}]}}' >{MANIFEST}")
+}
+
+fn init(fixture: &Fixture, script: &str) -> Outcome {
+    write_program(fixture, "bin/terraform", script);
+    fixture.run(["exec", "terraform", "init"])
+}
+
+fn exists(fixture: &Fixture, path: &str) -> bool {
+    fixture.cx.work_dir().join(path).exists()
+}
+
+#[test]
+fn provider_that_is_too_new_is_removed_even_after_a_failure() {
+    for end in ["exit 0", "exit 42"] {
+        let fixture = fixture("min_age = \"7d\"\n");
+        init(&fixture, "").expect_code(0);
+        let before = fixture.lock_file();
+
+        let outcome = init(&fixture, &format!("{}\n{end}", add_provider())).expect_code(1);
+
+        assert!(outcome.stderr.contains("too new"), "{outcome}");
+        assert_eq!(fixture.lock_file(), before);
+        assert!(!exists(&fixture, &provider_dir("dns")) && exists(&fixture, &provider_dir("net")));
+    }
+}
+
+#[test]
+fn minimum_age_alone_does_not_stop_a_configuration_that_cannot_be_read() {
+    let fixture = fixture("min_age = \"7d\"\n");
+    fixture.cx.write("new.tf", "future syntax ?\n");
+
+    assert_eq!(init(&fixture, "echo started").expect_code(0).stdout, "started\n");
+    init(&fixture, &add_provider()).expect_code(1);
+    assert_eq!(fixture.lock_file(), None);
+
+    fixture.cx.write("provender.hcl", "deny \"acme/other\" {}\n");
+    assert_eq!(init(&fixture, "echo started").expect_code(1).stdout, "");
+}
+
+#[test]
+fn provider_that_only_a_remote_state_needs_stays() {
+    let fixture = fixture(&format!("deny \"{HOST}/acme/dns\" {{}}\n"));
+    fixture.cx.write("backend.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+    write_program(&fixture, "bin/terraform", &add_provider());
+    fixture.run(["exec", "terraform", "init", "-backend=false"]).expect_code(1);
+
+    let outcome = init(&fixture, &add_provider()).expect_code(0);
+
+    assert!(outcome.stderr.contains("only the state needs it"), "{outcome}");
+    assert!(exists(&fixture, &provider_dir("dns")));
+}
+
+#[test]
+fn denied_module_is_removed_with_its_record_and_nothing_else() {
+    let fixture = fixture(&format!("deny \"{HOST}/acme/far/any\" {{}}\n"));
+
+    let outcome = init(&fixture, &add_module("symbols:names")).expect_code(1);
+
+    assert!(outcome.stderr.contains("module `symbols:names`"), "{outcome}");
+    assert!(!exists(&fixture, ".terraform/modules/symbols:names"));
+    let manifest = fixture.cx.read(MANIFEST);
+    assert!(!manifest.contains("symbols") && manifest.contains("other"), "{manifest}");
+}
+
+#[test]
+fn nothing_is_removed_through_a_link_or_a_key() {
+    let fixture = fixture(&format!("deny \"{HOST}/acme/far/any\" {{}}\n"));
+    let kept = fixture.cx.write("kept/file", "");
+    fs::create_dir_all(fixture.cx.work_dir().join(".terraform/modules")).unwrap();
+
+    let link = "ln -s ../../kept .terraform/modules/far";
+    init(&fixture, &format!("{link}\n{}", add_module("far"))).expect_code(1);
+    init(&fixture, &add_module("../../kept")).expect_code(1);
+
+    assert!(kept.exists() && !exists(&fixture, ".terraform/modules/far"));
+}
+
+#[test]
+fn locked_module_must_stay_and_unlocked_calls_are_no_violation() {
+    let fixture = fixture("");
+    fixture.cx.write("far.tf", far());
+    fixture.run(["lock"]).expect_code(0);
+    init(&fixture, &add_module("far")).expect_code(0);
+
+    let replace = add_module("far").replace("1.0.0", "0.9.0");
+    let outcome = init(&fixture, &replace).expect_code(1);
+
+    assert!(outcome.stderr.contains("it is not the locked"), "{outcome}");
+    assert!(!exists(&fixture, ".terraform/modules/far"));
+}

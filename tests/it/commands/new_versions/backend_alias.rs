@@ -1,0 +1,108 @@
+//! `localterraform.com`, which stands for the host of a root module's backend.
+
+use crate::commands::fixture::{Fixture, HOST, LINUX, module};
+use crate::commands::install::modules::{call, registry_with_modules};
+use crate::commands::module_fixture::file;
+use crate::support::archive::zip;
+use crate::support::{ProviderSpec, Reply, TestRegistry};
+
+const ALIAS: &str = "localterraform.com";
+const OTHER: &str = "other.example.test";
+
+/// Two registries with different packages under the same names, and a root module for each. The
+/// second registry needs a token.
+fn two_hosts() -> (Fixture, TestRegistry) {
+    let mut fixture = registry_with_modules();
+
+    let net = ProviderSpec::new("acme/net").version("1.0.0").extra_file("other", b"");
+    let other = TestRegistry::builder().provider(net).service("modules.v1", "/v1/modules/");
+    let other = other.bearer_token("secret").start();
+
+    let base = "/v1/modules/acme/far/any";
+    let versions = r#"{"modules":[{"versions":[{"version":"1.0.0"}]}]}"#;
+    other.route(&format!("{base}/versions"), Reply::body(versions));
+    let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
+    other.route(&format!("{base}/1.0.0/download"), location);
+    other.route(&format!("{base}/1.0.0/module.zip"), Reply::body(zip(&[file("other.tf", "")])));
+
+    let services = |name, path| format!("\"{name}.v1\" = \"{}\"", fixture.registry.url(path));
+    let own =
+        [services("modules", "/v1/modules/"), services("providers", "/v1/providers/")].join("\n");
+    let token = format!("credentials \"{OTHER}\" {{\n token = \"secret\"\n}}\n");
+    let config = format!("host \"{HOST}\" {{\n services = {{\n{own}\n}}\n}}\n{token}");
+    fixture.cx.config(&(config + &other.host_block(OTHER)));
+
+    let uses = module([("acme/net", "")]).replace(HOST, ALIAS)
+        + &call("far", &format!("{ALIAS}/acme/far/any"));
+    for (dir, backend, host) in [("a", "cloud", HOST), ("b", "backend \"remote\"", OTHER)] {
+        let backend =
+            format!("terraform {{\n  {backend} {{\n    hostname = \"{host}\"\n  }}\n}}\n");
+        fixture.cx.write(&format!("{dir}/main.tf"), backend + &uses);
+    }
+
+    (fixture, other)
+}
+
+#[track_caller]
+fn assert_each_has_its_own_packages(fixture: &Fixture) {
+    for (dir, is_other) in [("a", false), ("b", true)] {
+        let data_dir = fixture.cx.work_dir().join(dir).join(".terraform");
+        let provider = data_dir.join("providers").join(ALIAS).join("acme/net/1.0.0").join(LINUX);
+
+        assert!(provider.is_dir());
+        assert_eq!(provider.join("other").exists(), is_other);
+        assert_eq!(data_dir.join("modules/far/other.tf").exists(), is_other);
+    }
+}
+
+#[test]
+fn files_of_the_tool_keep_the_alias_and_the_module_lock_has_the_host() {
+    let (fixture, _other) = two_hosts();
+
+    fixture.run(["lock", "-r", "--platform", LINUX]).expect_code(0);
+    fixture.install(["-r", "--locked"]).expect_code(0);
+
+    assert_each_has_its_own_packages(&fixture);
+    assert!(fixture.cx.read("b/.terraform.lock.hcl").contains(&format!("\"{ALIAS}/acme/net\"")));
+    assert!(fixture.cx.read("b/.terraform/modules/modules.json").contains(ALIAS));
+    assert!(fixture.cx.read("b/.provender.lock.hcl").contains(&format!("{OTHER}/acme/far/any")));
+
+    let again = fixture.install(["-r", "--locked", "--offline"]).expect_code(0);
+    assert!(!again.stderr.contains("installed"), "{again}");
+    fixture.run(["verify", "-r", "--platform", LINUX]).expect_code(0);
+    fixture.run(["verify", "-r", "--registry", "--platform", LINUX]).expect_code(0);
+}
+
+#[test]
+fn mirror_stores_packages_under_their_real_hosts() {
+    let (fixture, _other) = two_hosts();
+    fixture.run(["lock", "-r", "--platform", LINUX]).expect_code(0);
+
+    fixture.mirror(["-r"]).expect_code(0);
+
+    assert!(fixture.names("mirror").iter().all(|name| !name.contains(ALIAS)));
+    fixture
+        .run(["mirror", "verify", "-r", "--mirror", "mirror", "--platform", LINUX])
+        .expect_code(0);
+    fixture
+        .install(["-r", "--locked", "--offline", "--no-cache", "--mirror", "mirror"])
+        .expect_code(0);
+    assert_each_has_its_own_packages(&fixture);
+}
+
+#[test]
+fn rule_may_name_the_real_host_or_the_alias() {
+    let (fixture, _other) = two_hosts();
+    fixture.run(["lock", "-r", "--platform", LINUX]).expect_code(0);
+
+    for package in ["acme/net", "acme/far/any"] {
+        fixture.cx.write("provender.hcl", format!("deny \"{OTHER}/{package}\" {{}}\n"));
+
+        fixture.install(["--root", "a"]).expect_code(0);
+        let outcome = fixture.install(["--root", "b"]);
+        assert!(outcome.code != 0 && outcome.stderr.contains("denied"), "{outcome}");
+
+        fixture.cx.write("provender.hcl", format!("deny \"{ALIAS}/{package}\" {{}}\n"));
+        fixture.install(["--root", "a"]).expect_code(12);
+    }
+}

@@ -1,0 +1,219 @@
+//! Invented features of a future tool. Each command says that it does not understand them, goes by
+//! the lock files, and removes nothing.
+
+use std::fmt::Write as _;
+
+use insta::assert_snapshot;
+
+use crate::commands::exec::write_program;
+use crate::commands::fixture::{Fixture, HOST, LINUX, module};
+use crate::commands::install::modules::{call, far, registry_with_modules};
+use crate::support::Outcome;
+
+const MANIFEST: &str = ".terraform/modules/modules.json";
+
+/// A root module that is locked and mirrored, and then gets the file `name`.
+fn with_feature(name: &str, text: &str) -> Fixture {
+    let fixture = registry_with_modules();
+    write_program(&fixture, "bin/terraform", "echo started");
+    fixture.cx.write("main.tf", far());
+    fixture.cx.write("versions.tf", module([("acme/dns", "1.0.0")]));
+    fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+    fixture.install([]).expect_code(0);
+    fixture.mirror(["--root", "."]).expect_code(0);
+
+    fixture.cx.write(name, text);
+    fixture
+}
+
+fn block() -> String {
+    format!("library \"names\" {{\n  source = \"{HOST}/acme/names/any\"\n}}\n")
+}
+
+fn requirement(ty: &str) -> String {
+    let entry = format!("{ty} = {{ source = \"{HOST}/acme/{ty}\", channel = \"beta\" }}");
+    format!("terraform {{\n  required_providers {{\n    {entry}\n  }}\n}}\n")
+}
+
+/// The exit code of each command. All of them have to name the feature, and keep both lock files.
+fn exit_codes(fixture: &Fixture) -> String {
+    let locks = || [".terraform.lock.hcl", ".provender.lock.hcl"].map(|name| fixture.cx.read(name));
+    let before = locks();
+
+    let mut codes = String::new();
+    for (project_file, line) in [
+        ("", "install"),
+        ("", "install --locked"),
+        ("", "lock"),
+        ("", "lock --check"),
+        ("", "lock --check --providers-only"),
+        ("", "verify"),
+        ("", "verify --registry"),
+        ("", "tree"),
+        ("", "outdated"),
+        ("", "mirror --root . --to mirror"),
+        ("", "mirror --root . --to mirror --providers-only"),
+        ("", "mirror verify --root . --mirror mirror"),
+        ("", "mirror prune --root . --mirror mirror --dry-run"),
+        ("", "exec terraform init"),
+        ("min_age = \"7d\"", "exec terraform init"),
+        ("deny \"acme/other\" {}", "exec terraform init"),
+        ("", "exec --mirror mirror terraform init"),
+    ] {
+        fixture.cx.write("provender.hcl", format!("platforms = [\"{LINUX}\"]\n{project_file}\n"));
+        let outcome = fixture.cx.run(line.split(' '));
+
+        assert_is_named(&outcome);
+        assert_eq!(locks(), before, "{line}");
+        writeln!(codes, "{:2} {}", outcome.code, format!("{line} {project_file}").trim()).unwrap();
+    }
+
+    codes
+}
+
+#[track_caller]
+fn assert_is_named(outcome: &Outcome) {
+    let text = &outcome.stderr;
+    assert!(text.contains("is not understood") && text.contains("Terraform 1.17"), "{outcome}");
+    assert!(!text.contains("invalid"), "{outcome}");
+}
+
+#[test]
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+fn download_that_no_lock_file_lists_fails_only_checks_and_mirrors() {
+    let codes = exit_codes(&with_feature("new.tf", &block()));
+    assert_snapshot!(codes, @r#"
+     0 install
+    11 install --locked
+     0 lock
+    11 lock --check
+     0 lock --check --providers-only
+     0 verify
+     1 verify --registry
+     0 tree
+     0 outdated
+    11 mirror --root . --to mirror
+     0 mirror --root . --to mirror --providers-only
+    11 mirror verify --root . --mirror mirror
+    11 mirror prune --root . --mirror mirror --dry-run
+     0 exec terraform init
+     0 exec terraform init min_age = "7d"
+     1 exec terraform init deny "acme/other" {}
+     1 exec --mirror mirror terraform init
+    "#);
+
+    assert_eq!(exit_codes(&with_feature("new.tfdeps.hcl", &block())), codes);
+    assert_eq!(exit_codes(&with_feature("new.tf", &call("new", "ipfs://bafy"))), codes);
+}
+
+#[test]
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+fn lock_file_stands_in_for_a_requirement() {
+    let codes = exit_codes(&with_feature("versions.tf", &requirement("dns")));
+
+    assert!(codes.lines().all(|line| line.starts_with(" 0 ")), "{codes}");
+}
+
+#[test]
+fn provider_of_an_unlocked_requirement_is_left_to_the_tool() {
+    let fixture = with_feature("versions.tf", &requirement("new"));
+    let before = fixture.lock_file();
+
+    let outcome = fixture.install([]).expect_code(0);
+    assert!(outcome.stderr.contains("acme/new` is left to `init`"), "{outcome}");
+
+    let outcome = fixture.run(["lock", "--platform", LINUX]).expect_code(11);
+    assert!(outcome.stderr.contains("run `init` once"), "{outcome}");
+    assert_eq!(fixture.lock_file(), before);
+    assert_ne!(fixture.mirror(["--root", "."]).code, 0);
+}
+
+#[test]
+fn block_is_found_in_json_and_in_a_called_module() {
+    let fixture = with_feature("new.tf", &call("child", "./child"));
+    fixture.cx.write("child/main.tf.json", r#"{"library": {"names": {"source": "a/b/c"}}}"#);
+
+    assert_is_named(&fixture.run(["lock", "--check", "--platform", LINUX]).expect_code(11));
+
+    fixture.cx.write("child/main.tf.json", r#"{"library": {"names": {"source": "./names"}}}"#);
+    assert_is_named(&fixture.run(["lock", "--check", "--platform", LINUX]).expect_code(0));
+}
+
+#[test]
+fn block_without_a_source_only_keeps_unused_locks() {
+    let fixture = with_feature("versions.tf", "probe \"dns_record\" \"a\" {}\n");
+
+    assert!(!fixture.install([]).expect_code(0).stderr.contains("warning"));
+    fixture.run(["lock", "--check", "--platform", LINUX]).expect_code(0);
+    assert!(fixture.lock_file().unwrap().contains("acme/dns"));
+}
+
+#[test]
+fn unknown_function_in_a_locked_source_stops_only_the_tool() {
+    let fixture = with_feature("main.tf", "module \"far\" {\n  source = future(\"a\")\n}\n");
+
+    assert_is_named(&fixture.run(["lock", "--check", "--platform", LINUX]).expect_code(0));
+    assert_is_named(&fixture.mirror(["--root", "."]).expect_code(0));
+    fixture.run(["verify", "--platform", LINUX]).expect_code(0);
+
+    let outcome = fixture.run(["exec", "terraform", "get"]).expect_code(1);
+    assert!(outcome.stderr.contains("ignore the module lock"), "{outcome}");
+}
+
+#[test]
+fn record_of_the_tool_stays_in_the_manifest() {
+    let fixture = with_feature("new.tf", &call("child", "./child"));
+    fixture.cx.write("child/main.tf", "");
+    let record = r#"{"Key":"symbols:names","Source":"a/b/c","Version":"next","Dir":"./x"}"#;
+    fixture.cx.write(MANIFEST, fixture.cx.read(MANIFEST).replace("]}", &format!(",{record}]}}")));
+
+    assert_is_named(&fixture.install([]).expect_code(0));
+
+    let manifest = fixture.cx.read(MANIFEST);
+    assert!(manifest.contains(record) && manifest.contains("child"), "{manifest}");
+}
+
+#[test]
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+fn deny_rule_lets_the_tool_use_what_it_has_installed_unless_that_is_denied() {
+    let fixture = with_feature("new.tf", &block());
+    write_program(&fixture, "bin/terraform", "echo \"$@\"");
+    let record =
+        format!(r#"{{"Key":"library:names","Source":"{HOST}/acme/names/any","Version":"1.0.0"}}"#);
+    fixture.cx.write(MANIFEST, fixture.cx.read(MANIFEST).replace("]}", &format!(",{record}]}}")));
+
+    fixture.cx.write("provender.hcl", "deny \"acme/other\" {}\n");
+    assert_eq!(
+        fixture.run(["exec", "terraform", "init"]).expect_code(0).stdout,
+        "init -get=false\n"
+    );
+
+    fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/names/any\" {{}}\n"));
+    fixture.run(["exec", "terraform", "init"]).expect_code(1);
+}
+
+#[test]
+fn argument_in_a_lock_entry_stays_with_its_version() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install([]).expect_code(0);
+    let extended = fixture.lock_file().unwrap().replace("  ]\n", "  ]\n  signer = \"a\"\n");
+    fixture.cx.write(".terraform.lock.hcl", extended);
+    fixture.root([("acme/net", ">= 1.0.0")]);
+
+    assert_is_named(&fixture.run(["lock", "--platform", LINUX]).expect_code(0));
+    assert!(fixture.lock_file().unwrap().contains("signer = \"a\""));
+
+    fixture.run(["lock", "--upgrade", "--platform", LINUX]).expect_code(0);
+    assert!(!fixture.lock_file().unwrap().contains("signer"));
+}
+
+#[test]
+fn unknown_flag_may_have_a_separate_value() {
+    let fixture = with_feature("provender.hcl", "deny \"acme/other\" {}\n");
+
+    let outcome = fixture.run(["exec", "terraform", "get", "-region", "eu"]).expect_code(0);
+    assert_eq!((&*outcome.stdout, &*outcome.stderr), ("started\n", ""));
+
+    fixture.run(["exec", "terraform", "get", "-update", "dir"]).expect_code(1);
+}
