@@ -1833,13 +1833,21 @@ _provender() {
             return 0
             ;;
         provender__subcmd__lock)
-            opts="-r -j -C -q -v -h -V --platform --upgrade --prune --like-tool --dry-run --recursive --no-recursive --root --exclude --missing-platform --providers-only --modules-only --mirror --no-mirror --expired-keys --var --var-file --allow-env --check --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
+            opts="-r -j -C -q -v -h -V --platform --upgrade --prune --like-tool --test-directory --oci-mirror --dry-run --recursive --no-recursive --root --exclude --missing-platform --providers-only --modules-only --mirror --no-mirror --expired-keys --var --var-file --allow-env --check --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
                 --platform)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --test-directory)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --oci-mirror)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;

@@ -529,6 +529,8 @@ complete -c provender -n "__fish_provender_using_subcommand publish" -l no-progr
 complete -c provender -n "__fish_provender_using_subcommand publish" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand publish" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file, or else the current one]' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -l test-directory -d 'The `-test-directory` of `providers lock`' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -l oci-mirror -d 'The `-oci-mirror` of `providers lock`' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l root -d 'Use the root module in DIR; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l missing-platform -d 'What to do if a version is not published for a platform' -r -f -a "error\t'Continue with the other platforms and exit with 12'
