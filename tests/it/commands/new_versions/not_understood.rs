@@ -1,10 +1,6 @@
 //! Invented features of a future tool. Each command says that it does not understand them, goes by
 //! the lock files, and removes nothing.
 
-use std::fmt::Write as _;
-
-use insta::assert_snapshot;
-
 use crate::commands::exec::write_program;
 use crate::commands::fixture::{Fixture, HOST, LINUX, module};
 use crate::commands::install::modules::{call, far, registry_with_modules};
@@ -26,6 +22,7 @@ fn with_feature(name: &str, text: &str) -> Fixture {
     fixture
 }
 
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn block() -> String {
     format!("library \"names\" {{\n  source = \"{HOST}/acme/names/any\"\n}}\n")
 }
@@ -36,7 +33,10 @@ fn requirement(ty: &str) -> String {
 }
 
 /// The exit code of each command. All of them have to name the feature, and keep both lock files.
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn exit_codes(fixture: &Fixture) -> String {
+    use std::fmt::Write as _;
+
     let locks = || [".terraform.lock.hcl", ".provender.lock.hcl"].map(|name| fixture.cx.read(name));
     let before = locks();
 
@@ -82,7 +82,7 @@ fn assert_is_named(outcome: &Outcome) {
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn download_that_no_lock_file_lists_fails_only_checks_and_mirrors() {
     let codes = exit_codes(&with_feature("new.tf", &block()));
-    assert_snapshot!(codes, @r#"
+    insta::assert_snapshot!(codes, @r#"
      0 install
     11 install --locked
      0 lock
