@@ -44,11 +44,21 @@ impl<'e> Session<'e> {
         if args.format != Format::Json {
             shorten_paths_in(&working_dir);
         }
-        Abbreviations { search_dir: Some(options.dir()), tool: None, is_verbose: args.verbose > 0 }
-            .install();
+        Abbreviations {
+            search_dir: Some(options.dir()),
+            tool: None,
+            is_verbose: args.verbose > 0,
+            is_full_search: false,
+        }
+        .install();
 
         let console = Arc::new(printer.clone());
         let context = MirrorContext::new(&options, environment, console)?;
+
+        let settings = &context.settings;
+        Abbreviations::set_full_search(
+            settings.is_recursive && settings.roots.is_empty() && !settings.has_exclude_option,
+        );
         Ok(Self { context, printer })
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Scope, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::report::{WriteMode, pluralize};
 
@@ -97,7 +97,9 @@ impl OutdatedReport {
 /// The error of `--check`, if any row fails it.
 fn check_error(rows: &[Candidates]) -> Option<Diagnostic> {
     let behind: Vec<_> = rows.iter().filter(|row| row.is_behind).collect();
-    let is_recursive = behind.first()?.root.is_some();
+    if behind.is_empty() {
+        return None;
+    }
 
     let packages: BTreeSet<_> = behind.iter().map(|row| row.package.to_string()).collect();
     let packages = pluralize(packages.len(), "package");
@@ -109,5 +111,5 @@ fn check_error(rows: &[Candidates]) -> Option<Diagnostic> {
     } else {
         hint!("run ", ["lock", "--upgrade"], " to take all allowed versions, even new major ones")
     });
-    Some(if is_recursive { error.with_scope(Scope::AllRoots) } else { error })
+    Some(error.about_roots(behind.iter().filter_map(|row| row.root.as_ref())))
 }

@@ -9,6 +9,7 @@ use std::path::PathBuf;
 use parking_lot::RwLock;
 
 use provender_foundation::address::{Tool, short_source};
+use provender_foundation::diagnostic::RootOption;
 use provender_packages::report::pluralize;
 
 /// How many names a list shows without `-v`.
@@ -21,8 +22,12 @@ const MAX_ROOT_LIST_LEN: usize = 30;
 const DELIMITERS: [char; 6] = ['`', ' ', ',', ')', ':', ';'];
 
 /// The abbreviations of this process.
-static CURRENT: RwLock<Abbreviations> =
-    RwLock::new(Abbreviations { search_dir: None, tool: None, is_verbose: false });
+static CURRENT: RwLock<Abbreviations> = RwLock::new(Abbreviations {
+    search_dir: None,
+    tool: None,
+    is_verbose: false,
+    is_full_search: false,
+});
 
 /// What the output leaves out.
 #[derive(Debug)]
@@ -33,6 +38,8 @@ pub(crate) struct Abbreviations {
     pub(crate) tool: Option<Tool>,
     /// Whether lists are complete.
     pub(crate) is_verbose: bool,
+    /// Whether `--recursive` alone selects the root modules of the run.
+    pub(crate) is_full_search: bool,
 }
 
 impl Abbreviations {
@@ -44,6 +51,11 @@ impl Abbreviations {
     /// Changes the tool, once the tools of the root modules are known.
     pub(crate) fn set_tool(tool: Option<Tool>) {
         CURRENT.write().tool = tool;
+    }
+
+    /// Sets [`Self::is_full_search`], once the project file has been read.
+    pub(crate) fn set_full_search(is_full_search: bool) {
+        CURRENT.write().is_full_search = is_full_search;
     }
 }
 
@@ -61,6 +73,11 @@ pub(super) fn shorten_sources(text: &str) -> String {
 /// The directory of the root module with this name.
 pub(super) fn root_module_dir(name: &str) -> Option<PathBuf> {
     CURRENT.read().search_dir.as_ref().map(|dir| dir.join(name))
+}
+
+/// How a command in a hint selects the root modules with these names.
+pub(super) fn select_roots(names: Vec<String>) -> RootOption {
+    if CURRENT.read().is_full_search { RootOption::Found(names) } else { RootOption::Named(names) }
 }
 
 /// Whether `-v` is given.

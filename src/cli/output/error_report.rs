@@ -8,7 +8,7 @@ use provender_foundation::diagnostic::{
 };
 use provender_packages::report::pluralize;
 
-use crate::output::abbreviation::{format_list, root_module_dir};
+use crate::output::abbreviation::{format_list, root_module_dir, select_roots};
 
 pub(super) struct ErrorReport {
     pub(super) message: String,
@@ -31,7 +31,7 @@ struct AffectedRoots<'e> {
     cause: &'e Diagnostic,
     /// The directory of the first root module.
     dir: Option<PathBuf>,
-    /// The names of the root modules, in backticks.
+    /// The names of the root modules.
     roots: Vec<String>,
     /// The location of the error in each root module.
     locations: Vec<String>,
@@ -46,13 +46,7 @@ impl<'e> AffectedRoots<'e> {
         };
 
         let locations = cause.location().iter().map(ToString::to_string).collect();
-        Some(Self {
-            verb,
-            cause,
-            dir: root_module_dir(dir),
-            roots: vec![format!("`{dir}`")],
-            locations,
-        })
+        Some(Self { verb, cause, dir: root_module_dir(dir), roots: vec![dir.clone()], locations })
     }
 
     /// The messages without locations and without the directory of the root module, which are the
@@ -82,7 +76,8 @@ fn remove_dir(message: &str, dir: &str) -> String {
 /// The option that the commands in the hints of `error` need.
 fn root_option(error: &Diagnostic) -> Option<RootOption> {
     match error.scope()? {
-        Scope::Root { dir, .. } => Some(RootOption::for_dir(dir)),
+        Scope::Root { dir, .. } => Some(select_roots(vec![dir.clone()])),
+        Scope::Roots(dirs) => Some(select_roots(dirs.clone())),
         Scope::AllRoots => Some(RootOption::Recursive),
         Scope::Host | Scope::Package => None,
     }
@@ -184,9 +179,10 @@ impl ErrorReport {
         if let Some(AffectedRoots { verb, cause, roots, locations, .. }) = affected
             && roots.len() > 1
         {
-            report.hints = hint_texts(error, Some(&RootOption::Recursive));
+            let names: Vec<_> = roots.iter().map(|root| format!("`{root}`")).collect();
+            report.message = format!("cannot {verb} the root modules {}", format_list(&names));
+            report.hints = hint_texts(error, Some(&select_roots(roots)));
             report.snippet = None;
-            report.message = format!("cannot {verb} the root modules {}", format_list(&roots));
             if !locations.is_empty()
                 && let Some(first) = report.causes.first_mut()
             {
@@ -266,12 +262,12 @@ mod tests {
             error.hint(hint!("run ", ["install"])).in_root("lock", Some(dir))
         };
 
-        assert_eq!(ErrorReport::new(&error("a")).hints, ["run `provender install -C a`"]);
+        assert_eq!(ErrorReport::new(&error("a")).hints, ["run `provender install --root a`"]);
 
         let reports = ErrorReport::deduplicate(&[error("a"), error("b")]);
         assert_eq!(reports.len(), 1);
         assert_eq!(reports[0].message, "cannot lock the root modules `a`, `b`");
         assert_eq!(reports[0].causes, ["no module (a/main.tf:3, b/main.tf:3)"]);
-        assert_eq!(reports[0].hints, ["run `provender install --recursive`"]);
+        assert_eq!(reports[0].hints, ["run `provender install --root a --root b`"]);
     }
 }

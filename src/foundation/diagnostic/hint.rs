@@ -50,25 +50,20 @@ pub struct CommandLine {
     pub(crate) roots: Option<RootOption>,
 }
 
-/// The option that selects the root modules of a command.
+/// The root modules that a command is for.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum RootOption {
-    /// `-C DIR`
-    Chdir(String),
+    /// `--root DIR` for each.
+    Named(Vec<String>),
+    /// The same, for some results of a recursive run. If they are many, a command that leaves
+    /// everything alone that fits gets `--recursive` instead.
+    Found(Vec<String>),
     /// `--recursive`
     Recursive,
 }
 
-impl RootOption {
-    /// Selects the root module in `dir`, or all of them if a shell would need quotes for `dir`.
-    pub fn for_dir(dir: &str) -> Self {
-        let is_plain = |c: char| c.is_ascii_alphanumeric() || "._/-".contains(c);
-        if dir.starts_with('-') || !dir.chars().all(is_plain) {
-            return Self::Recursive;
-        }
-        Self::Chdir(dir.to_owned())
-    }
-}
+/// How many `--root` options are easy to read.
+const MAX_NAMED_ROOTS: usize = 5;
 
 impl CommandLine {
     /// A command without arguments.
@@ -89,19 +84,43 @@ impl CommandLine {
         ["lock", "tree", "upgrade"].contains(&self.subcommand)
             || (self.subcommand == "install" && !has_address)
     }
+
+    /// Whether it also changes root modules whose lock files fit.
+    fn changes_every_root(&self) -> bool {
+        let is_change = |word: &String| ["--upgrade", "--prune", "--platform"].contains(&&**word);
+        self.subcommand == "upgrade" || self.args.iter().any(is_change)
+    }
 }
 
 impl fmt::Display for CommandLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "`provender {}", self.subcommand)?;
         match &self.roots {
-            Some(RootOption::Chdir(dir)) => write!(f, " -C {dir}")?,
             Some(RootOption::Recursive) => f.write_str(" --recursive")?,
+            Some(RootOption::Found(dirs))
+                if dirs.len() > MAX_NAMED_ROOTS && !self.changes_every_root() =>
+            {
+                f.write_str(" --recursive")?;
+            }
+            Some(RootOption::Named(dirs) | RootOption::Found(dirs)) => {
+                dirs.iter().try_for_each(|dir| write!(f, " --root {}", shell_word(dir)))?;
+            }
             None => {}
         }
         self.args.iter().try_for_each(|word| write!(f, " {word}"))?;
         f.write_char('`')
     }
+}
+
+/// A directory as one word for a shell, which does not look like an option.
+fn shell_word(dir: &str) -> String {
+    let prefix = if dir.starts_with('-') { "./" } else { "" };
+
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "._/-".contains(c);
+    if dir.chars().all(is_plain) {
+        return format!("{prefix}{dir}");
+    }
+    format!("'{prefix}{}'", dir.replace('\'', r"'\''"))
 }
 
 impl Hint {
@@ -188,11 +207,25 @@ mod tests {
     fn only_commands_for_root_modules_get_the_option() {
         let hint = hint!(["lock", "--upgrade"], " ", ["install", "a/b"], " ", ["verify"]);
         assert_eq!(
-            hint.for_roots(&RootOption::for_dir("live/a")),
-            "`provender lock -C live/a --upgrade` `provender install a/b` `provender verify`"
+            hint.for_roots(&RootOption::Named(vec!["live/a".to_owned()])),
+            "`provender lock --root live/a --upgrade` `provender install a/b` `provender verify`"
         );
 
-        let hint = hint!("run ", ["install"]).for_roots(&RootOption::for_dir("a b"));
-        assert_eq!(hint, "run `provender install --recursive`");
+        let odd = RootOption::Named(vec!["it's".to_owned(), "-a".to_owned()]);
+        let hint = hint!("run ", ["install"]).for_roots(&odd);
+        assert_eq!(hint, r"run `provender install --root 'it'\''s' --root ./-a`");
+    }
+
+    #[test]
+    fn only_a_command_that_keeps_what_fits_is_widened_to_all_root_modules() {
+        let dirs = Vec::from(["a", "b", "c", "d", "e", "f"].map(str::to_owned));
+        let is_recursive =
+            |hint: Hint, option| hint.for_roots(&option).to_string().contains("--recursive");
+
+        assert!(is_recursive(hint!(["lock"]), RootOption::Found(dirs.clone())));
+        assert!(!is_recursive(hint!(["lock"]), RootOption::Found(dirs[1..].to_vec())));
+        assert!(!is_recursive(hint!(["lock"]), RootOption::Named(dirs.clone())));
+        assert!(!is_recursive(hint!(["lock", "--upgrade"]), RootOption::Found(dirs.clone())));
+        assert!(!is_recursive(hint!(["upgrade"]), RootOption::Found(dirs)));
     }
 }

@@ -1,5 +1,6 @@
 //! [`Diagnostic`], the error type of everything that no caller matches on.
 
+use std::collections::BTreeSet;
 use std::error::Error;
 use std::fmt;
 use std::path::Path;
@@ -77,6 +78,8 @@ pub enum Scope {
         /// Relative to the directory that was searched for root modules.
         dir: String,
     },
+    /// Some of several root modules, by their directories.
+    Roots(Vec<String>),
     /// All root modules of a run with `--recursive`.
     AllRoots,
     /// All requests to a host, because its service discovery failed. The outer error names the
@@ -143,6 +146,13 @@ impl Diagnostic {
         let Some(dir) = dir else { return self };
         let scope = Scope::Root { verb, dir: dir.to_owned() };
         self.context(format!("cannot {verb} the root module `{dir}`")).with_scope(scope)
+    }
+
+    /// Says which root modules a summary is about, if the run has several.
+    #[must_use]
+    pub fn about_roots<'d>(self, dirs: impl IntoIterator<Item = &'d String>) -> Self {
+        let dirs: BTreeSet<_> = dirs.into_iter().cloned().collect();
+        if dirs.is_empty() { self } else { self.with_scope(Scope::Roots(Vec::from_iter(dirs))) }
     }
 
     /// Adds a hint after the others.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, Scope, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint};
 use provender_foundation::version::Version;
 use provender_protocols::signature::Verdict;
 
@@ -150,7 +150,10 @@ impl VerifyReport {
             count => format!("{count} problems"),
         };
         let error = exit_code.error(format!("verification found {problems}")).with_hints(hints);
-        Some(if self.is_recursive { error.with_scope(Scope::AllRoots) } else { error })
+        if !self.is_recursive {
+            return Some(error);
+        }
+        Some(error.about_roots(remaining().filter_map(|finding| finding.lock_name.as_ref())))
     }
 
     /// Adds the problems of the verification `before` that `--fix` has repaired, marked as fixed.

@@ -373,10 +373,14 @@ fn label_with_root(modules: Summary, verb: &'static str, root: Option<&str>) -> 
 
 /// Warns once if any lock file lacks platforms that it had.
 pub(crate) fn warn_about_lost_platforms(states: &[&RootState<'_>]) {
-    if states.iter().any(|state| state.results.borrow().has_lost_platforms) {
-        let is_recursive = states.iter().any(|state| state.root.name.is_some());
-        let hint = hint!("run ", ["lock", "--platform", "OS_ARCH"], " to add them");
-        let hint = if is_recursive { hint.for_roots(&RootOption::Recursive) } else { hint };
-        tracing::warn!("hashes for other platforms were removed with the old versions; {hint}");
+    let mut affected = states.to_vec();
+    affected.retain(|state| state.results.borrow().has_lost_platforms);
+    if affected.is_empty() {
+        return;
     }
+
+    let names = affected.iter().filter_map(|state| state.root.name.clone());
+    let hint = hint!("run ", ["lock", "--platform", "OS_ARCH"], " to add them");
+    let hint = hint.for_roots(&RootOption::Named(names.collect()));
+    tracing::warn!("hashes for other platforms were removed with the old versions; {hint}");
 }

@@ -154,7 +154,7 @@ impl Classify for BlockedRelease {
             BlockReason::Denied { .. } => vec![
                 hint!(
                     "run ",
-                    ["lock", "--upgrade"],
+                    ["lock", "--upgrade", addr],
                     " to select another version if the lock file has this one"
                 ),
                 hint!("to use it anyway, add {allow} to the end of the project file"),

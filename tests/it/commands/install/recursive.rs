@@ -310,7 +310,7 @@ fn locked_applies_to_each_root_module() {
     error: cannot install the root module `b/c`
       caused by: the lock file `.terraform.lock.hcl` does not match the configuration: `registry.example.test/acme/dns` is not locked; `registry.example.test/acme/net` is not locked
 
-    hint: run `provender lock -C b/c`, with `--platform` if several are locked, then commit the lock files
+    hint: run `provender lock --root b/c`, with `--platform` if several are locked, then commit the lock files
     ");
     assert_eq!(lock_file_in(&fixture, "b/c"), None);
 }
