@@ -80,6 +80,23 @@ impl VersionConstraints {
         self.matching([version], prereleases).next().is_some()
     }
 
+    /// Whether any version above `version` is allowed, published or not.
+    pub fn allows_newer_than(&self, version: &Version) -> bool {
+        // The lowest such version is a boundary, or follows one.
+        let mut candidates: Vec<_> = self.terms.iter().map(Constraint::boundary).collect();
+        candidates.push(version.clone());
+
+        for [major, minor, patch] in candidates.iter().map(Version::numbers).collect::<Vec<_>>() {
+            candidates.extend([
+                Version::new(major, minor, patch.saturating_add(1)),
+                Version::new(major, minor.saturating_add(1), 0),
+                Version::new(major.saturating_add(1), 0, 0),
+            ]);
+        }
+
+        self.matching(&candidates, Prereleases::ExactOnly).any(|allowed| allowed > version)
+    }
+
     /// Whether `version` is 0.0.0, and only that keeps it from being allowed.
     pub fn rejects_only_as_zero(&self, version: &Version) -> bool {
         let matches = |term: &Constraint| term.matches(version, Prereleases::ExactOnly);
@@ -222,6 +239,22 @@ mod tests {
 
     fn version(text: &str) -> Version {
         text.parse().unwrap()
+    }
+
+    #[test]
+    fn newer_version_is_found_from_the_terms_alone() {
+        for (text, expected) in [
+            ("", true),
+            ("~> 1.6", true),
+            ("> 1.5.0, < 1.5.2", true),
+            (">= 2.0, != 2.0.0", true),
+            ("2.0.0-rc1", true),
+            ("~> 1.4.0", false),
+            ("<= 1.5.0", false),
+            (">= 2.0, < 1.0", false),
+        ] {
+            assert_eq!(constraints(text).allows_newer_than(&version("1.5.0")), expected, "{text}");
+        }
     }
 
     #[test]

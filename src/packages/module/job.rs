@@ -27,6 +27,8 @@ pub struct ModuleJob {
     pub previous: Option<ModuleVersion>,
     /// The version to select instead of the newest one, if it is available and the rules allow it.
     pub preferred: Option<ModuleVersion>,
+    /// The locked version that the call no longer allows. Its major version is preferred.
+    pub rejected: Option<ModuleVersion>,
 }
 
 impl ModuleJob {
@@ -34,7 +36,16 @@ impl ModuleJob {
     pub fn new(call: UnresolvedCall, locked: Option<LockedModule>) -> Self {
         let version = locked.as_ref().and_then(|locked| locked.version.clone());
         let commit_scope = CommitScope::Repository;
-        Self { tree_index: 0, call, locked, commit_scope, version, previous: None, preferred: None }
+        Self {
+            tree_index: 0,
+            call,
+            locked,
+            commit_scope,
+            version,
+            previous: None,
+            preferred: None,
+            rejected: None,
+        }
     }
 
     /// The lock entry, if it identifies a package.

@@ -130,23 +130,7 @@ impl ModuleResolver {
 
         match &call.source {
             ModuleSource::Registry(RegistryModule { addr, .. }) => {
-                let version = if let Some(version) = &job.version {
-                    self.policy.rules.check_module(addr, version)?;
-                    version.clone()
-                } else if let Some(version) = &job.preferred
-                    && self.available_versions(addr, offline).await?.contains(version)
-                    && self.check_release(addr, version, None).await?.is_none()
-                {
-                    version.clone()
-                } else {
-                    self.select_version(
-                        addr,
-                        call.constraints.as_ref(),
-                        offline,
-                        job.previous.as_ref(),
-                    )
-                    .await?
-                };
+                let version = self.version_for(job, addr, offline).await?;
                 Ok((ModulePackage::Release(addr.clone(), version), Subdir::Literal(dir)))
             }
             ModuleSource::Remote(module) if module.is_local_path() && !call.is_first_party => {
@@ -163,6 +147,56 @@ impl ModuleResolver {
             }
             ModuleSource::Local(path) => Err(ModuleFetchError::no_local(path.as_ref()).into()),
         }
+    }
+
+    async fn version_for(
+        &self,
+        job: &ModuleJob,
+        addr: &ModuleAddr,
+        offline: OfflineVersions<'_>,
+    ) -> Result<ModuleVersion, ModuleInstallError> {
+        if let Some(version) = &job.version {
+            self.policy.rules.check_module(addr, version)?;
+            return Ok(version.clone());
+        }
+
+        if let Some(version) = &job.preferred
+            && self.available_versions(addr, offline).await?.contains(version)
+            && self.check_release(addr, version, None).await?.is_none()
+        {
+            return Ok(version.clone());
+        }
+
+        let constraints = job.call.constraints.as_ref();
+        if let Some(rejected) = &job.rejected
+            && let Some(version) =
+                self.select_in_major(addr, constraints, offline, rejected).await?
+        {
+            return Ok(version);
+        }
+
+        self.select_version(addr, constraints, offline, job.previous.as_ref()).await
+    }
+
+    /// The newest match with the major version of `old`; `None` if all are denied, or none exists.
+    /// Fails if they are too new, since waiting is better than another major version.
+    async fn select_in_major(
+        &self,
+        addr: &ModuleAddr,
+        constraints: Option<&ModuleConstraints>,
+        offline: OfflineVersions<'_>,
+        old: &ModuleVersion,
+    ) -> Result<Option<ModuleVersion>, ModuleInstallError> {
+        let mut available = Vec::clone(&*self.available_versions(addr, offline).await?);
+        available.retain(|version| {
+            version.numbers().first() == old.numbers().first()
+                && self.policy.rules.check_module(addr, version).is_ok()
+        });
+
+        let constraints = constraints.cloned().unwrap_or_default();
+        let rules = (LatestVersions::ONE, Prereleases::ExactOnly);
+        let selection = self.select_latest(addr, &constraints, rules, &available, None).await?;
+        Ok(selection.into_versions(self.policy.warnings())?.pop())
     }
 
     /// Marks the hosts of registries as named by the user, for the access rules (promise 6).

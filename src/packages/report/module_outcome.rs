@@ -18,6 +18,8 @@ pub struct ModuleOutcome {
     pub source: String,
     /// Only for modules from registries.
     pub version: Option<String>,
+    /// The locked version that it replaces.
+    pub previous: Option<String>,
     /// What the run did with the module.
     pub action: Action,
     /// The cause, if the module failed.
@@ -43,6 +45,7 @@ impl ModuleOutcome {
             error: None,
             root: None,
             is_pinned: false,
+            previous: None,
         }
     }
 

@@ -1,11 +1,11 @@
 //! `install --locked`: refuses a root module whose lock files `lock` would change.
 
 use provender_configuration::lockfile::LOCK_FILE_NAME;
-use provender_foundation::diagnostic::{CommandLine, Diagnostic, ExitCode, Hint, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint};
 use provender_packages::module::module_lock_differs;
 use provender_packages::report::{Reporter, Summary};
 
-use crate::resolve::{LockDiff, ProviderChange, ResolvedRoot, UnusedEntries};
+use crate::resolve::{LockDiff, ProviderChange, ResolvedRoot, UnusedEntries, lock_again_hint};
 use crate::roots::RootContext;
 
 /// Fails unless the diff of `resolved` is empty, which needs no request. `modules` are the results
@@ -39,22 +39,21 @@ pub(super) fn ensure_locks_current(
 
 /// The command that makes the changes of `diff`.
 fn lock_hint(diff: &LockDiff, resolved: &ResolvedRoot) -> Hint {
-    let mut rejected = Vec::new();
+    let mut lowered = Vec::new();
     for (addr, change) in &diff.providers {
-        if matches!(change, ProviderChange::Rejected { .. }) {
-            rejected.push(addr.for_display(resolved.tool()));
+        if let ProviderChange::Rejected { locked, constraints } = change
+            && !constraints.allows_newer_than(locked)
+        {
+            lowered.push(addr.for_display(resolved.tool()));
         }
     }
 
-    if rejected.is_empty() {
+    if lowered.is_empty() {
         return hint!(
             "run ",
             ["lock"],
             ", with `--platform` if several are locked, then commit the lock files"
         );
     }
-
-    let mut upgrade = CommandLine::new("lock").arg("--upgrade");
-    upgrade.args.extend(rejected);
-    hint!("run ").command(upgrade).text(", then commit the lock file")
+    lock_again_hint(lowered).text(", then commit the lock file")
 }

@@ -11,7 +11,7 @@ use provender_packages::report::WriteMode;
 
 use crate::lock::request::{LockOptions, LockRequest};
 use crate::lock::run::lock_roots;
-use crate::resolve::{ModuleSelector, UnusedEntries};
+use crate::resolve::{ModuleSelector, RejectedVersions, UnusedEntries};
 use crate::roots::{DependencyScope, RootModules, RootsSummary, SearchMode, reject_directories};
 
 /// Which dependencies to lock.
@@ -113,6 +113,10 @@ pub async fn lock(
         scope: selection.scope,
         is_upgrade: selection.is_upgrade,
         unused_entries,
+        rejected_versions: match selection.rules {
+            LockRules::Default | LockRules::Prune => RejectedVersions::Raise,
+            LockRules::LikeTool { .. } => RejectedVersions::Refuse,
+        },
         options,
     };
 

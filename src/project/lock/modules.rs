@@ -52,7 +52,9 @@ pub(super) async fn apply_module_changes(
         } else {
             report_change(key, change, write_mode, state.options.reporter)
         };
-        outcomes.insert(key, ModuleOutcome::for_entry(key, change.entry(), action));
+        let outcome = ModuleOutcome::for_entry(key, change.entry(), action);
+        let previous = change.previous_version().map(ToString::to_string);
+        outcomes.insert(key, ModuleOutcome { previous, ..outcome });
     }
 
     Summary { modules: outcomes.into_values().collect(), ..summary }
@@ -113,7 +115,11 @@ fn report_change(
         (true, WriteMode::DryRun) => (Action::WouldRemove, "would remove"),
     };
 
-    let source = change.entry().label();
+    let entry = change.entry();
+    let source = match change.previous_version().zip(entry.version.as_ref()) {
+        Some((old, new)) => format!("`{}` {old} -> {new}", entry.source),
+        None => entry.label(),
+    };
     let reason = if is_removal { ", which is no longer called" } else { "" };
     reporter.note_in_root(&format!("{verb} module `{key}` from {source}{reason}"), None);
     action

@@ -8,7 +8,7 @@ use provender_packages::context::RunContext;
 use provender_packages::provider::MissingPlatformPolicy;
 use provender_packages::report::WriteMode;
 
-use crate::resolve::{ModuleSelector, Pins, Unpinned, UnusedEntries};
+use crate::resolve::{ModuleSelector, Pins, RejectedVersions, Unpinned, UnusedEntries};
 use crate::roots::{DependencyScope, RootContext};
 
 /// The root modules to lock, and which of their dependencies.
@@ -24,6 +24,7 @@ pub(crate) struct LockRequest<'s> {
     /// `--upgrade`: selects the newest versions that the constraints allow.
     pub(crate) is_upgrade: bool,
     pub(crate) unused_entries: UnusedEntries,
+    pub(crate) rejected_versions: RejectedVersions,
     pub(crate) options: LockOptions,
 }
 
@@ -60,13 +61,15 @@ impl LockRequest<'_> {
     }
 
     pub(super) fn pins(&self) -> Pins {
+        let kept = Pins { rejected_versions: self.rejected_versions, ..Pins::default() };
+
         match (self.is_upgrade, self.has_names()) {
-            (false, _) => Pins::default(),
+            (false, _) => kept,
             (true, false) => Pins::none(),
             (true, true) => Pins {
                 unpinned_providers: Unpinned::Only(self.only_providers.iter().cloned().collect()),
                 unpinned_modules: Unpinned::Only(self.only_modules.clone()),
-                ..Pins::default()
+                ..kept
             },
         }
     }

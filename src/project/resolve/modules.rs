@@ -152,7 +152,10 @@ impl<'t> ModuleTree<'t> {
         }
 
         let Some(record) = self.usable_record(&call).cloned() else {
-            return Some(ModuleJob::new(call, None));
+            let old =
+                self.locks.module(&call.key).filter(|old| old.source == call.source.redacted());
+            let rejected = old.and_then(|old| old.version.clone());
+            return Some(ModuleJob { rejected, ..ModuleJob::new(call, None) });
         };
         if self.reading.files != ModuleFiles::PackagesOrInstalled {
             return Some(ModuleJob { preferred: record.version, ..ModuleJob::new(call, None) });

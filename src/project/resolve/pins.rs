@@ -19,6 +19,17 @@ pub(crate) struct Pins {
     pub(crate) followed_branches: BTreeSet<CallKey>,
     pub(crate) unpinned_providers: Unpinned<ProviderAddr>,
     pub(crate) unpinned_modules: Unpinned<ModuleSelector>,
+    pub(crate) rejected_versions: RejectedVersions,
+}
+
+/// What happens to a provider whose locked version the constraints no longer allow.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum RejectedVersions {
+    /// It is an error, as in the tools.
+    #[default]
+    Refuse,
+    /// It gets a newer version, of the same major version if one fits.
+    Raise,
 }
 
 /// The dependencies that get their newest allowed version, whatever is locked.

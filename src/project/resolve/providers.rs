@@ -8,16 +8,19 @@ use tracing::Instrument;
 
 use provender_configuration::DependencyGraph;
 use provender_foundation::address::{ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Citation, Diagnostic, ExitCode, Location, hint};
+use provender_foundation::diagnostic::{
+    Citation, CommandLine, Diagnostic, ExitCode, Hint, Location, hint,
+};
 use provender_foundation::settings::ReleaseRules;
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use provender_packages::provider::{
     SourceError, VersionCandidates, report_registry_warnings, versions_error,
 };
 use provender_packages::report::provider_span;
+use provender_protocols::registry::AvailableVersions;
 
 use crate::resolve::conflict::explain_conflict;
-use crate::resolve::pins::Pins;
+use crate::resolve::pins::{Pins, RejectedVersions};
 use crate::resolve::resolved::{ProviderConstraints, ResolvedRoot, Selection};
 use crate::roots::{RootContext, SourceId};
 
@@ -33,7 +36,8 @@ pub(crate) struct ProviderSelection<'r> {
 /// Returns the selection of each root module, with up to `jobs` requests at once.
 ///
 /// A provider gets its pinned version, or else its locked one, which needs no request, or else the
-/// newest that the constraints and the release policy allow.
+/// newest that the constraints and the release policy allow. For a locked version that no longer
+/// fits, see [`RejectedVersions`].
 pub(crate) async fn select_providers(
     mut roots: Vec<ProviderSelection<'_>>,
     jobs: usize,
@@ -76,6 +80,15 @@ impl ProviderSelection<'_> {
             let kept = if may_move { None } else { previous };
             let pinned = self.pins.providers.get(addr).or(kept);
 
+            let may_rise = self.pins.rejected_versions == RejectedVersions::Raise
+                && !required.lacks_constraints();
+            let (locked, rejected) = match pinned {
+                Some(pinned) if may_rise && can_rise(addr, constraints, pinned, rules) => {
+                    (None, Some(pinned))
+                }
+                pinned => (pinned, None),
+            };
+
             queries.push(VersionQuery {
                 root_index,
                 root: self.root,
@@ -83,8 +96,9 @@ impl ProviderSelection<'_> {
                 constraints,
                 locations: &required.locations,
                 graph: &required.graph,
-                locked: locked_version(addr, constraints, pinned, rules, self.resolved.tool),
+                locked: locked_version(addr, constraints, locked, rules, self.resolved.tool),
                 previous,
+                rejected,
             });
         }
 
@@ -106,6 +120,8 @@ struct VersionQuery<'r> {
     locked: Result<Option<Version>, Diagnostic>,
     /// The version that is locked now, whether it stays or not.
     previous: Option<&'r Version>,
+    /// The locked version, if it no longer fits and only a newer one may replace it.
+    rejected: Option<&'r Version>,
 }
 
 /// The version of each required provider, or why there is none, by root module index and address.
@@ -119,27 +135,48 @@ fn locked_version(
     rules: &ReleaseRules,
     tool: Tool,
 ) -> Result<Option<Version>, Diagnostic> {
-    match locked {
-        None => Ok(None),
-        Some(locked) if constraints.allows(locked, Prereleases::ExactOnly) => {
-            rules.check_provider(addr, locked)?;
-            Ok(Some(locked.clone()))
-        }
-        Some(locked) => {
-            let required = if constraints.is_empty() {
-                "a version that is not a prerelease".to_owned()
-            } else {
-                format!("`{constraints}`")
-            };
-            let error = ExitCode::Difference.error(format!(
-                "the lock file selects `{addr}` {locked}, but the configuration requires {required}"
-            ));
+    let Some(locked) = locked else { return Ok(None) };
 
-            let addr = addr.for_display(tool);
-            let upgrade = hint!("run ", ["lock", "--upgrade", addr], " to select another version");
-            Err(error.hint(upgrade.or("change the constraint")))
-        }
+    rules.check_provider(addr, locked)?;
+    if constraints.allows(locked, Prereleases::ExactOnly) {
+        return Ok(Some(locked.clone()));
     }
+
+    let required = if constraints.is_empty() {
+        "a version that is not a prerelease".to_owned()
+    } else {
+        format!("`{constraints}`")
+    };
+    let error = ExitCode::Difference.error(format!(
+        "the lock file selects `{addr}` {locked}, but the configuration requires {required}"
+    ));
+
+    let lowered = (!constraints.allows_newer_than(locked)).then(|| addr.for_display(tool));
+    let hint = lock_again_hint(lowered).text(" to select another version");
+    Err(error.hint(hint.or("change the constraint")))
+}
+
+/// The start of a hint: plain `lock`, or `lock --upgrade` if that has to lower these providers.
+pub(crate) fn lock_again_hint(lowered: impl IntoIterator<Item = String>) -> Hint {
+    let mut lock = CommandLine::new("lock");
+    lock.args.extend(lowered);
+    if !lock.args.is_empty() {
+        lock.args.insert(0, "--upgrade".to_owned());
+    }
+
+    hint!("run ").command(lock)
+}
+
+/// Whether `locked` no longer fits, and a newer version could. Only the user replaces a denied one.
+fn can_rise(
+    addr: &ProviderAddr,
+    constraints: &VersionConstraints,
+    locked: &Version,
+    rules: &ReleaseRules,
+) -> bool {
+    !constraints.allows(locked, Prereleases::ExactOnly)
+        && constraints.allows_newer_than(locked)
+        && rules.check_provider(addr, locked).is_ok()
 }
 
 /// Selects a version for each query, with up to `jobs` requests at once.
@@ -188,9 +225,7 @@ async fn select_for_provider<'r>(
 
             let mut selected = SelectedVersions::new();
             for query in queries {
-                let source = query.root.source;
-                let candidates = VersionCandidates::new(source, addr, &available, query.previous);
-                let version = candidates.select_newest(query.constraints).await;
+                let version = query.select(&available).await;
                 if let Ok(version) = &version {
                     warn_about_downgrade(&query, version);
                 }
@@ -235,6 +270,45 @@ fn warn_about_downgrade(query: &VersionQuery<'_>, selected: &Version) {
 }
 
 impl VersionQuery<'_> {
+    async fn select(&self, available: &AvailableVersions) -> Result<Version, Diagnostic> {
+        let Self { root, addr, constraints, previous, .. } = *self;
+        let successors = self.rejected.and_then(|rejected| self.successors(rejected, available));
+
+        let available = successors.as_ref().unwrap_or(available);
+        let candidates = VersionCandidates::new(root.source, addr, available, previous);
+        let version = candidates.select_newest(constraints).await?;
+
+        match self.rejected {
+            Some(rejected) if version < *rejected => {
+                let error = ExitCode::Difference.error(format!(
+                    "the lock file selects `{addr}` {rejected}, but only older versions match `{constraints}`"
+                ));
+                let hint = lock_again_hint([addr.for_display(root.module.tool)]);
+                Err(error.hint(hint.text(format_args!(" to go back to {version}"))))
+            }
+            Some(_) | None => Ok(version),
+        }
+    }
+
+    /// The newer versions with the major version of `rejected`; `None` unless one of them fits. The
+    /// minimum age is not considered, since waiting is better than a new major version.
+    fn successors(
+        &self,
+        rejected: &Version,
+        available: &AvailableVersions,
+    ) -> Option<AvailableVersions> {
+        let mut successors = available.clone();
+        successors
+            .versions
+            .retain(|entry| entry.version > *rejected && entry.version.major() == rejected.major());
+
+        let rules = &self.root.source.policy().rules;
+        let versions = successors.versions.iter().map(|entry| &entry.version);
+        let has_match = (self.constraints.matching(versions, Prereleases::ExactOnly))
+            .any(|version| rules.check_provider(self.addr, version).is_ok());
+        has_match.then_some(successors)
+    }
+
     /// Adds where the constraints come from, if they are what rules out all `versions`.
     fn explain_mismatch<'v>(
         &self,

@@ -113,8 +113,11 @@ impl<'t> Changes<'t> {
             verdict: None,
         };
 
+        let previous = outcome.previous.as_ref();
+        let text = previous.map_or_else(String::new, |old| format!("{old} -> ")) + &version;
+
         let row = self.0.entry(key).or_default();
-        row.versions.insert((VersionSortKey::new(&version), version));
+        row.versions.insert((VersionSortKey::new(&version), text));
         row.roots.insert(root);
     }
 

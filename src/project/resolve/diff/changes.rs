@@ -3,7 +3,7 @@
 use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::hash::PackageIdentity;
-use provender_foundation::version::{Version, VersionConstraints};
+use provender_foundation::version::{ModuleVersion, Version, VersionConstraints};
 use provender_packages::module::describe_identity;
 
 /// How the entry of a provider has to change.
@@ -56,6 +56,14 @@ impl ModuleChange {
         match self {
             Self::Add(entry) | Self::Replace { new: entry, .. } | Self::Remove(entry) => entry,
         }
+    }
+
+    /// The version of the same module that the new entry replaces.
+    pub(crate) fn previous_version(&self) -> Option<&ModuleVersion> {
+        let Self::Replace { old, new } = self else { return None };
+
+        let has_moved = old.source == new.source && old.version != new.version;
+        if has_moved { old.version.as_ref() } else { None }
     }
 
     pub(super) fn describe(&self, key: &str) -> String {
