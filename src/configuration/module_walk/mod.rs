@@ -287,6 +287,15 @@ impl ModuleWalk {
         });
     }
 
+    /// Whether the call `key` has been found, or may be in a module that has not been read yet.
+    pub fn may_call(&self, key: &str) -> bool {
+        let mut callers = key.match_indices('.').map(|(end, _)| &key[..end]);
+
+        self.modules.contains_key(key)
+            || self.waiting.contains_key(key)
+            || callers.any(|caller| self.waiting.contains_key(caller))
+    }
+
     /// Drops an unresolved call whose module cannot be obtained. The caller reports the reason.
     pub fn skip_call(&mut self, key: &str) {
         self.waiting.remove(key);

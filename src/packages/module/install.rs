@@ -11,7 +11,7 @@ use tracing::Instrument;
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{ModuleWalk, NotUnderstood, RootModule, UnresolvedCall};
-use provender_foundation::address::{CallKey, ModuleSource};
+use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs;
 use provender_foundation::fs::{ResolvedPath, RootedPath, run_blocking};
@@ -24,7 +24,7 @@ use crate::module::installed::{
     ChangedFiles, InstallState, KeptChanges, KeptModule, LockedCall, check_unlocked, manifest_entry,
 };
 use crate::module::job::{ModuleJob, ResolvedModuleJob};
-use crate::module::lock_check::ModuleLockCheck;
+use crate::module::lock_check::{ModuleLockCheck, find_entry_of_source};
 use crate::module::manifest_format::{ModuleRecord, ModulesManifest};
 use crate::module::modules_dir::ModulesDir;
 use crate::module::resolver::ModuleResolver;
@@ -203,7 +203,7 @@ impl ModuleVisitor for RootModuleInstaller<'_, '_> {
                         self.outdated.insert(call.key.clone());
                     }
 
-                    let locked = self.lock_check.lock_entry(&call).cloned();
+                    let locked = self.entry_to_install(&call).cloned();
                     let previous = self.lock_check.locked_version(&call);
                     level.push(ModuleJob { previous, ..ModuleJob::new(call, locked) });
                 }
@@ -270,6 +270,17 @@ impl ModuleVisitor for RootModuleInstaller<'_, '_> {
 }
 
 impl RootModuleInstaller<'_, '_> {
+    /// The lock entry of a call, or else the one that `lock` would give it.
+    fn entry_to_install(&self, call: &UnresolvedCall) -> Option<&LockedModule> {
+        let own = self.lock_check.lock_entry(call);
+        if own.is_some() || self.lock_mode == LockMode::Upgrade {
+            return own;
+        }
+
+        let rules = &self.installer.resolver().policy.rules;
+        find_entry_of_source(self.lock_check.lock.as_ref()?, call, &self.walk, rules)
+    }
+
     /// Compares the installed module with the call and its lock entry.
     async fn check_installed(
         &self,
@@ -282,9 +293,7 @@ impl RootModuleInstaller<'_, '_> {
             Some(locked) => locked.version.as_ref(),
             None => self.manifest.records.get(&call.key).and_then(|record| record.version.as_ref()),
         };
-        if let (ModuleSource::Registry(module), Some(version)) = (&call.source, version)
-            && self.installer.resolver().policy.rules.check_module(&module.addr, version).is_err()
-        {
+        if self.installer.resolver().policy.rules.check_call(&call.source, version).is_err() {
             return Ok(InstallState::Outdated);
         }
 

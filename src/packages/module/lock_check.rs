@@ -6,7 +6,7 @@ use std::path::Path;
 use provender_configuration::lockfile::{
     LockFileError, LockFileText, LockedModule, MODULE_LOCK_NAME, ModuleLock,
 };
-use provender_configuration::{RootModule, UnresolvedCall};
+use provender_configuration::{ModuleWalk, RootModule, UnresolvedCall};
 use provender_foundation::address::{
     CallKey, ModuleSource, RemoteModule, Tool, query_pairs, split_query,
 };
@@ -14,6 +14,7 @@ use provender_foundation::archive::UrlFormat;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint};
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::hash::PackageIdentity;
+use provender_foundation::settings::ReleaseRules;
 use provender_foundation::version::ModuleVersion;
 
 use crate::module::error::ModuleInstallError;
@@ -103,7 +104,37 @@ pub fn find_lock_entry<'l>(
     lock: &'l ModuleLock,
     call: &UnresolvedCall,
 ) -> Option<&'l LockedModule> {
-    let locked = lock.calls.get(&call.key)?;
+    lock.calls.get(&call.key).filter(|locked| fits_call(locked, call))
+}
+
+/// The entry whose package a renamed or added call gets: one of another call with the same source,
+/// if it fits and is not denied. `walk` is waiting for `call`.
+pub fn find_entry_of_source<'l>(
+    lock: &'l ModuleLock,
+    call: &UnresolvedCall,
+    walk: &ModuleWalk,
+    rules: &ReleaseRules,
+) -> Option<&'l LockedModule> {
+    if lock.calls.get(&call.key).is_some_and(|own| own.source == call.source.redacted()) {
+        return None;
+    }
+
+    let is_usable = |locked: &LockedModule| {
+        fits_call(locked, call)
+            && pins_package(locked, &call.source)
+            && rules.check_call(&call.source, locked.version.as_ref()).is_ok()
+    };
+
+    // A renamed call leaves its old entry behind, and the calls in its module keep their names.
+    let usable = lock.calls.iter().filter(|(_, locked)| is_usable(locked));
+    let best = usable.max_by_key(|(key, locked)| {
+        let has_same_name = key.rsplit('.').next() == call.key.rsplit('.').next();
+        (!walk.may_call(key), has_same_name, locked.version.clone())
+    });
+    best.map(|(_, locked)| locked)
+}
+
+fn fits_call(locked: &LockedModule, call: &UnresolvedCall) -> bool {
     let constraints = call.constraints.as_ref();
     let is_allowed = match (&call.source, &locked.version) {
         (ModuleSource::Registry(_), Some(version)) => {
@@ -115,9 +146,9 @@ pub fn find_lock_entry<'l>(
         | (ModuleSource::Local(_), _) => false,
     };
 
-    let is_same =
-        locked.source == call.source.redacted() && call.source.matches_dir(&locked.directory);
-    (is_allowed && is_same).then_some(locked)
+    is_allowed
+        && locked.source == call.source.redacted()
+        && call.source.matches_dir(&locked.directory)
 }
 
 /// Whether a lock entry identifies the package of a call. Only a local directory has neither a

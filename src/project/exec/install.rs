@@ -259,14 +259,9 @@ impl<'a> CallInstaller<'a> {
             && unread.calls.iter().all(|key| records.contains_key(key));
 
         let rules = &self.context.policy().rules;
-        let is_denied = |record: &ModuleRecord| match (
-            ModuleSource::parse(&record.source, tool),
-            &record.version,
-        ) {
-            (Ok(ModuleSource::Registry(module)), Some(version)) => {
-                rules.check_module(&module.addr, version).is_err()
-            }
-            (_, _) => false,
+        let is_denied = |record: &ModuleRecord| {
+            ModuleSource::parse(&record.source, tool)
+                .is_ok_and(|source| rules.check_call(&source, record.version.as_ref()).is_err())
         };
         let has_denied = manifest.foreign_keys().any(|key| is_denied(&records[key]));
 

@@ -1,15 +1,16 @@
 //! Follows the module calls of a root module, and finds the package of each.
 //!
-//! A call keeps its lock entry as long as that matches it. Without one, it keeps the installed
-//! version, as in `install`. The files of a package are read in any case, because they may call
-//! further modules and require providers.
+//! A call keeps its lock entry as long as that matches it. A new call gets the package that is
+//! locked for its source. Otherwise it keeps the installed version, as in `install`, or else its
+//! locked major version. The files of a package are read in any case, because they may call further
+//! modules and require providers.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use provender_configuration::lockfile::LockedModule;
 use provender_configuration::{ModuleWalk, RootModule, UnresolvedCall};
-use provender_foundation::address::{CallKey, ModuleSource};
+use provender_foundation::address::CallKey;
 use provender_foundation::archive::ModuleHashes;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
@@ -17,7 +18,7 @@ use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
     DownloadedModule, FetchedModulePackage, ModuleInstallError, ModuleJob, ModuleRecord,
     ModuleVisitor, ModulesDir, ModulesManifest, ResolvedModuleJob, check_directory,
-    check_downloaded, find_lock_entry, pins_package, visit_modules,
+    check_downloaded, find_entry_of_source, find_lock_entry, pins_package, visit_modules,
 };
 use provender_packages::report::Warnings;
 use provender_protocols::git::CommitScope;
@@ -143,6 +144,9 @@ impl<'t> ModuleTree<'t> {
             return Some(ModuleJob { previous, ..ModuleJob::new(call, None) });
         }
 
+        let rules = &self.reading.supplier.resolver().policy.rules;
+        let lock = self.locks.modules.as_ref();
+        let locked = locked.or_else(|| find_entry_of_source(lock?, &call, &self.walk, rules));
         if locked.is_some() {
             let mut job = ModuleJob::new(call, locked.cloned());
             if self.reading.files == ModuleFiles::Published {
@@ -173,11 +177,7 @@ impl<'t> ModuleTree<'t> {
         let record = self.modules_dir.installed_record(&self.manifest, call)?;
 
         let rules = &self.reading.supplier.resolver().policy.rules;
-        if let (ModuleSource::Registry(module), Some(version)) = (&call.source, &record.version)
-            && rules.check_module(&module.addr, version).is_err()
-        {
-            return None;
-        }
+        rules.check_call(&call.source, record.version.as_ref()).ok()?;
 
         self.modules_dir.is_plausible_dir(&call.key, &record.dir, &call.source).then_some(record)
     }

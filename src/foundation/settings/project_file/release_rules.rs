@@ -2,7 +2,8 @@
 
 use std::iter;
 
-use crate::address::{Hostname, ModuleAddr, ProviderAddr};
+use crate::address::{Hostname, ModuleAddr, ModuleSource, ProviderAddr};
+use crate::diagnostic::Diagnostic;
 use crate::settings::project_file::age_rules::{AgeLimit, AgeRules};
 use crate::settings::project_file::blocked_release::{BlockReason, BlockedRelease, ReleaseName};
 use crate::settings::project_file::release_pattern::{KnownProviders, ReleasePattern};
@@ -124,6 +125,26 @@ impl ReleaseRules {
     ) -> Result<(), Box<BlockedRelease>> {
         let name = || ReleaseName::module(addr, version);
         self.check(name, self.module_matcher(addr, version))
+    }
+
+    /// Applies the rules to the module of a call. A registry module without a `version` passes.
+    ///
+    /// # Errors
+    ///
+    /// Fails if it is denied.
+    pub fn check_call(
+        &self,
+        source: &ModuleSource,
+        version: Option<&ModuleVersion>,
+    ) -> Result<(), Diagnostic> {
+        match (source, version) {
+            (ModuleSource::Registry(module), Some(version)) => {
+                Ok(self.check_module(&module.addr, version)?)
+            }
+            (ModuleSource::Registry(_) | ModuleSource::Remote(_) | ModuleSource::Local(_), _) => {
+                Ok(())
+            }
+        }
     }
 
     /// Describes the blocks that seem to have a typo. `known` lists the providers of a mirror. It
