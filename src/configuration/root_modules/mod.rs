@@ -39,7 +39,9 @@ use provender_foundation::address::{DirPattern, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs::DiskError;
 use provender_foundation::hcl::parallel_map;
-use provender_foundation::settings::{Environment, ProjectFiles, home_dir};
+use provender_foundation::settings::{
+    Environment, ProjectFiles, find_repository_root, home_dir, is_linked_worktree,
+};
 
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use crate::root_module::RootModule;
@@ -122,8 +124,8 @@ impl DiscoveredRootModules {
     }
 }
 
-/// Finds the root modules at and below the top. Hidden directories (whose names begin with a dot)
-/// and links to directories are left out. Configuration that is only reachable through a link and
+/// Finds the root modules at and below the top. Hidden directories (whose names begin with a dot),
+/// other worktrees and links to directories are left out. Configuration that is only reachable through a link and
 /// directories that cannot be read are reported. Blocks.
 pub fn find_root_modules(
     search: &RootModuleSearch,
@@ -229,11 +231,19 @@ impl<'s> Walk<'s> {
         }
 
         match list_dir(&dir) {
+            Ok(entries) if entries.has_git_file && !is_top && self.is_other_worktree(&dir) => {
+                tracing::info!("skipping `{}`, which is another worktree", dir.display());
+            }
             Ok(entries) => self.visit_entries(queued, dir, entries),
             Err(error) if is_top => return Err(error.into()),
             Err(error) => self.skipped.push(SkippedDirectory::Unreadable(error)),
         }
         Ok(())
+    }
+
+    /// Outside of a repository, worktrees are searched like any other checkouts.
+    fn is_other_worktree(&self, dir: &Path) -> bool {
+        is_linked_worktree(dir) && find_repository_root(&self.real_top, None).is_some()
     }
 
     fn visit_entries(&mut self, queued: QueuedDir, dir: PathBuf, mut entries: DirEntries) {
@@ -450,6 +460,8 @@ struct DirEntries {
     links: Vec<OsString>,
     has_lock_file: bool,
     has_config_files: bool,
+    /// Whether `.git` is a file, as in a submodule or a worktree.
+    has_git_file: bool,
     /// Whether the names of its files make it a unit or a stack.
     marker: Option<RootReason>,
 }
@@ -480,6 +492,7 @@ fn list_dir(dir: &Path) -> Result<DirEntries, DiskError> {
             // A broken link counts, because it may lead somewhere when the tools run.
             entries.has_lock_file |= !kind.is_dir();
         }
+        entries.has_git_file |= name == ".git" && kind.is_file();
         if is_hidden(&name) && name != GENERATED_UNITS_DIR {
             continue;
         }

@@ -108,11 +108,23 @@ pub fn display_path_in_repository(path: &Path) -> String {
 
 /// Whether the repository in `root` is a submodule of the one in `superproject`.
 fn is_submodule(root: &Path, superproject: &Path) -> bool {
-    let file = crate::fs::read_capped(&root.join(".git"), MAX_GIT_FILE_BYTES).unwrap_or_default();
+    linked_git_dir(root).is_some_and(|target| target.starts_with(superproject.join(".git")))
+}
+
+/// Whether `git worktree add` has made `dir` (gitrepository-layout(5)). In a container, the directory
+/// that it links to may be missing.
+pub fn is_linked_worktree(dir: &Path) -> bool {
+    let Some(git_dir) = linked_git_dir(dir) else { return false };
+
+    let is_in_worktrees = git_dir.parent().is_some_and(|parent| parent.ends_with("worktrees"));
+    git_dir.join("commondir").exists() || (is_in_worktrees && !git_dir.exists())
+}
+
+/// The directory that the file `.git` in `root` names.
+fn linked_git_dir(root: &Path) -> Option<PathBuf> {
+    let file = crate::fs::read_capped(&root.join(".git"), MAX_GIT_FILE_BYTES).ok()?;
     let text = String::from_utf8_lossy(&file);
-    let target =
-        text.strip_prefix("gitdir:").map(|target| normalize_path(&root.join(target.trim())));
-    target.is_some_and(|target| target.starts_with(superproject.join(".git")))
+    Some(normalize_path(&root.join(text.strip_prefix("gitdir:")?.trim())))
 }
 
 /// The topmost directory that may have been unpacked together with `dir`. The result never contains

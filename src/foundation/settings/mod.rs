@@ -17,7 +17,9 @@ mod project_file;
 mod retry;
 mod user_dirs;
 
-pub use checkout::{Checkout, display_path_in_repository, find_repository_root};
+pub use checkout::{
+    Checkout, display_path_in_repository, find_repository_root, is_linked_worktree,
+};
 pub use cli_config::{
     CliConfig, CliConfigProblem, CliConfigWarning, CredentialsEntry, HelperInstallDir,
     HelperSetting, HostServices, InstallationMethod, InstallationMethodKind, InstallationProblem,
