@@ -81,7 +81,7 @@ impl ToolChoice {
     }
 
     /// The choice for the root module in `dir`, if its repository has hints at a tool.
-    pub(crate) fn detect_in_repository(dir: &Path) -> Option<Self> {
+    pub fn detect_in_repository(dir: &Path) -> Option<Self> {
         let detectors = [configuration_hints, lock_file_hints, unit_hints, version_file_hints];
         let subject = format!("`{}`", dir.display());
         detectors.iter().find_map(|hints| Self::from_hints(hints(dir), &subject))

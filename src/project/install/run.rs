@@ -81,13 +81,13 @@ pub async fn install(
     let results = Box::pin(install_roots(&fetcher, &request)).await;
     note_cache_only_roots(context, &request.roots);
 
-    if let [Err(error)] = results.as_slice()
-        && !context.settings.has_many_roots()
-    {
-        return Err(error.clone());
-    }
+    let is_unreadable = matches!(results[..], [Err(_)]) && !context.settings.has_many_roots();
+    let mut roots = RootsSummary::new("install", &request.roots, results);
+    roots.explain_other_tools(context, &request.roots);
 
-    let roots = RootsSummary::new("install", &request.roots, results);
+    if is_unreadable {
+        return Err(roots.roots.remove(0).summary.failures.remove(0));
+    }
     if let (Some(markers), None) = (markers, roots.exit_code()) {
         markers.remove();
     }

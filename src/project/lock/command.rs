@@ -126,7 +126,8 @@ pub async fn lock(
 
     let writes = request.options.write_mode == WriteMode::Write;
     let markers = writes.then(|| found.mark_assumed_roots(context));
-    let roots = Box::pin(lock_roots(&fetcher, &request)).await;
+    let mut roots = Box::pin(lock_roots(&fetcher, &request)).await;
+    roots.explain_other_tools(context, &request.roots);
     if let (Some(markers), None) = (markers, roots.exit_code()) {
         markers.remove();
     }

@@ -10,6 +10,7 @@
 
 mod lock_file;
 mod lock_hashes;
+mod other_tool;
 mod others;
 mod outcome;
 mod requirements;
