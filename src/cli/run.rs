@@ -9,7 +9,7 @@ use clap::{CommandFactory as _, Parser};
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::settings::Environment;
-use provender_project::tool_named;
+use provender_project::ToolProgram;
 
 use crate::compatibility::translate_args;
 use crate::credentials_helper::{is_helper_call, run_helper};
@@ -36,8 +36,8 @@ pub fn run(
         return run_helper(&args, &printer);
     }
 
-    if let Some(tool) = args.first().map(Path::new).and_then(tool_named) {
-        return run_shim(tool, &args[1..], environment);
+    if let Some(tool) = args.first().map(Path::new).and_then(ToolProgram::parse) {
+        return run_shim(&tool, &args[1..], environment);
     }
 
     let args = translate_args(args);

@@ -13,7 +13,8 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::settings::Environment;
 use provender_packages::context::resolve_mirror;
 use provender_project::{
-    Invocation, NextStep, RealTool, ShimProgress, Snapshot, ToolCall, WorkingDir, install_for_call,
+    Invocation, NextStep, RealTool, ShimProgress, Snapshot, ToolCall, ToolProgram, WorkingDir,
+    install_for_call,
 };
 
 use crate::args::{ColorChoice, ToolName};
@@ -24,7 +25,7 @@ use crate::runtime::{plain_printer, printer_options, with_session};
 
 /// Runs as the shim for `tool`, with its arguments. Returns only if the tool is not started.
 pub(super) fn run_shim(
-    tool: Tool,
+    tool: &ToolProgram,
     args: &[OsString],
     environment: &Environment,
 ) -> process::ExitCode {
@@ -35,7 +36,11 @@ pub(super) fn run_shim(
     process::ExitCode::from(code.number())
 }
 
-fn shim(tool: Tool, args: &[OsString], environment: &Environment) -> Result<ExitCode, Diagnostic> {
+fn shim(
+    tool: &ToolProgram,
+    args: &[OsString],
+    environment: &Environment,
+) -> Result<ExitCode, Diagnostic> {
     let real_tool = RealTool::for_call(tool, args, environment)?;
     let tool = real_tool.tool;
 

@@ -25,7 +25,7 @@ pub use candidates::{
 };
 pub use exec::{
     Additions, ExecRequest, Invocation, NextStep, RealTool, ShimFiles, ShimProgress, Snapshot,
-    ToolCall, Violation, WorkingDir, create_shims, exec, install_for_call, tool_named,
+    ToolCall, ToolProgram, Violation, WorkingDir, create_shims, exec, install_for_call,
 };
 pub use explain::{ExplainReport, HostReport, explain_provider};
 pub use install::{

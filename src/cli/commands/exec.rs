@@ -52,7 +52,7 @@ impl ExecArgs {
     ) -> Result<ShimFiles, Diagnostic> {
         let Some((program, args)) = self.command.split_first() else {
             let dir = self.shims.as_deref().unwrap_or(Path::new(""));
-            return create_shims(&session.resolve_path(dir));
+            return create_shims(&session.resolve_path(dir), session.environment);
         };
 
         let options = &command_line[..command_line.len().saturating_sub(self.command.len())];

@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
-use provender_foundation::address::Tool;
 use provender_foundation::settings::{Environment, environment};
 
-use crate::exec::files::{has_shims, tool_named};
+use crate::exec::files::has_shims;
+use crate::exec::program::ToolProgram;
 
 /// The variables that tell other programs where the tool is.
 const TOOL_VARIABLES: [&str; 3] = [
@@ -34,13 +34,13 @@ pub(super) fn warn_about_tool_variables(environment: &Environment, dir: &Path) -
 }
 
 /// The tool that `program` names by its path. Any other program may be a wrapper that finds a shim.
-fn tool_without_shim(program: &Path, dir: &Path) -> Option<Tool> {
+fn tool_without_shim(program: &Path, dir: &Path) -> Option<ToolProgram> {
     let parent = program.parent()?;
     if parent.as_os_str().is_empty() || has_shims(&dir.join(parent)) {
         return None;
     }
 
-    tool_named(program)
+    ToolProgram::parse(program)
 }
 
 /// Warns that the command has ended without calling a shim.

@@ -11,12 +11,13 @@ use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::fs;
 use provender_foundation::process::{current_program, replace_with, run_and_exit, user_command};
-use provender_foundation::settings::{environment, user_data_dir};
+use provender_foundation::settings::{Environment, environment, user_data_dir};
 use provender_packages::context::{RunContext, resolve_mirror};
 
 use crate::exec::bypass::{warn_about_tool_variables, warn_about_unused_shims};
-use crate::exec::files::{ToolSearchPath, tool_named, write_shims};
+use crate::exec::files::{ToolSearchPath, write_shims};
 use crate::exec::invocation::Invocation;
+use crate::exec::program::ToolProgram;
 
 /// The command that `exec` runs.
 pub struct ExecRequest<'a> {
@@ -33,9 +34,12 @@ pub struct ShimFiles {
     pub shims: Vec<PathBuf>,
 }
 
-/// Writes the shims for both tools into `dir`. Fails if it holds anything but shims.
-pub fn create_shims(dir: &Path) -> Result<ShimFiles, Diagnostic> {
-    let files = write_shims(&current_program()?, dir, &Tool::ALL)?;
+/// Writes the shims for both tools, and for their versions on `PATH`, into `dir`. Fails if it holds
+/// anything but shims.
+pub fn create_shims(dir: &Path, environment: &Environment) -> Result<ShimFiles, Diagnostic> {
+    let mut tools = ToolSearchPath::new(environment).programs();
+    tools.extend(Tool::ALL.map(ToolProgram::from));
+    let files = write_shims(&current_program()?, dir, &Vec::from_iter(tools))?;
 
     Ok(ShimFiles { shims: files.iter().map(|file| fs::normalize_path(file)).collect() })
 }
@@ -73,7 +77,7 @@ pub fn exec(context: &RunContext<'_>, request: &ExecRequest<'_>) -> Result<Infal
 /// Warns if `program` is known to bypass the shims. If only running it can tell, returns a file that
 /// the first shim removes.
 fn detect_bypass(context: &RunContext<'_>, program: &Path) -> Option<TempPath> {
-    let is_shim = program.components().count() == 1 && tool_named(program).is_some();
+    let is_shim = program.components().count() == 1 && ToolProgram::parse(program).is_some();
     if is_shim || warn_about_tool_variables(context.environment, &context.dir) {
         return None;
     }
@@ -106,8 +110,7 @@ fn path_with_shims(
     program: &Path,
 ) -> Result<Option<OsString>, Diagnostic> {
     let search_path = ToolSearchPath::new(context.environment);
-    let tools: Vec<Tool> =
-        Tool::ALL.into_iter().filter(|tool| search_path.find(*tool).is_some()).collect();
+    let tools = Vec::from_iter(search_path.programs());
     if tools.is_empty() {
         tracing::warn!(
             "neither `terraform` nor `tofu` is on `PATH`, so there are no shims; start a version manager first, as in `mise exec -- provender exec -- COMMAND`"
@@ -124,10 +127,11 @@ fn path_with_shims(
 fn shim_dir(
     context: &RunContext<'_>,
     program: &Path,
-    tools: &[Tool],
+    tools: &[ToolProgram],
 ) -> Result<PathBuf, Diagnostic> {
-    let names: Vec<&str> = tools.iter().map(|tool| tool.name()).collect();
-    let name = format!("{}-{}", names.join("-"), fs::sha256_path_text(program));
+    // One directory for each program and set of tools.
+    let key = tools.iter().fold(program.to_owned(), |key, tool| key.join(tool.to_string()));
+    let name = fs::sha256_path_text(&key).to_string();
 
     let shared = user_data_dir(context.environment).map(|dir| dir.join("shims").join(name));
     if let Some(dir) =

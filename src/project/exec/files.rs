@@ -1,5 +1,6 @@
 //! Directories of shims, and the search for the real tools.
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
@@ -7,6 +8,8 @@ use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
 use provender_foundation::fs::{self, RootedPath};
 use provender_foundation::settings::{Environment, environment};
+
+use crate::exec::program::ToolProgram;
 
 /// Marks a directory that holds nothing but shims.
 const MARKER: &str = ".provender-shims";
@@ -16,7 +19,7 @@ const MARKER: &str = ".provender-shims";
 pub(super) fn write_shims(
     program: &Path,
     dir: &Path,
-    tools: &[Tool],
+    tools: &[ToolProgram],
 ) -> Result<Vec<PathBuf>, Diagnostic> {
     // Check for the marker last, since another run may be filling the directory.
     if !fs::is_empty_or_missing(dir)? && !has_shims(dir) {
@@ -26,8 +29,8 @@ pub(super) fn write_shims(
 
     fs::create_dir_all(&RootedPath::new(dir).join(MARKER))?;
 
-    let write = |tool: &Tool| {
-        let file = dir.join(file_name(*tool));
+    let write = |tool: &ToolProgram| {
+        let file = dir.join(tool.file_name());
         fs::link_program(program, &file)?;
         Ok(file)
     };
@@ -36,17 +39,6 @@ pub(super) fn write_shims(
 
 pub(super) fn has_shims(dir: &Path) -> bool {
     dir.join(MARKER).exists()
-}
-
-/// The tool whose name `program` has.
-pub fn tool_named(program: &Path) -> Option<Tool> {
-    let name = program.file_name()?.to_str()?.to_ascii_lowercase();
-    let name = name.strip_suffix(".exe").unwrap_or(&name);
-    Tool::ALL.into_iter().find(|tool| tool.name() == name)
-}
-
-fn file_name(tool: Tool) -> String {
-    format!("{tool}{}", std::env::consts::EXE_SUFFIX)
 }
 
 /// The directories of `PATH`, except shim directories.
@@ -59,14 +51,27 @@ impl ToolSearchPath {
     }
 
     /// The real `tool`. Skips links to this program that the user has made.
-    pub(super) fn find(&self, tool: Tool) -> Option<PathBuf> {
+    pub(super) fn find(&self, tool: &ToolProgram) -> Option<PathBuf> {
         let own = std::env::current_exe().and_then(|path| fs::canonicalize(&path)).ok();
         let is_tool = |file: &PathBuf| {
             file.is_file()
                 && fs::is_executable(file).unwrap_or(false)
                 && fs::canonicalize(file).ok() != own
         };
-        self.0.iter().map(|dir| Path::new(".").join(dir).join(file_name(tool))).find(is_tool)
+        self.0.iter().map(|dir| Path::new(".").join(dir).join(tool.file_name())).find(is_tool)
+    }
+
+    /// The real tools under all of their names, sorted.
+    pub(super) fn programs(&self) -> BTreeSet<ToolProgram> {
+        // A directory that cannot be listed may still be searched.
+        let mut programs = BTreeSet::from(Tool::ALL.map(ToolProgram::from));
+        for dir in &self.0 {
+            let names = fs::file_names(&Path::new(".").join(dir)).unwrap_or_default();
+            programs.extend(names.iter().filter_map(|name| ToolProgram::parse(Path::new(name))));
+        }
+
+        programs.retain(|program| self.find(program).is_some());
+        programs
     }
 
     /// The value for `PATH`, starting with `first`.

@@ -2,7 +2,8 @@
 //! `get` it installs modules and providers first. Then it runs the real tool.
 //!
 //! - `command` starts the user's command, and `invocation` passes the options on to the shims.
-//! - `files` writes shims and tells them from the real tools. `bypass` warns if they are not used.
+//! - `program` has the names of the tools. `files` writes shims and tells them from the real tools.
+//!   `bypass` warns if they are not used.
 //! - `tool_call` reads the tool's command line, and `real_tool` finds and starts the tool.
 //! - `install` does the work, `working_dir` says where, and `from_module` fills that directory first.
 //! - `restrictions` decides whether the tool may download what is left.
@@ -17,6 +18,7 @@ mod from_module;
 mod install;
 mod invocation;
 mod lock_file_state;
+mod program;
 mod real_tool;
 mod restrictions;
 mod snapshot;
@@ -25,9 +27,9 @@ mod working_dir;
 
 pub use audit::{Additions, Violation};
 pub use command::{ExecRequest, ShimFiles, create_shims, exec};
-pub use files::tool_named;
 pub use install::{NextStep, ShimProgress, install_for_call};
 pub use invocation::Invocation;
+pub use program::ToolProgram;
 pub use real_tool::RealTool;
 pub use snapshot::Snapshot;
 pub use tool_call::ToolCall;

@@ -9,8 +9,9 @@ use provender_foundation::fs::canonicalize;
 use provender_foundation::process::{replace_with, run_and_exit, user_command};
 use provender_foundation::settings::{Environment, environment};
 
-use crate::exec::files::{ToolSearchPath, tool_named};
+use crate::exec::files::ToolSearchPath;
 use crate::exec::invocation::Invocation;
+use crate::exec::program::ToolProgram;
 
 /// The `terraform` or `tofu` on `PATH` that is not a shim.
 pub struct RealTool {
@@ -23,7 +24,7 @@ impl RealTool {
     /// Finds the program for a call of the shim for `tool`, and records that a shim was used. Fails
     /// if the program is not on `PATH`.
     pub fn for_call(
-        tool: Tool,
+        tool: &ToolProgram,
         args: &[OsString],
         environment: &Environment,
     ) -> Result<Self, Diagnostic> {
@@ -42,8 +43,8 @@ impl RealTool {
         // The program may be a wrapper that searches `PATH` for the tool.
         command.env(environment::PATH, search_path.join(None)?);
 
-        let target = canonicalize(&program).ok().and_then(|path| tool_named(&path));
-        Ok(Self { tool: target.unwrap_or(tool), command })
+        let target = canonicalize(&program).ok().and_then(|path| ToolProgram::parse(&path));
+        Ok(Self { tool: target.as_ref().unwrap_or(tool).tool, command })
     }
 
     /// Runs the tool in place of this process. Returns only if it cannot start.
