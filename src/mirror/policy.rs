@@ -99,7 +99,7 @@ impl PolicyRun {
             // An interrupted run may have changed the catalog, but not the index files.
             if catalog
                 .entries()
-                .any(|entry| find_rule(&catalog.id, &entry.id(), &policy.rules).is_some())
+                .any(|entry| find_rule(&catalog, &entry.id(), &policy.rules).is_some())
             {
                 affected.push(after.id);
             }
@@ -186,23 +186,35 @@ pub(crate) fn check_denied(
     id: &EntryId,
     rules: &ReleaseRules,
 ) -> Result<(), Box<BlockedRelease>> {
-    let Some(Entry { status: Status::Denied { reason }, .. }) = catalog.get(id) else {
-        return Ok(());
-    };
-    if find_rule(&catalog.id, id, rules).is_some_and(|rule| rule.action == RuleAction::Allow) {
-        return Ok(());
-    }
-
     let name = match (&catalog.id, id) {
         (CatalogId::Provider(addr), EntryId::Provider(version)) => {
             ReleaseName::provider(addr, version)
         }
         (CatalogId::Module(addr), EntryId::Module(version)) => ReleaseName::module(addr, version),
-        // No rule denies a repository or an archive.
+        // See `check_denied_source`.
         (_, _) => return Ok(()),
     };
-    let reason = BlockReason::Denied { reason: reason.clone(), file: "in this mirror".to_owned() };
-    Err(BlockedRelease::new(name, reason))
+
+    stored_denial(catalog, id, rules)
+        .map_or(Ok(()), |reason| Err(BlockedRelease::new(name, reason)))
+}
+
+/// Like [`check_denied`], for a repository or an archive.
+pub(crate) fn check_denied_source(
+    catalog: &Catalog,
+    rules: &ReleaseRules,
+) -> Result<(), Diagnostic> {
+    let reason = stored_denial(catalog, &EntryId::Source, rules);
+    reason.map_or(Ok(()), |reason| Err(reason.source_error(&catalog.name())))
+}
+
+fn stored_denial(catalog: &Catalog, id: &EntryId, rules: &ReleaseRules) -> Option<BlockReason> {
+    let Status::Denied { reason } = &catalog.get(id)?.status else { return None };
+    if find_rule(catalog, id, rules).is_some_and(|rule| rule.action == RuleAction::Allow) {
+        return None;
+    }
+
+    Some(BlockReason::Denied { reason: reason.clone(), file: "in this mirror".to_owned() })
 }
 
 /// Warns about `allow` and `deny` blocks that match nothing. `offered` has all versions of the
@@ -240,18 +252,15 @@ pub(crate) async fn warn_about_typos(
     Ok(())
 }
 
-/// The last rule that matches an entry. Repositories and archives have no versions, and no rules.
-pub fn find_rule<'r>(
-    catalog: &CatalogId,
-    id: &EntryId,
-    rules: &'r ReleaseRules,
-) -> Option<&'r Rule> {
-    if let (CatalogId::Provider(addr), EntryId::Provider(version)) = (catalog, id) {
+/// The last rule that matches an entry. A repository or an archive has to be in `catalog`, since
+/// only its entry has its name.
+pub fn find_rule<'r>(catalog: &Catalog, id: &EntryId, rules: &'r ReleaseRules) -> Option<&'r Rule> {
+    if let (CatalogId::Provider(addr), EntryId::Provider(version)) = (&catalog.id, id) {
         rules.provider_rule(addr, version)
-    } else if let (CatalogId::Module(addr), EntryId::Module(version)) = (catalog, id) {
+    } else if let (CatalogId::Module(addr), EntryId::Module(version)) = (&catalog.id, id) {
         rules.module_rule(addr, version)
     } else {
-        None
+        catalog.get(id).and_then(|_| rules.source_rule(&catalog.name()))
     }
 }
 
@@ -269,9 +278,10 @@ pub fn age_limit(catalog: &CatalogId, id: &EntryId, rules: &ReleaseRules) -> Opt
 /// Gives each entry the status that its rule asks for. Returns the changes.
 pub(super) fn apply_rules(catalog: &mut Catalog, rules: &ReleaseRules) -> Vec<PolicyOutcome> {
     let change = |entry: &Entry| {
-        let rule = find_rule(&catalog.id, &entry.id(), rules)?;
+        let rule = find_rule(catalog, &entry.id(), rules)?;
         let status = match (rule.action, &entry.status) {
             (RuleAction::Deny, _) => Status::Denied { reason: rule.reason.clone() },
+            (RuleAction::Allow, Status::HeldBack { .. }) if !rule.allows_any_age() => return None,
             (RuleAction::Allow, Status::Denied { .. } | Status::HeldBack { .. }) => Status::Listed,
             (RuleAction::Allow, Status::Listed | Status::Pruned { .. }) => return None,
         };

@@ -19,6 +19,7 @@ mod module;
 mod oci_repository;
 mod organisation;
 mod package_id;
+mod path_pattern;
 mod per_tool;
 mod platform;
 mod provider;
@@ -41,6 +42,7 @@ pub use oci_repository::{
 };
 pub use organisation::Organisation;
 pub use package_id::{PackageId, parse_packed_name};
+pub use path_pattern::PathPattern;
 pub use per_tool::PerTool;
 pub use platform::Platform;
 pub use provider::{

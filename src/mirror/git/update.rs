@@ -11,6 +11,7 @@ use jiff::tz::Offset;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::hash::CommitId;
+use provender_foundation::settings::ReleaseRules;
 use provender_packages::report::{Action, WriteMode};
 use provender_protocols::git::{
     BRANCH_PREFIX, CheckoutJob, CommitLookup, GitClient, GitError, GitSource, Head, Refs,
@@ -21,6 +22,7 @@ use provender_protocols::http::SpecifiedBy;
 use crate::catalog::{Bundle, KEPT_TAG_PREFIX, Repository};
 use crate::git::copy::{RepositoryCopy, bundle_files, stored_repository};
 use crate::git::name::source_id;
+use crate::policy::check_denied_source;
 use crate::{
     Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, Snapshot, StagedFile,
 };
@@ -29,6 +31,8 @@ use crate::{
 pub(crate) struct RepositoryWriter<'w> {
     pub(crate) git: &'w GitClient,
     pub(crate) mirror: &'w Mirror,
+    /// They also apply to submodules, which a mirror stores and hides like any other repository.
+    pub(crate) rules: &'w ReleaseRules,
     /// Whether tags may move. If so, the origin is asked even about tags and commits.
     pub(crate) overwrite: Overwrite,
     pub(crate) mode: WriteMode,
@@ -47,7 +51,10 @@ impl RepositoryWriter<'_> {
         let locked = source.locked.as_ref().map(|locked| &locked.id);
         let (id, name) = source_id(source)?;
 
+        self.rules.check_source(&source.url)?;
         let mut snapshot = self.mirror.read_for_update(&id).await?;
+        check_denied_source(&snapshot.catalog, self.rules)?;
+
         let mut action = Action::Kept;
         if slot.is_none() && self.lacks_bundles(&snapshot).await? {
             if self.mode == WriteMode::DryRun {
@@ -266,8 +273,13 @@ pub async fn refresh_repository(
     source: &GitSource,
     origin: &Refs,
 ) -> Result<(), Diagnostic> {
-    let writer =
-        RepositoryWriter { git, mirror, overwrite: Overwrite::Refuse, mode: WriteMode::Write };
+    let writer = RepositoryWriter {
+        git,
+        mirror,
+        rules: &ReleaseRules::none(),
+        overwrite: Overwrite::Refuse,
+        mode: WriteMode::Write,
+    };
     let (id, name) = source_id(source)?;
     let mut snapshot = mirror.read(&id).await?;
     if writer.lacks_bundles(&snapshot).await? {

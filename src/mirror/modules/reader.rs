@@ -13,6 +13,7 @@ use provender_foundation::archive::{
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::fs::{DiskError, RootedPath, open_file, run_blocking};
 use provender_foundation::hash::{CommitId, PackageIdentity, Sha256Digest};
+use provender_foundation::settings::ReleaseRules;
 use provender_packages::module::{ModuleFetchError, ModuleFetcher, verify_checksum};
 use provender_protocols::git::{
     CommitLookup, GitCheckout, GitSource, LockedCommit, Refs, no_such_ref_error, source_errors,
@@ -24,6 +25,7 @@ use crate::catalog::ModulePackage;
 use crate::git::{
     RepositoryCopies, RepositoryCopy, repository_address, source_id, stored_repository,
 };
+use crate::policy::check_denied_source;
 use crate::{Catalog, CatalogId, Contents, EntryId, PackageFile, ReadOnlyMirror};
 
 /// The query keys that do not identify the package: options for the tools, and credentials for S3.
@@ -170,6 +172,8 @@ impl ModuleReader {
     }
 
     fn require_listed(&self, catalog: &Catalog, name: &str) -> Result<(), Diagnostic> {
+        check_denied_source(catalog, &ReleaseRules::none())?;
+
         let is_listed = catalog.get(&EntryId::Source).is_some_and(|entry| entry.status.is_listed());
         if is_listed { Ok(()) } else { Err(self.not_mirrored(name)) }
     }

@@ -26,7 +26,7 @@ use crate::modules::download::{Download, Downloader};
 use crate::modules::expected::ExpectedModule;
 use crate::modules::reader::{archive_id, checksum, stored_package, unpack_checked};
 use crate::modules::request::ModuleOptions;
-use crate::policy::check_denied;
+use crate::policy::{check_denied, check_denied_source};
 use crate::{Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, Snapshot, today};
 
 /// Adds packages to a mirror. Registry versions and archives are listed by [`Self::flush`].
@@ -102,6 +102,7 @@ impl<'w> ModuleWriter<'w> {
             .get_or_try_init(catalog.clone(), async || self.mirror.read_for_update(&catalog).await);
         let catalog = Arc::clone(&snapshot.await?.catalog);
         check_denied(&catalog, &entry, &self.origins.policy.rules)?;
+        check_denied_source(&catalog, &self.origins.policy.rules)?;
 
         let stored = self.add_file(package, &catalog, &entry, expected).await?;
         Ok(stored
@@ -190,7 +191,13 @@ impl<'w> ModuleWriter<'w> {
     ) -> Result<Option<StoredPackage>, ModuleInstallError> {
         let ModuleOptions { overwrite, mode, .. } = *self.options;
         let getter = &self.origins.getter;
-        let writer = RepositoryWriter { git: &getter.git, mirror: self.mirror, overwrite, mode };
+        let writer = RepositoryWriter {
+            git: &getter.git,
+            rules: &self.origins.policy.rules,
+            mirror: self.mirror,
+            overwrite,
+            mode,
+        };
 
         let dir = self.create_temp_dir().await?;
         let source = GitSource::from_module(module)?.with_locked(expected.commit().as_ref());

@@ -126,6 +126,7 @@ impl ModuleResolver {
         offline: OfflineVersions<'_>,
     ) -> Result<(ModulePackage, Subdir), ModuleInstallError> {
         let call = &job.call;
+        self.policy.rules.check_call(&call.source, None).map_err(ModuleInstallError::Call)?;
         let dir = call.source.directory().map_err(ModuleFetchError::from)?;
 
         match &call.source {

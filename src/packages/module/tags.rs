@@ -93,6 +93,8 @@ impl RefsCache {
         resolver: &ModuleResolver,
         GitModule(source): &GitModule,
     ) -> Result<Arc<Refs>, Diagnostic> {
+        resolver.policy.rules.check_source(&source.url)?;
+
         let mirror = if source.is_local() { None } else { resolver.mirror.as_ref() };
         let key = RefsKey {
             url: source.url_with_user(),

@@ -175,9 +175,9 @@ impl Additions<'_> {
             return Err(error.hint(hint!("if the call has changed, run ", ["lock"])));
         }
 
-        let (Some(ModuleSource::Registry(module)), Some(version)) = (source, &record.version)
-        else {
-            return Ok(());
+        let Some(source) = source else { return Ok(()) };
+        let (ModuleSource::Registry(module), Some(version)) = (source, &record.version) else {
+            return clients.modules.policy.rules.check_call(source, None);
         };
         let locked_version = locked.and_then(|(_, locked)| locked.version.as_ref());
         match clients.modules.check_release(&module.addr, version, locked_version).await? {

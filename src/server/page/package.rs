@@ -335,7 +335,9 @@ impl<'a> PackagePage<'a> {
         let applies = |rule: &&Rule| match &self.catalog.id {
             CatalogId::Provider(addr) => rule.releases.names_provider(addr),
             CatalogId::Module(addr) => rule.releases.names_module(addr),
-            CatalogId::Repository(_) | CatalogId::Archive(_) => false,
+            CatalogId::Repository(_) | CatalogId::Archive(_) => {
+                rule.releases.names_source(&self.catalog.name())
+            }
         };
         let current = self.policy.current();
         let rules: Vec<_> = current.releases.blocks().filter(applies).collect();
@@ -350,7 +352,7 @@ impl<'a> PackagePage<'a> {
                                 RuleAction::Allow => span.badge.good { "allow" },
                                 RuleAction::Deny => span.badge.bad { "deny" },
                             }
-                            @let versions = rule.label.split_once('@').map(|(_, rest)| rest);
+                            @let versions = rule.versions();
                             " " code { (versions.unwrap_or("all versions")) }
                             @if let Some(reason) = &rule.reason { p.reason { (reason) } }
                         }

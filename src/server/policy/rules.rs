@@ -25,10 +25,12 @@ impl Rules {
         released: Option<Timestamp>,
         now: Timestamp,
     ) -> Option<Status> {
-        let rule = find_rule(&catalog.id, id, &self.releases);
+        let rule = find_rule(catalog, id, &self.releases);
+        let is_overruled =
+            rule.is_some_and(|rule| rule.action == RuleAction::Deny || rule.allows_any_age());
         let is_lifted = |entry: &Entry| {
             matches!(entry.status, Status::HeldBack { .. })
-                && (rule.is_some() || is_old_enough(entry, now))
+                && (is_overruled || is_old_enough(entry, now))
         };
         let stored = catalog.get(id).filter(|entry| !is_lifted(entry));
         let status = stored.map(|entry| entry.status.clone());

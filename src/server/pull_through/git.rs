@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use axum::http::StatusCode;
 use tokio::sync::watch;
 
 use provender_foundation::address::{Hostname, encode_pairs};
@@ -97,6 +98,10 @@ pub(super) async fn update(
     let Some(upstream) = &state.pull_through else { return Ok(false) };
     let Some(source) = upstream_source(upstream, address, reference) else { return Ok(false) };
 
+    // A repository that is not stored yet has no status.
+    let checked = state.policy.current().releases.check_source(&source.url);
+    checked.map_err(|denied| RequestError::new(StatusCode::GONE, denied.to_string()))?;
+
     let catalog = state.catalog_or_empty(&id).await?;
     let status = catalog.get(&EntryId::Source).map(|entry| &entry.status);
     if let Some(status) = status {
@@ -138,6 +143,9 @@ pub(super) async fn check_origin(state: &Arc<ServerState>, catalog: &Arc<Catalog
     let Some(upstream) = &state.pull_through else { return false };
     let Some(stored) = stored_repository(catalog) else { return false };
     let Some(host) = parse_host(&stored.source) else { return false };
+    if state.policy.current().releases.check_source(&stored.source).is_err() {
+        return false;
+    }
 
     // Prefer a recorded URL, because `source` lacks the `.git` suffix that some hosts need.
     let spelling = stored.urls.iter().find_map(|url| url.strip_prefix("https://"));

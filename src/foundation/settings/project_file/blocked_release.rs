@@ -6,8 +6,9 @@ use std::fmt;
 use jiff::Timestamp;
 use jiff::tz::Offset;
 
-use crate::address::{Hostname, ModuleAddr, ProviderAddr};
-use crate::diagnostic::{Classification, Classify, ExitCode, hint};
+use crate::address::{Hostname, ModuleAddr, ProviderAddr, short_repository};
+use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode, hint};
+use crate::secret::redact_url;
 use crate::version::{ModuleVersion, Version};
 
 /// A release that is denied or held back. It is also the error for requiring that release.
@@ -103,6 +104,16 @@ impl BlockedRelease {
 }
 
 impl BlockReason {
+    /// The error for a repository or an archive that is denied for this reason.
+    pub fn source_error(&self, package: &str) -> Diagnostic {
+        let name = short_repository(&redact_url(package));
+        let name = name.escape_debug();
+
+        ExitCode::NotFound.error(format!("`{name}` is {self}")).hint(format!(
+            "to use it anyway, add `allow \"{name}/**\" {{}}` to the end of the project file"
+        ))
+    }
+
     /// See [`BlockedRelease::until`].
     pub fn until(&self) -> Option<Timestamp> {
         match self {
@@ -120,16 +131,22 @@ pub fn format_utc_minute(time: Timestamp) -> String {
 
 impl fmt::Display for BlockedRelease {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} is ", self.name)?;
-        match &self.reason {
-            BlockReason::Denied { reason: Some(explanation), file } => {
+        write!(f, "{} is {}", self.name, self.reason)
+    }
+}
+
+/// The words after "is".
+impl fmt::Display for BlockReason {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Denied { reason: Some(explanation), file } => {
                 write!(f, "denied: {explanation} ({file})")
             }
-            BlockReason::Denied { reason: None, file } => write!(f, "denied ({file})"),
-            BlockReason::TooNew { until, .. } => {
+            Self::Denied { reason: None, file } => write!(f, "denied ({file})"),
+            Self::TooNew { until, .. } => {
                 write!(f, "held back until {}, because it is too new", format_utc_minute(*until))
             }
-            BlockReason::AfterCutoff { released, not_after } => write!(
+            Self::AfterCutoff { released, not_after } => write!(
                 f,
                 "held back, because it was released on {}, after {} (`not_after`)",
                 format_utc_minute(*released),

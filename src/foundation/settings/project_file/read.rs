@@ -15,7 +15,8 @@ use jiff::civil::{Date, time};
 use jiff::tz::Offset;
 
 use crate::address::{
-    DirPattern, ModuleAddr, ModulePattern, PerTool, ProviderAddr, ProviderPattern, Tool,
+    DirPattern, ModuleAddr, ModulePattern, PathPattern, PerTool, ProviderAddr, ProviderPattern,
+    Tool,
 };
 use crate::diagnostic::Classify;
 use crate::hcl::{Attribute, Block, HclDecoder, HclFileError, HclMessage, read_hcl_file};
@@ -256,8 +257,15 @@ fn with_hcl_errors<T, E: Classify>(
     move |text, tool| parse(text, tool).map_err(|error| HclMessage::from_error(&error))
 }
 
-/// Reads `ADDRESS[@CONSTRAINT]`, in which parts of the address may be `*`.
+/// Reads `ADDRESS[@CONSTRAINT]`, in which parts of the address may be `*`, or a [`PathPattern`].
 fn read_releases(text: &str) -> Result<ReleasePattern, HclMessage> {
+    if PathPattern::looks_like(text) {
+        // The label is not quoted, since a URL may have a password.
+        let pattern =
+            PathPattern::parse(text).map_err(|problem| format!("invalid source: {problem}"));
+        return Ok(ReleasePattern::Path(pattern?));
+    }
+
     let (address, constraints) = match text.split_once('@') {
         Some((address, constraints)) => (address, Some(constraints)),
         None => (text, None),

@@ -1,9 +1,11 @@
 //! Patterns that match releases of providers or modules: `ADDRESS[@CONSTRAINT]`, with `*` allowed
-//! for parts of the address.
+//! for parts of the address, or a [`PathPattern`].
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::address::{ModuleAddr, ModulePattern, PerTool, ProviderAddr, ProviderPattern};
+use crate::address::{
+    ModuleAddr, ModulePattern, PathPattern, PerTool, ProviderAddr, ProviderPattern,
+};
 use crate::settings::project_file::suggestion::find_similar_provider;
 use crate::version::{ModuleConstraints, ModuleVersion, Prereleases, Version, VersionConstraints};
 
@@ -15,6 +17,8 @@ pub type KnownProviders = BTreeMap<ProviderAddr, Option<BTreeSet<Version>>>;
 pub enum ReleasePattern {
     Provider(PerTool<ProviderPattern>, VersionConstraints),
     Module(PerTool<ModulePattern>, ModuleConstraints),
+    /// All versions of providers and registry modules, and the modules from all other sources.
+    Path(PathPattern),
 }
 
 impl ReleasePattern {
@@ -43,30 +47,40 @@ impl ReleasePattern {
 
     /// Whether the address matches, whatever the version.
     pub fn names_provider(&self, addr: &ProviderAddr) -> bool {
-        matches!(self, Self::Provider(pattern, _) if pattern.any(|pattern| pattern.matches(addr)))
-    }
-
-    /// Whether the address matches, whatever the version.
-    pub fn names_module(&self, addr: &ModuleAddr) -> bool {
-        matches!(self, Self::Module(pattern, _) if pattern.any(|pattern| pattern.matches(addr)))
-    }
-
-    pub(crate) fn matches_provider(&self, addr: &ProviderAddr, version: &Version) -> bool {
         match self {
-            Self::Provider(pattern, constraints) => {
-                pattern.any(|pattern| pattern.matches(addr))
-                    && constraints.allows(version, Prereleases::Included)
-            }
+            Self::Provider(pattern, _) => pattern.any(|pattern| pattern.matches(addr)),
+            Self::Path(pattern) => pattern.matches(&addr.to_string()),
             Self::Module(..) => false,
         }
     }
 
-    pub(crate) fn matches_module(&self, addr: &ModuleAddr, version: &ModuleVersion) -> bool {
+    /// Whether the address matches, whatever the version.
+    pub fn names_module(&self, addr: &ModuleAddr) -> bool {
         match self {
-            Self::Module(pattern, constraints) => {
-                pattern.any(|pattern| pattern.matches(addr)) && constraints.allows(version)
-            }
+            Self::Module(pattern, _) => pattern.any(|pattern| pattern.matches(addr)),
+            Self::Path(pattern) => pattern.matches(&addr.to_string()),
             Self::Provider(..) => false,
         }
+    }
+
+    /// Whether it matches a repository or an archive, in any spelling.
+    pub fn names_source(&self, package: &str) -> bool {
+        matches!(self, Self::Path(pattern) if pattern.matches(package))
+    }
+
+    pub(crate) fn matches_provider(&self, addr: &ProviderAddr, version: &Version) -> bool {
+        let has_version = match self {
+            Self::Provider(_, constraints) => constraints.allows(version, Prereleases::Included),
+            Self::Module(..) | Self::Path(_) => true,
+        };
+        has_version && self.names_provider(addr)
+    }
+
+    pub(crate) fn matches_module(&self, addr: &ModuleAddr, version: &ModuleVersion) -> bool {
+        let has_version = match self {
+            Self::Module(_, constraints) => constraints.allows(version),
+            Self::Provider(..) | Self::Path(_) => true,
+        };
+        has_version && self.names_module(addr)
     }
 }

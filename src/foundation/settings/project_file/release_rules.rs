@@ -35,7 +35,7 @@ pub struct Rule {
     pub releases: ReleasePattern,
     pub reason: Option<String>,
     /// The label of the block.
-    pub label: String,
+    pub(crate) label: String,
     /// Where the block begins.
     pub(crate) line: usize,
 }
@@ -43,9 +43,23 @@ pub struct Rule {
 /// Whether a rule allows or denies the releases that it matches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RuleAction {
-    /// Overrides earlier `deny` blocks and all age rules of its own file.
+    /// Overrides the earlier `deny` blocks of its own file. See also [`Rule::allows_any_age`].
     Allow,
     Deny,
+}
+
+impl Rule {
+    /// The constraint in its label, if it has one.
+    pub fn versions(&self) -> Option<&str> {
+        let (_, versions) = self.label.split_once('@')?;
+        (!matches!(self.releases, ReleasePattern::Path(_))).then_some(versions)
+    }
+
+    /// Whether it overrides the age rules of its own file. A list of allowed hosts and paths does
+    /// not, or it would turn the minimum age off for everything.
+    pub fn allows_any_age(&self) -> bool {
+        self.action == RuleAction::Allow && !matches!(self.releases, ReleasePattern::Path(_))
+    }
 }
 
 impl ReleaseRules {
@@ -141,9 +155,20 @@ impl ReleaseRules {
             (ModuleSource::Registry(module), Some(version)) => {
                 Ok(self.check_module(&module.addr, version)?)
             }
-            (ModuleSource::Registry(_) | ModuleSource::Remote(_) | ModuleSource::Local(_), _) => {
-                Ok(())
-            }
+            (ModuleSource::Remote(module), _) => self.check_source(module.package()),
+            (ModuleSource::Registry(_), None) | (ModuleSource::Local(_), _) => Ok(()),
+        }
+    }
+
+    /// Applies the rules to a repository or an archive that is not a registry's download location.
+    ///
+    /// # Errors
+    ///
+    /// Fails if it is denied.
+    pub fn check_source(&self, package: &str) -> Result<(), Diagnostic> {
+        match self.denial(|releases| releases.names_source(package)) {
+            Some(reason) => Err(reason.source_error(package)),
+            None => Ok(()),
         }
     }
 
@@ -166,6 +191,11 @@ impl ReleaseRules {
     /// The rule that decides the status of a module's version in a mirror.
     pub fn module_rule(&self, addr: &ModuleAddr, version: &ModuleVersion) -> Option<&Rule> {
         self.mirror_rule(|releases| releases.matches_module(addr, version))
+    }
+
+    /// The rule that decides the status of a repository or an archive in a mirror.
+    pub fn source_rule(&self, package: &str) -> Option<&Rule> {
+        self.mirror_rule(|releases| releases.names_source(package))
     }
 
     /// The limit for the age of a provider's version; `None` if it may have any age.
@@ -205,20 +235,20 @@ impl ReleaseRules {
         name: impl Fn() -> ReleaseName,
         is_match: impl Fn(&ReleasePattern) -> bool,
     ) -> Result<(), Box<BlockedRelease>> {
-        for rules in self.files() {
-            if let Some(rule) = rules.find_denial(&is_match) {
-                let reason =
-                    BlockReason::Denied { reason: rule.reason.clone(), file: rules.file.clone() };
-                return Err(BlockedRelease::new(name(), reason));
-            }
-        }
-        Ok(())
+        self.denial(is_match).map_or(Ok(()), |reason| Err(BlockedRelease::new(name(), reason)))
+    }
+
+    fn denial(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<BlockReason> {
+        self.files().find_map(|rules| {
+            let reason = rules.find_denial(&is_match)?.reason.clone();
+            Some(BlockReason::Denied { reason, file: rules.file.clone() })
+        })
     }
 
     fn age_limit(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<AgeLimit> {
         let limits = self.files().filter_map(|rules| match rules.find_rule(&is_match) {
-            Some(Rule { action: RuleAction::Allow, .. }) => None,
-            Some(Rule { action: RuleAction::Deny, .. }) | None => rules.age.limit(&is_match),
+            Some(rule) if rule.allows_any_age() => None,
+            Some(_) | None => rules.age.limit(&is_match),
         });
         limits.reduce(AgeLimit::strictest)
     }
