@@ -5,6 +5,9 @@ use std::path::{Path, PathBuf};
 /// The names of a unit's file, in Terragrunt's order of preference.
 pub(super) const UNIT_FILES: [&str; 2] = ["terragrunt.hcl.json", "terragrunt.hcl"];
 
+/// The file in which a stack patches a generated unit (facts/new-versions 2.1).
+pub(super) const AUTOINCLUDE_FILE: &str = "terragrunt.autoinclude.hcl";
+
 /// The file that makes `dir` a unit, unless other units include it.
 pub(crate) fn unit_file(dir: &Path) -> Option<PathBuf> {
     UNIT_FILES.iter().map(|name| dir.join(name)).find(|file| file.is_file())

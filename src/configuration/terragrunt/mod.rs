@@ -2,7 +2,7 @@
 //!
 //! `unit` merges a unit's file with those that it includes. `source` and `generate` decode the two
 //! parts that decide packages. `scope` resolves references, and `functions` has Terragrunt's own
-//! functions. The rules are those of Terragrunt 1.0.
+//! functions. The rules are those of Terragrunt 1.1.
 //!
 //! Only the expressions that these parts need are evaluated, so a file can use `run_cmd` or
 //! `dependency` for anything else. Attacks and their defences:

@@ -15,6 +15,7 @@ use provender_foundation::secret::redact_url;
 
 use crate::eval::EvalError;
 use crate::terragrunt::scope::UnitContext;
+use crate::unread_part::NotUnderstood;
 
 /// The module that Terragrunt copies a unit's files into. `Display` prints it without secrets.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -54,6 +55,15 @@ impl UnitSource {
             Some(address) => Self::parse_registry(address, subdir, context, tool),
             None => Self::parse_other(&split.package, subdir, context, tool),
         };
+
+        // Generated units may name a source in Terragrunt's own store (facts/new-versions 2.3).
+        if let Some(Self::Package { source: ModuleSource::Remote(module), .. }) = &source
+            && !module.has_getter(tool)
+        {
+            let cause = NotUnderstood(format!("the kind of source `{}`", module.getter()));
+            return Err(EvalError::Invalid(cause.to_string()));
+        }
+
         source.ok_or_else(|| {
             EvalError::Invalid(format!("`{}` is not valid", redact_url(text).escape_debug()))
         })
@@ -92,6 +102,7 @@ impl UnitSource {
         context: &UnitContext<'_>,
         tool: Tool,
     ) -> Option<Self> {
+        let package = &*expand_hosted(package);
         let remote = |package: &str| RemoteModule::parse(&join_subdir(package, subdir), tool);
         let from_remote =
             |module| Self::Package { source: ModuleSource::Remote(module), version: None };
@@ -141,6 +152,23 @@ impl UnitSource {
             Self::None | Self::Package { .. } | Self::Unknown => return None,
         };
         Some(normalize_path(&package.join(subdir)))
+    }
+}
+
+/// Unlike the tools, Terragrunt knows the shorthand for GitLab, and takes a plain URL on the large
+/// hosts for a repository.
+fn expand_hosted(package: &str) -> String {
+    let bare = ["https://", "http://"].iter().find_map(|scheme| package.strip_prefix(scheme));
+    let bare = bare.unwrap_or(package);
+    let (path, query) = split_query(bare);
+
+    match path.split('/').collect::<Vec<_>>()[..] {
+        ["github.com" | "bitbucket.org", _, _] => bare.to_owned(),
+        ["gitlab.com", _, _] => {
+            let separator = if query.is_empty() { "" } else { "?" };
+            format!("git::https://{}.git{separator}{query}", path.trim_end_matches(".git"))
+        }
+        _ => package.to_owned(),
     }
 }
 

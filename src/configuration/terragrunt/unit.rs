@@ -13,7 +13,7 @@ use provender_foundation::hcl::with_large_stack;
 use crate::eval::{EvalError, ValueRestriction};
 use crate::scan::{Expressions, ScanError, TerragruntFile};
 use crate::terragrunt::environment::UnitEnvironment;
-use crate::terragrunt::file_names::{UNIT_FILES, unit_file};
+use crate::terragrunt::file_names::{AUTOINCLUDE_FILE, UNIT_FILES, unit_file};
 use crate::terragrunt::generate::{GeneratedFile, IfExists, generated_files};
 use crate::terragrunt::scope::{ARGUMENTS, Scope, UnitContext};
 use crate::terragrunt::source::UnitSource;
@@ -100,9 +100,26 @@ impl Unit {
         }
     }
 
-    /// The included files and then the unit's own; later ones take precedence. `None` stands for a
-    /// file that cannot be read.
+    /// The unit's own file and then the patch of its stack, each after the files that it includes.
+    /// Later ones take precedence. `None` stands for a file that cannot be read.
     fn merged_files<'s>(&mut self, own: &Scope<'s>) -> Vec<Option<Scope<'s>>> {
+        let mut files = self.with_includes(own);
+
+        let patch = own.absolute(AUTOINCLUDE_FILE);
+        if patch.exists() {
+            match own.load(&patch) {
+                Ok(file) => files.extend(self.with_includes(&Scope::new(own.context, file))),
+                Err(reason) => {
+                    self.unknown.push(UnknownPart::block("autoinclude", "", reason));
+                    files.push(None);
+                }
+            }
+        }
+
+        files
+    }
+
+    fn with_includes<'s>(&mut self, own: &Scope<'s>) -> Vec<Option<Scope<'s>>> {
         let mut files = Vec::new();
         for (label, block) in &own.file.includes {
             match self.include(own, label, block) {
@@ -175,7 +192,8 @@ impl Unit {
             let scope = scope.as_ref().ok_or(None)?;
             let file = &scope.file;
             if let Some(text) = scope.text("terraform", &file.terraform, name, 0).transpose() {
-                let path = if scope.is_included() { &file.path } else { &self.file };
+                let is_own = !scope.is_included() && !file.path.ends_with(AUTOINCLUDE_FILE);
+                let path = if is_own { &self.file } else { &file.path };
                 let line = file.terraform_lines.get(name).copied().unwrap_or(1);
                 self.source_location = Location::new(path, line);
                 return Ok(Some((scope, text?)));
