@@ -89,6 +89,8 @@ pub struct UnresolvedCall {
     /// Whether the source counts as named by the user: the caller is one of the user's own modules,
     /// or a user-named package of the same organisation.
     pub is_user_named: bool,
+    /// Whether it is the source of a unit, and its text differs between checkouts.
+    pub is_checkout_relative: bool,
 }
 
 /// A module in the tree that has been read.
@@ -629,6 +631,7 @@ impl ModuleWalk {
             constraints,
             location: location.clone(),
             is_first_party: parent.is_first_party,
+            is_checkout_relative: false,
         };
         parent.check_cycle(Some(&unresolved.call_id()), None)?;
 
@@ -709,6 +712,7 @@ impl UnresolvedCall {
             location: Location::new("command line", 1),
             is_first_party: true,
             is_user_named: true,
+            is_checkout_relative: false,
         }
     }
 
@@ -717,12 +721,9 @@ impl UnresolvedCall {
         self.source.with_registry(self.alias.as_ref())
     }
 
-    /// Whether the call belongs in the module lock. A unit's source in a local git repository does
-    /// not, because its path differs between checkouts.
+    /// Whether the call belongs in the module lock, which all checkouts share.
     pub fn needs_lock_entry(&self) -> bool {
-        let is_on_disk =
-            matches!(&self.source, ModuleSource::Remote(remote) if remote.is_local_path());
-        !(self.key.is_unit_source() && is_on_disk)
+        !self.is_checkout_relative
     }
 
     /// Identifies the called module together with its constraint, because a module may call another

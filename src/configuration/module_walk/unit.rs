@@ -76,8 +76,8 @@ impl ModuleWalk {
                 let dir = clean_path(&fs::to_slash_string(&package.join(subdir)));
                 self.read_local_source(&walked, &dir)
             }
-            UnitSource::Package { source, version } => {
-                self.queue_source(&walked, source, version.as_deref())
+            UnitSource::Package { source, version, is_checkout_relative } => {
+                self.queue_source(&walked, source, version.as_deref(), *is_checkout_relative)
             }
             // The unit's own files may only make sense together with the source.
             UnitSource::Unknown => Ok(()),
@@ -93,6 +93,7 @@ impl ModuleWalk {
         walked: &WalkedUnit,
         source: &ModuleSource,
         version: Option<&str>,
+        is_checkout_relative: bool,
     ) -> Result<(), ModuleCallErrorKind> {
         let parent = Arc::clone(&walked.caller);
         let call = UnresolvedCall {
@@ -103,6 +104,7 @@ impl ModuleWalk {
             location: walked.unit.source_location.clone(),
             is_first_party: parent.is_first_party,
             is_user_named: parent.is_user_named(source),
+            is_checkout_relative,
         };
 
         let waiting = WaitingCall { call, arguments: None, parent };
@@ -204,7 +206,7 @@ impl ModuleWalk {
     /// The unit's source as a call in the root module, unless it is local or unknown.
     pub(super) fn unit_source_call(&self) -> Option<GraphCall> {
         let unit = &self.unit.as_ref()?.unit;
-        let UnitSource::Package { source, version } = &unit.source else { return None };
+        let UnitSource::Package { source, version, .. } = &unit.source else { return None };
 
         Some(GraphCall {
             caller: CallKey::root(),

@@ -30,7 +30,13 @@ pub enum UnitSource {
     },
     /// A remote source, or a registry module with its version constraint, if any. A git repository
     /// on this machine has an absolute `file://` URL.
-    Package { source: ModuleSource, version: Option<String> },
+    Package {
+        source: ModuleSource,
+        version: Option<String>,
+        /// Whether it is a git repository whose path differs between checkouts: the unit's own, or
+        /// one that is named relative to it.
+        is_checkout_relative: bool,
+    },
     /// The source cannot be computed.
     Unknown,
 }
@@ -92,7 +98,7 @@ impl UnitSource {
 
         let address = join_subdir(&format!("{host}/{}", path.trim_end_matches('/')), subdir);
         let source = ModuleSource::parse_versioned(&address, tool).ok()?;
-        Some(Self::Package { source, version })
+        Some(Self::Package { source, version, is_checkout_relative: false })
     }
 
     /// A path is relative to the unit, even if an included file names it.
@@ -104,8 +110,19 @@ impl UnitSource {
     ) -> Option<Self> {
         let package = &*expand_hosted(package);
         let remote = |package: &str| RemoteModule::parse(&join_subdir(package, subdir), tool);
-        let from_remote =
-            |module| Self::Package { source: ModuleSource::Remote(module), version: None };
+        let from_remote = |module: RemoteModule| {
+            let is_checkout_relative = local_path(&module).is_some_and(|path| {
+                let (written, _) = split_query(package.trim_start_matches("git::"));
+                let is_absolute =
+                    written.starts_with("file://") || Path::new(written).is_absolute();
+                !is_absolute || written.contains("/..") || context.repository.resolve(&path).is_ok()
+            });
+            Self::Package {
+                source: ModuleSource::Remote(module),
+                version: None,
+                is_checkout_relative,
+            }
+        };
 
         let git_path = package.strip_prefix("git::");
         let (path, query) = split_query(git_path.unwrap_or(package));
@@ -184,8 +201,8 @@ impl fmt::Display for UnitSource {
             Self::Local { package, subdir } => {
                 f.write_str(&join_subdir(&package.to_string_lossy(), subdir))
             }
-            Self::Package { source, version: None } => f.write_str(&source.redacted()),
-            Self::Package { source, version: Some(version) } => write!(f, "{source} {version}"),
+            Self::Package { source, version: None, .. } => f.write_str(&source.redacted()),
+            Self::Package { source, version: Some(version), .. } => write!(f, "{source} {version}"),
             Self::Unknown => f.write_str("unknown"),
         }
     }

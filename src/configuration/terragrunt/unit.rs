@@ -173,8 +173,11 @@ impl Unit {
 
         let mut source = UnitSource::parse(&text, scope.context, tool)?;
         // Since Terragrunt 1.1, the block can have a constraint.
-        if let UnitSource::Package { source: ModuleSource::Registry(_), version: version @ None } =
-            &mut source
+        if let UnitSource::Package {
+            source: ModuleSource::Registry(_),
+            version: version @ None,
+            ..
+        } = &mut source
         {
             *version = self.terraform_argument(files, "version")?.map(|(_, text)| text.to_string());
         }

@@ -161,6 +161,7 @@ fn job_for_entry(root: &RootModule, module: UnreachedModule) -> Result<ModuleJob
         location,
         is_first_party: is_user_named,
         is_user_named,
+        is_checkout_relative: false,
     };
     Ok(ModuleJob::new(call, Some(entry)))
 }
