@@ -53,7 +53,9 @@ pub use scan::{
     has_unread_tests, is_configuration_file, literal_call_sources, scan_module,
 };
 pub use state::{STATE_FILE, read_state_providers, read_workspace_providers, state_files};
-pub use terragrunt::{Unit, UnitEnvironment, UnitSource, UnknownPart};
+pub use terragrunt::{
+    STACK_LOCKS_DIR, Unit, UnitEnvironment, UnitSource, UnknownPart, has_stack_file, stack_lock_dir,
+};
 pub use tool_choice::{ChosenBy, ToolChoice};
 pub use unread_part::{NotUnderstood, PartKind, UnreadPart};
 pub use working_copy::unit_of_working_copy;

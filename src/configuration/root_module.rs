@@ -12,6 +12,7 @@ use provender_foundation::settings::{
 
 use crate::eval::{FileAccess, InputValue, ModuleInputs, ValueRestriction};
 use crate::init_args::{VariableArg, backend_args, clean_test_dir, test_dir};
+use crate::lockfile::LockFiles;
 use crate::state_address_mode::StateAddressMode;
 use crate::terragrunt::UnitEnvironment;
 use crate::tfvars::{load_auto_tfvars, load_var_file};
@@ -47,8 +48,8 @@ pub struct RootModule {
     /// other root modules and for mirrors.
     pub is_first_party: bool,
     is_in_repository: bool,
-    /// The Terragrunt unit whose module lock applies, if this is its working directory.
-    pub module_lock_owner: Option<Box<RootModule>>,
+    /// Where its lock files are: in `dir`, unless `locate_lock_files` has found them elsewhere.
+    pub lock_files: LockFiles,
     /// The directory with its test files, relative to `dir`.
     pub(super) test_dir: String,
     /// The workspace in `TF_WORKSPACE`.
@@ -117,7 +118,7 @@ impl RootModule {
             working_dir: working_dir(&dir, environment),
             repository,
             is_first_party: true,
-            module_lock_owner: None,
+            lock_files: LockFiles::in_dir(&RootedPath::new(&dir)),
             test_dir: test_dir(environment),
             cloud_hostname: environment
                 .non_empty(environment::TF_CLOUD_HOSTNAME)

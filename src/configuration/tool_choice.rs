@@ -20,7 +20,7 @@ use provender_foundation::settings::{
 
 use crate::lockfile::{LOCK_FILE_NAME, parse_header_tool};
 use crate::scan;
-use crate::terragrunt::{Unit, unit_file};
+use crate::terragrunt::{Unit, stack_lock_dir, unit_file};
 
 /// The maximum size of files that select tool versions.
 const MAX_VERSION_FILE_BYTES: u64 = 1 << 16;
@@ -163,7 +163,9 @@ fn configuration_hints(dir: &Path) -> ToolHints {
 }
 
 fn lock_file_hints(dir: &Path) -> ToolHints {
-    let Ok(bytes) = fs::read_capped(&dir.join(LOCK_FILE_NAME), MAX_HCL_BYTES) else {
+    let read = |dir: &Path| fs::read_capped(&dir.join(LOCK_FILE_NAME), MAX_HCL_BYTES).ok();
+    let kept = || stack_lock_dir(dir).and_then(|dir| read(dir.unchecked()));
+    let Some(bytes) = read(dir).or_else(kept) else {
         return ToolHints::default();
     };
 

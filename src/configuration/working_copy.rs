@@ -10,8 +10,7 @@ use provender_foundation::fs::{self, WalkLimits};
 use provender_foundation::settings::find_repository_root;
 
 use crate::root_kind::DOWNLOAD_DIR;
-use crate::root_modules::GENERATED_UNITS_DIR;
-use crate::terragrunt::unit_file;
+use crate::terragrunt::{GENERATED_UNITS_DIR, unit_file};
 
 /// Finds the directory of the unit that owns the working copy at the canonical path `copy`. If the
 /// copy is not inside a unit, searches the repository that contains `near`. Blocks.

@@ -11,7 +11,8 @@ use provender_foundation::settings::LoadedProjectFile;
 use provender_packages::context::RunContext;
 use provender_packages::provider::{ProviderRequirement, VersionLimit};
 use provender_project::{
-    FoundRoots, NamedRoot, add_root_dirs, find_readable_roots, warn_about_unknown_parts,
+    FoundRoots, NamedRoot, add_root_dirs, find_readable_roots, locate_lock_files,
+    warn_about_unknown_parts,
 };
 
 use crate::modules::ModuleMirrorRequirement;
@@ -87,7 +88,7 @@ impl<'a> Targets<'a> {
 
         let has_names = is_search || roots.len() > 1 || !context.settings.roots.is_empty();
         let projects = Vec::from_iter(project.cloned());
-        let groups = self.split(context, &projects, roots, has_names)?;
+        let groups = self.split(context, &projects, roots, has_names).await?;
         Ok(TargetGroups { groups, unreadable: found.unreadable })
     }
 
@@ -105,7 +106,8 @@ impl<'a> Targets<'a> {
         };
         roots.retain(|root| except.is_none_or(|dir| !root.dir.starts_with(dir)));
 
-        let mut groups = Self::default().split(context, context.project.files(), roots, true)?;
+        let mut groups =
+            Self::default().split(context, context.project.files(), roots, true).await?;
         for group in &mut groups {
             group.add_nested_projects(context.project.files().len())?;
         }
@@ -115,7 +117,7 @@ impl<'a> Targets<'a> {
 
     /// Splits the work by tool, because each tool has its own registry. A root module goes to its
     /// own tool, and to a group of its own if its project files have other rules or platforms.
-    fn split(
+    async fn split(
         self,
         context: &'a RunContext<'_>,
         projects: &[Arc<LoadedProjectFile>],
@@ -157,6 +159,9 @@ impl<'a> Targets<'a> {
                 }),
             }
         }
+
+        let roots = groups.iter_mut().flat_map(|group| &mut group.roots);
+        locate_lock_files(context, roots.map(|root| &mut root.module)).await;
 
         warn_about_unknown_parts(
             groups.iter().flat_map(|group| &group.roots).map(|root| &root.module),

@@ -47,7 +47,7 @@ pub struct InventoryReport {
 /// Resolves the run's root modules, and warns once if their lock files differ from the result.
 pub async fn inventory(context: &RunContext<'_>) -> Result<InventoryReport, Diagnostic> {
     let found = RootModules::find(context, SearchMode::Strict, Purpose::Resolve).await?;
-    let roots = found.with_sources(context);
+    let roots = found.with_sources(context).await;
 
     let reporter = context.reporter();
     let cache = context.writable_cache();

@@ -18,7 +18,8 @@ use provender_packages::module::{ModulesDir, read_module_lock};
 use provender_packages::provider::{AcceptedLayouts, FilesystemMirrorSource, ProvidersDir};
 
 use crate::roots::{
-    SearchMode, add_named_roots, read_locks, search_directories, select_root_modules,
+    SearchMode, add_named_roots, locate_lock_files, read_locks, search_directories,
+    select_root_modules,
 };
 
 /// What the root modules of a run have locked and installed.
@@ -76,8 +77,10 @@ pub async fn list(context: &RunContext<'_>) -> Result<ListReport, Diagnostic> {
         (select_root_modules(context, SearchMode::Lenient).await?, Vec::new())
     };
 
-    let modules: Vec<_> =
+    let mut modules: Vec<_> =
         roots.iter().map(|root| context.root_module(root.dir.clone(), root.tool)).collect();
+    locate_lock_files(context, &mut modules).await;
+
     let listings = read_ahead(modules, |root: RootModule| share_large_stack(|| list_root(&root)));
     let listings: Vec<_> = listings.collect().await;
 

@@ -51,7 +51,7 @@ pub async fn outdated(
     let found =
         RootModules::find(context, SearchMode::strict_if(options.is_check), Purpose::Resolve)
             .await?;
-    let roots = found.with_sources(context);
+    let roots = found.with_sources(context).await;
     let named = options.addresses.iter().map(|address| (address.clone(), Goal::Compatible));
     let request = UpgradeRequest {
         roots: &roots,

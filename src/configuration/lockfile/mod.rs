@@ -1,13 +1,15 @@
 //! The dependency lock file, `.terraform.lock.hcl`, and the module lock, `.provender.lock.hcl`.
 //!
 //! `providers` parses and renders the first ([`Locks`]), and `modules` the second ([`ModuleLock`]).
-//! `file` reads either from disk.
+//! `location` says where they are, and `file` reads either from disk.
 
 mod file;
+mod location;
 mod modules;
 mod providers;
 
 pub use file::{LockFileError, LockFileText, no_lock_file};
+pub use location::{LockFilePath, LockFiles, LockOwner};
 pub use modules::{LockedModule, MODULE_LOCK_NAME, ModuleLock};
 pub use providers::{
     LOCK_FILE_NAME, Locks, NonCanonicalConstraints, OtherBlocks, ProviderLock, parse_header_tool,

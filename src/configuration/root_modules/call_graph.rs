@@ -15,6 +15,7 @@ use crate::root_modules::candidate::Candidate;
 use crate::root_modules::classification::{DirectoryRole, RootReason};
 use crate::root_modules::snippets::snippet_dirs;
 use crate::scan::LocalCalls;
+use crate::terragrunt::GENERATED_UNITS_DIR;
 
 /// Whose tests are followed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -88,9 +89,7 @@ impl<'c> CallGraph<'c> {
         }
 
         for (dir, unit) in snippet_dirs(candidates) {
-            if let Some(&index) = indices.get(dir)
-                && !candidates[index].has_lock_file
-            {
+            if let Some(&index) = indices.get(dir) {
                 graph.assign(index, DirectoryRole::Snippets(unit.to_owned()));
             }
         }
@@ -98,14 +97,17 @@ impl<'c> CallGraph<'c> {
         graph
     }
 
-    /// Assigns a role to a directory that has none yet. A unit stays a unit if it is also a source,
-    /// or if it is included and has a lock file.
+    /// Assigns a role to a directory that has none yet. A unit stays a unit if it is also a source.
+    /// A directory with a lock file stays a root module, since somebody runs the tool there.
     fn assign(&mut self, index: usize, role: DirectoryRole) {
         let node = &mut self.nodes[index];
+        let Candidate { has_lock_file, reason, real, .. } = node.candidate;
+
         let applies = if matches!(role, DirectoryRole::Included(_)) {
-            !node.candidate.has_lock_file
+            !has_lock_file
         } else {
-            node.candidate.reason != RootReason::Unit
+            let is_generated = real.iter().any(|name| name == GENERATED_UNITS_DIR);
+            *reason != RootReason::Unit && (!has_lock_file || is_generated)
         };
         if applies {
             node.assigned_role.get_or_insert(role);

@@ -19,6 +19,38 @@ pub enum SkippedDirectory {
         link: String,
         target: PathBuf,
     },
+    /// A directory below the top with the lock files of a unit that its stack no longer has.
+    #[error("no unit of the stack uses the lock files in `{0}`; delete them if the unit is gone")]
+    UnusedLocks(String),
+}
+
+/// A Terragrunt stack whose units are missing.
+#[derive(Debug)]
+pub struct UngeneratedStack {
+    /// Its directory below the top.
+    pub(super) name: String,
+    /// Whether it has a directory for the lock files of its units.
+    pub has_lock_files: bool,
+}
+
+pub(super) const GENERATE_HINT: &str = "run `terragrunt stack generate` first";
+pub(super) const TEMPLATE_HINT: &str =
+    "if a stack is only a template, add it to `exclude` in `provender.hcl`";
+
+/// Names all `stacks`; `None` if there are none.
+pub(super) fn describe_ungenerated(stacks: &[UngeneratedStack]) -> Option<String> {
+    let names: Vec<_> = stacks.iter().map(|stack| format!("`{}`", stack.name)).collect();
+
+    match &names[..] {
+        [] => None,
+        [name] => Some(format!("the Terragrunt stack in {name} is not generated")),
+        _ => Some(format!("the Terragrunt stacks in {} are not generated", names.join(", "))),
+    }
+}
+
+pub(super) fn ungenerated_error(stacks: &[UngeneratedStack]) -> Option<Diagnostic> {
+    let message = describe_ungenerated(stacks)?;
+    Some(ExitCode::Local.error(message).hint(GENERATE_HINT).hint(TEMPLATE_HINT))
 }
 
 /// Why the search failed: it found nothing, cannot read the top directory, or exceeded a limit.

@@ -4,7 +4,8 @@
 //! block are *marked* as root modules. An unmarked directory is a root module if nothing outside it
 //! calls it; calls from its own examples do not count. If any directory is marked, an unmarked one
 //! also needs a `provider` block or a data directory, or else it is a library. The sources of
-//! units, the components of stacks and directories of snippets are not root modules.
+//! units, the components of stacks and directories of snippets are root modules only if they have a
+//! lock file.
 //!
 //! The tree may be untrusted. Attacks and their defences:
 //! - *A link that leads out of the tree or in a cycle*: root modules behind links are ignored, and
@@ -37,7 +38,7 @@ use std::path::{Component, Path, PathBuf};
 
 use provender_foundation::address::{DirPattern, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use provender_foundation::fs::DiskError;
+use provender_foundation::fs::{DiskError, ReadRoot};
 use provender_foundation::hcl::parallel_map;
 use provender_foundation::settings::{
     Environment, ProjectFiles, find_repository_root, home_dir, is_linked_worktree,
@@ -45,9 +46,15 @@ use provender_foundation::settings::{
 
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use crate::root_module::RootModule;
-use crate::root_modules::error::SkippedDirectory;
+use crate::root_modules::error::{
+    GENERATE_HINT, SkippedDirectory, TEMPLATE_HINT, UngeneratedStack, describe_ungenerated,
+    ungenerated_error,
+};
 use crate::scan::{LocalCalls, is_stack_file};
-use crate::terragrunt::{Unit, UnitEnvironment, unit_file};
+use crate::terragrunt::{
+    GENERATED_UNITS_DIR, STACK_FILE, STACK_LOCKS_DIR, Unit, UnitEnvironment, is_generated,
+    unit_file, unused_lock_dirs,
+};
 use crate::tool_choice::{ChosenBy, ToolChoice};
 
 use crate::root_modules::call_graph::CallGraph;
@@ -59,9 +66,6 @@ const MAX_DEPTH: usize = 128;
 
 /// The maximum number of directories.
 const MAX_DIRECTORIES: usize = 1 << 20;
-
-/// The only hidden directory that is searched. `terragrunt stack generate` writes units into it.
-pub(super) const GENERATED_UNITS_DIR: &str = ".terragrunt-stack";
 
 /// Where and how to search for root modules.
 #[derive(Debug, Clone)]
@@ -88,24 +92,27 @@ pub struct DiscoveredRootModules {
     /// The root modules, ordered by path.
     pub roots: Vec<DiscoveredRootModule>,
     /// Directories that are not among `roots`, although the tools may use a lock file in them: the
-    /// root modules that only a link leads to, empty units, the sources of units and the components
-    /// of stacks.
+    /// root modules that only a link leads to, empty units, and generated sources of units.
     pub indirect: Vec<DiscoveredRootModule>,
     /// The role of each directory, ordered by path.
     pub directories: Vec<ClassifiedDirectory>,
     /// Directories that the tools would read, but that are neither root modules nor called by one.
     pub skipped: Vec<SkippedDirectory>,
+    /// The Terragrunt stacks whose units are missing, ordered by path.
+    pub ungenerated: Vec<UngeneratedStack>,
     /// The patterns for excluded directories that match none.
     pub unmatched: Vec<DirPattern>,
 }
 
 impl DiscoveredRootModules {
-    /// Fails if a directory cannot be read. For checks, which must cover everything.
+    /// Fails if a directory cannot be read, or a stack is not generated. For checks, which must
+    /// cover everything.
     pub fn require_complete(mut self) -> Result<Self, Diagnostic> {
         self.take_unreadable().map_or(Ok(self), Err)
     }
 
-    /// Removes the directories that cannot be read from `skipped`, and returns their error.
+    /// Removes the directories that cannot be read, or else the stacks that are not generated, and
+    /// returns their error.
     pub fn take_unreadable(&mut self) -> Option<Diagnostic> {
         let skipped: Vec<_> = self
             .skipped
@@ -113,7 +120,7 @@ impl DiscoveredRootModules {
             .map(|dir| dir.to_string())
             .collect();
         if skipped.is_empty() {
-            return None;
+            return ungenerated_error(&std::mem::take(&mut self.ungenerated));
         }
 
         Some(
@@ -121,6 +128,12 @@ impl DiscoveredRootModules {
                 .error(format!("some configuration cannot be checked: {}", skipped.join("; ")))
                 .hint("if it has no configuration of yours, skip it with `--exclude GLOB`"),
         )
+    }
+
+    /// The warning about the stacks that are not generated, if there are any.
+    pub fn ungenerated_warning(&self) -> Option<String> {
+        let stacks = describe_ungenerated(&self.ungenerated)?;
+        Some(format!("{stacks}; {GENERATE_HINT}; {TEMPLATE_HINT}"))
     }
 }
 
@@ -144,8 +157,10 @@ fn find_with_limit(
 
     let discovered = walk.finish();
     if discovered.roots.is_empty() {
-        let top = search.top.clone();
-        return Err(RootModulesError::NotFound { top });
+        return Err(match ungenerated_error(&discovered.ungenerated) {
+            Some(error) => error.into(),
+            None => RootModulesError::NotFound { top: search.top.clone() },
+        });
     }
 
     Ok(discovered)
@@ -176,6 +191,7 @@ struct Walk<'s> {
     /// The directories whose files have to be read, each with its path and its entries.
     to_read: Vec<(QueuedDir, PathBuf, DirEntries)>,
     skipped: Vec<SkippedDirectory>,
+    ungenerated: Vec<UngeneratedStack>,
     /// For each pattern, whether it has matched a directory.
     matched: Vec<bool>,
 }
@@ -195,6 +211,7 @@ impl<'s> Walk<'s> {
             data_dirs: BTreeSet::new(),
             to_read: Vec::new(),
             skipped: Vec::new(),
+            ungenerated: Vec::new(),
             matched: vec![false; search.excluded.len()],
         }
     }
@@ -270,9 +287,36 @@ impl<'s> Walk<'s> {
             }
         }
 
+        if entries.has_stack_file
+            && queued.link.is_none()
+            && !self.excludes(&queued.relative.join(GENERATED_UNITS_DIR))
+        {
+            self.check_stack(&queued.relative, &dir);
+        }
         if entries.has_lock_file || entries.has_config_files || entries.marker.is_some() {
             self.to_read.push((queued, dir, entries));
         }
+    }
+
+    /// Records a Terragrunt stack that is not generated, or else its lock files without a unit.
+    fn check_stack(&mut self, relative: &Path, dir: &Path) {
+        let repository = self.repository_of(dir, self.search.tool);
+
+        if is_generated(dir, &repository, &self.search.unit_environment) {
+            let unused = unused_lock_dirs(dir).into_iter();
+            let names = unused.map(|unused| display_name(&relative.join(unused)));
+            self.skipped.extend(names.map(SkippedDirectory::UnusedLocks));
+        } else {
+            let has_lock_files = dir.join(STACK_LOCKS_DIR).symlink_metadata().is_ok();
+            self.ungenerated
+                .push(UngeneratedStack { name: display_name(relative), has_lock_files });
+        }
+    }
+
+    fn repository_of(&self, dir: &Path, tool: ToolChoice) -> ReadRoot {
+        let RootModuleSearch { top, environment, .. } = self.search;
+        let root = RootModule::new(dir, environment, tool);
+        root.with_search_root(top, home_dir(environment).as_deref()).repository
     }
 
     fn excludes(&mut self, relative: &Path) -> bool {
@@ -344,10 +388,8 @@ impl<'s> Walk<'s> {
 
     /// The unit in `dir`, if it is valid. Its errors are reported when a command works on it.
     fn read_unit(&self, dir: &Path, tool: ToolChoice) -> Option<Unit> {
-        let RootModuleSearch { top, environment, unit_environment, .. } = self.search;
-        let root = RootModule::new(dir, environment, tool);
-        let root = root.with_search_root(top, home_dir(environment).as_deref());
-        Unit::read(dir, &root.repository, tool.tool, unit_environment).ok()
+        let repository = self.repository_of(dir, tool);
+        Unit::read(dir, &repository, tool.tool, &self.search.unit_environment).ok()
     }
 
     /// The data directory of a root module in `dir`, if the search would visit it. A directory with
@@ -413,7 +455,8 @@ impl<'s> Walk<'s> {
         let unmatched =
             patterns.filter(|(_, has_matched)| !has_matched).map(|(pattern, _)| pattern.clone());
         let unmatched = unmatched.collect();
-        DiscoveredRootModules { roots, indirect, directories, skipped, unmatched }
+        let ungenerated = self.ungenerated;
+        DiscoveredRootModules { roots, indirect, directories, skipped, ungenerated, unmatched }
     }
 }
 
@@ -453,6 +496,7 @@ fn resolve_symlink(link: &Path, relative: PathBuf) -> Result<Option<QueuedDir>, 
 
 /// The relevant names in a directory.
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "each stands for a name, in any combination")]
 struct DirEntries {
     /// Directories that are neither hidden nor links.
     dirs: Vec<OsString>,
@@ -460,6 +504,8 @@ struct DirEntries {
     links: Vec<OsString>,
     has_lock_file: bool,
     has_config_files: bool,
+    /// Whether it is a Terragrunt stack.
+    has_stack_file: bool,
     /// Whether `.git` is a file, as in a submodule or a worktree.
     has_git_file: bool,
     /// Whether the names of its files make it a unit or a stack.
@@ -505,6 +551,7 @@ fn list_dir(dir: &Path) -> Result<DirEntries, DiskError> {
             }
             let name = name.to_string_lossy();
             entries.has_config_files |= is_config_file(&name);
+            entries.has_stack_file |= name == STACK_FILE;
             entries.marker = entries.marker.or(is_stack_file(&name).then_some(RootReason::Stack));
         }
     }

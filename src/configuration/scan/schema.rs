@@ -150,12 +150,17 @@ const BLOCKS: &[BlockSchema] = &[
     ignored("required_providers", 0),
 ];
 
+const STACK_MEMBER: BodySchema =
+    deferred(&[], Names::Only(&["path", "no_dot_terragrunt_stack", "enabled"]));
+
 /// A file of Terragrunt. Arguments outside of blocks are `inputs`, `generate` and a stack's values.
 pub(super) static TERRAGRUNT: BodySchema = BodySchema {
     blocks: &[
         evaluated("locals", 0, deferred(&[], Names::All)),
         evaluated("terraform", 0, deferred(&[], Names::Only(&["source", "version"]))),
         evaluated("generate", 1, deferred(&[], Names::All)),
+        evaluated("unit", 1, STACK_MEMBER),
+        evaluated("stack", 1, STACK_MEMBER),
         BlockSchema {
             is_label_optional: true,
             ..evaluated("include", 1, deferred(&[], Names::Only(&["path", "merge_strategy"])))

@@ -29,6 +29,8 @@ pub(crate) struct TerragruntFile {
     pub(crate) includes: Vec<(String, Expressions)>,
     /// The `generate` blocks with their labels.
     pub(crate) generate: Vec<(String, Expressions)>,
+    /// The `unit` and `stack` blocks of a stack file, each named `TYPE.LABEL`.
+    pub(crate) members: Vec<(String, Expressions)>,
 }
 
 impl TerragruntFile {
@@ -58,6 +60,10 @@ impl TerragruntFile {
         let merged = |kind| content.blocks(kind).flat_map(|block| &block.content.attributes);
         let labelled =
             |block: &Block| (block.labels.concat(), expressions(&block.content.attributes));
+        let named = |kind| {
+            let blocks = content.blocks(kind).map(labelled);
+            blocks.map(move |(label, block)| (format!("{kind}.{label}"), block))
+        };
 
         Self {
             path: path.to_owned(),
@@ -69,6 +75,7 @@ impl TerragruntFile {
                 .collect(),
             includes: content.blocks("include").map(labelled).collect(),
             generate: content.blocks("generate").map(labelled).collect(),
+            members: named("unit").chain(named("stack")).collect(),
         }
     }
 

@@ -1,4 +1,4 @@
-//! The file names that make a directory a Terragrunt unit.
+//! The names of Terragrunt's files and directories.
 
 use std::path::{Path, PathBuf};
 
@@ -7,6 +7,12 @@ pub(super) const UNIT_FILES: [&str; 2] = ["terragrunt.hcl.json", "terragrunt.hcl
 
 /// The file in which a stack patches a generated unit (facts/new-versions 2.1).
 pub(super) const AUTOINCLUDE_FILE: &str = "terragrunt.autoinclude.hcl";
+
+/// The file from which `terragrunt stack generate` makes units and further stacks.
+pub(crate) const STACK_FILE: &str = "terragrunt.stack.hcl";
+
+/// The directory beside a stack file that Terragrunt deletes and generates again.
+pub(crate) const GENERATED_UNITS_DIR: &str = ".terragrunt-stack";
 
 /// The file that makes `dir` a unit, unless other units include it.
 pub(crate) fn unit_file(dir: &Path) -> Option<PathBuf> {

@@ -2,7 +2,7 @@
 //!
 //! `unit` merges a unit's file with those that it includes. `source` and `generate` decode the two
 //! parts that decide packages. `scope` resolves references, and `functions` has Terragrunt's own
-//! functions. The rules are those of Terragrunt 1.1.
+//! functions. `stack` has the little that is needed of stacks. The rules are those of Terragrunt 1.1.
 //!
 //! Only the expressions that these parts need are evaluated, so a file can use `run_cmd` or
 //! `dependency` for anything else. Attacks and their defences:
@@ -17,12 +17,15 @@ mod functions;
 mod generate;
 mod scope;
 mod source;
+mod stack;
 #[cfg(test)]
 mod tests;
 mod unit;
 
 pub use environment::UnitEnvironment;
-pub(crate) use file_names::unit_file;
+pub(crate) use file_names::{GENERATED_UNITS_DIR, STACK_FILE, unit_file};
 pub(crate) use generate::IfExists;
 pub use source::UnitSource;
+pub use stack::{STACK_LOCKS_DIR, has_stack_file, stack_lock_dir};
+pub(crate) use stack::{is_generated, unused_lock_dirs};
 pub use unit::{Unit, UnknownPart};

@@ -75,6 +75,13 @@ impl VersionConstraints {
         self.terms.extend_from_slice(&other.terms);
     }
 
+    /// The terms that `other` does not have.
+    #[must_use]
+    pub fn without(&self, other: &Self) -> Self {
+        let terms = self.terms.iter().filter(|term| !other.terms.contains(term));
+        Self { terms: terms.cloned().collect() }
+    }
+
     /// Whether `version` is allowed. 0.0.0 never is (facts/providers 11.9).
     pub fn allows(&self, version: &Version, prereleases: Prereleases) -> bool {
         self.matching([version], prereleases).next().is_some()

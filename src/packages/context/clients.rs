@@ -88,6 +88,17 @@ impl RunContext<'_> {
         })
     }
 
+    /// A git client for what is on this machine.
+    pub fn local_git(&self) -> GitClient {
+        GitClient {
+            working_dir: self.dir.clone(),
+            home: home_dir(self.environment),
+            temp_dir: self.temp_dir(),
+            stall_timeout: self.settings.retry.stall_timeout,
+            ..GitClient::default()
+        }
+    }
+
     fn git(&self, sources: &PackageSources) -> GitClient {
         let variable = |name| self.environment.non_empty(name);
         let proxies = environment::PROXIES.into_iter().filter_map(variable);
@@ -95,19 +106,15 @@ impl RunContext<'_> {
 
         GitClient {
             http: self.is_online().then(|| sources.http.clone()),
-            working_dir: self.dir.clone(),
-            home: home_dir(self.environment),
             ssh_command: variable(environment::GIT_SSH_COMMAND).map(str::to_owned),
             secrets: secrets.collect(),
             terminal: self.console.prompt_terminal(),
-            temp_dir: self.temp_dir(),
-            stall_timeout: self.settings.retry.stall_timeout,
             mirrored_lfs_pointers: match variable(environment::GIT_LFS_SKIP_SMUDGE) {
                 Some("1" | "true") => LfsPointers::Warn,
                 _ => LfsPointers::Refuse,
             },
             bypasses_servers: sources.bypasses_servers,
-            ..GitClient::default()
+            ..self.local_git()
         }
     }
 

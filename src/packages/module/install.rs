@@ -10,7 +10,9 @@ use std::path::Path;
 use tracing::Instrument;
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
-use provender_configuration::{ModuleWalk, NotUnderstood, RootModule, UnresolvedCall};
+use provender_configuration::{
+    ModuleWalk, NotUnderstood, RootModule, UnresolvedCall, has_stack_file,
+};
 use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs;
@@ -415,7 +417,11 @@ pub fn start_walk(root: &RootModule) -> Result<ModuleWalk, Diagnostic> {
         walk.modules.get("").is_some_and(|module| module.scan.declarations.files.is_empty());
     if is_empty && !walk.has_unknown_parts() && walk.unread_parts().is_empty() {
         let message = format!("`{}` contains no configuration files", root.dir.user_display());
-        let hint = "add `--recursive` for all root modules below, or choose one with `--chdir DIR`";
+        let hint = if has_stack_file(&root.dir) {
+            "for the units of this stack, run `terragrunt stack generate`, and add `--recursive`"
+        } else {
+            "add `--recursive` for all root modules below, or choose one with `--chdir DIR`"
+        };
         return Err(ExitCode::Local.error(message).hint(hint));
     }
 

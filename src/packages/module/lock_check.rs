@@ -1,7 +1,6 @@
 //! Reads the module lock, and matches the calls of a root module with its entries.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
 use provender_configuration::lockfile::{
     LockFileError, LockFileText, LockedModule, MODULE_LOCK_NAME, ModuleLock,
@@ -12,7 +11,6 @@ use provender_foundation::address::{
 };
 use provender_foundation::archive::UrlFormat;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint};
-use provender_foundation::fs::ReadRoot;
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::settings::ReleaseRules;
 use provender_foundation::version::ModuleVersion;
@@ -79,23 +77,13 @@ pub fn module_lock_differs(changes: &[String]) -> Diagnostic {
 
 /// Reads the module lock of a root module; `None` if there is none. Blocks.
 pub fn read_module_lock(root: &RootModule) -> Result<Option<ModuleLock>, LockFileError> {
-    let root = root.module_lock_owner.as_deref().unwrap_or(root);
-    read_module_lock_in(&root.dir, Some(&root.repository))
-}
-
-/// Like `read_module_lock`, for the directory `dir`. With a `read_root`, the file must be inside
-/// it.
-pub fn read_module_lock_in(
-    dir: &Path,
-    read_root: Option<&ReadRoot>,
-) -> Result<Option<ModuleLock>, LockFileError> {
-    let path = dir.join(MODULE_LOCK_NAME);
-    let Some(file) = LockFileText::read(&path, read_root)? else {
+    let path = &root.lock_files.modules.current;
+    let Some(file) = LockFileText::read(path, Some(&root.repository))? else {
         return Ok(None);
     };
 
     let lock = ModuleLock::parse(&file.text);
-    let lock = lock.map_err(|error| file.redact_error("module lock", &path, error))?;
+    let lock = lock.map_err(|error| file.redact_error("module lock", path, error))?;
     Ok(Some(lock))
 }
 

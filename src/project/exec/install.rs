@@ -124,7 +124,9 @@ impl<'a> CallInstaller<'a> {
         let mut root = read(dir.path.clone());
         // Terragrunt has already copied all files here, so its own files do not make this a unit.
         root.kind = RootKind::Plain;
-        root.module_lock_owner = dir.unit.clone().map(read).map(Box::new);
+        if let Some(unit) = dir.unit.clone().map(read) {
+            root.lock_files.modules = unit.lock_files.modules;
+        }
 
         let module_lock = read_module_lock(&root)?.filter(|lock| !lock.calls.is_empty());
         Ok(Self { context, call, root, module_lock, progress })

@@ -361,7 +361,7 @@ impl<'a> RootInstall<'a> {
         let is_outdated = !is_read_only && self.state.resolved.locks().on_disk.is_outdated_by(&new);
         let text = is_outdated.then(|| self.state.render(&new));
         let providers_dir = self.providers_dir.clone();
-        let path = self.state.resolved.required().lock_path.clone();
+        let path = self.state.root.module.lock_files.providers.own.clone();
         let write = move || {
             providers_dir.remove_ambiguous_dirs()?;
             text.map(|text| write_if_changed(&path, &text, WriteMode::Write)).transpose()

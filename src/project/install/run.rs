@@ -14,7 +14,9 @@ use provender_packages::provider::LockMode;
 use crate::install::request::InstallRequest;
 use crate::install::roots::{ensure_separate_data_dirs, install_roots};
 use crate::resolve::UnusedEntries;
-use crate::roots::{DependencyScope, RootContext, RootModules, RootsSummary, SearchMode};
+use crate::roots::{
+    DependencyScope, RootContext, RootModules, RootsSummary, SearchMode, update_copies,
+};
 
 /// What to install in each root module.
 #[derive(Debug)]
@@ -74,11 +76,12 @@ pub async fn install(
     let cache = context.writable_cache();
     let fetcher = found.fetcher(&*reporter, cache.as_ref());
 
-    let request = options.request(context, found.with_sources(context));
+    let request = options.request(context, found.with_sources(context).await);
     ensure_separate_data_dirs(request.roots.iter().map(|root| &root.module))?;
 
     let markers = (!is_locked).then(|| found.mark_assumed_roots(context));
     let results = Box::pin(install_roots(&fetcher, &request)).await;
+    update_copies(context, request.roots.iter().map(|root| &root.module)).await;
     note_cache_only_roots(context, &request.roots);
 
     let is_unreadable = matches!(results[..], [Err(_)]) && !context.settings.has_many_roots();

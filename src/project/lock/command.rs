@@ -12,7 +12,9 @@ use provender_packages::report::WriteMode;
 use crate::lock::request::{LockOptions, LockRequest};
 use crate::lock::run::lock_roots;
 use crate::resolve::{ModuleSelector, RejectedVersions, UnusedEntries};
-use crate::roots::{DependencyScope, RootModules, RootsSummary, SearchMode, reject_directories};
+use crate::roots::{
+    DependencyScope, RootModules, RootsSummary, SearchMode, reject_directories, update_copies,
+};
 
 /// Which dependencies to lock.
 #[derive(Debug)]
@@ -107,7 +109,7 @@ pub async fn lock(
     let tool = found.tool().unwrap_or(context.tool_choice());
     let targets = LockTargets::parse(&context.with_tool(tool), selection)?;
     let request = LockRequest {
-        roots: found.with_sources(context),
+        roots: found.with_sources(context).await,
         only_providers: targets.providers,
         only_modules: targets.modules,
         scope: selection.scope,
@@ -127,6 +129,10 @@ pub async fn lock(
     let writes = request.options.write_mode == WriteMode::Write;
     let markers = writes.then(|| found.mark_assumed_roots(context));
     let mut roots = Box::pin(lock_roots(&fetcher, &request)).await;
+    if writes {
+        update_copies(context, request.roots.iter().map(|root| &root.module)).await;
+    }
+
     roots.explain_other_tools(context, &request.roots);
     if let (Some(markers), None) = (markers, roots.exit_code()) {
         markers.remove();

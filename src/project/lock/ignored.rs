@@ -1,75 +1,64 @@
 //! Warns about lock files that git ignores. `git add` skips them, so every check of a fresh clone
 //! would fail and ask for `lock` again.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::collections::BTreeSet;
+use std::path::Path;
 
-use provender_configuration::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
+use provender_configuration::{STACK_LOCKS_DIR, stack_lock_dir};
 use provender_foundation::diagnostic::UserDisplay;
-use provender_foundation::fs;
-use provender_foundation::settings::find_repository_root;
+use provender_foundation::fs::RootedPath;
 use provender_packages::report::pluralize;
 use provender_protocols::git::IgnoredFile;
 
 use crate::resolve::ResolvedRoot;
-use crate::roots::RootContext;
+use crate::roots::{RootContext, find_ignored_files};
 
-/// The lock files that a root module needs, whether they exist or not.
+/// The lock files that a root module needs for itself, whether they exist or not.
 pub(super) struct NeededLockFiles<'r> {
     root: &'r RootContext<'r>,
-    names: Vec<&'static str>,
+    files: Vec<RootedPath>,
 }
 
 impl<'r> NeededLockFiles<'r> {
     pub(super) fn new(root: &'r RootContext<'r>, resolved: &ResolvedRoot) -> Self {
-        let mut names = Vec::new();
+        let lock_files = &root.module.lock_files;
+
+        let mut needed = Vec::new();
         if !resolved.constraints().is_empty() {
-            names.push(LOCK_FILE_NAME);
+            needed.push(&lock_files.providers);
         }
         if resolved.calls().values().any(|called| called.call.needs_lock_entry()) {
-            names.push(MODULE_LOCK_NAME);
+            needed.push(&lock_files.modules);
+        }
+        needed.retain(|file| file.source_dir().is_none());
+
+        let mut files: Vec<_> = needed.into_iter().map(|file| file.own.clone()).collect();
+        if !files.is_empty()
+            && root.module.is_unit()
+            && let Some(dir) = stack_lock_dir(&root.module.dir)
+        {
+            files.push(RootedPath::new(dir.root()).join(STACK_LOCKS_DIR));
         }
 
-        Self { root, names }
+        Self { root, files }
     }
 }
 
-/// Warns once if git ignores any of `needed`. Runs git once for each repository.
+/// Warns once if git ignores any of `needed`.
 pub(super) async fn warn_about_ignored_lock_files(needed: &[NeededLockFiles<'_>]) {
     let Some(first) = needed.first() else { return };
     let git = &first.root.module_resolver.getter.git;
 
-    let mut ignored = Vec::new();
-    for (work_tree, files) in files_by_work_tree(needed) {
-        match git.ignored_files(&work_tree, &files).await {
-            Ok(files) => ignored.extend(files),
-            Err(error) => tracing::debug!("found no lock file that git ignores: {error}"),
-        }
+    let mut files = Vec::new();
+    for NeededLockFiles { root, files: own } in needed {
+        files.extend(own.iter().map(|file| (&root.module, file.clone())));
     }
 
+    let mut ignored = find_ignored_files(git, &files).await;
+    ignored.dedup_by(|a, b| a.path == b.path);
     if let Some(warning) = describe(&ignored) {
         tracing::warn!("{warning}");
     }
-}
-
-/// The paths of the files, relative to their work trees.
-fn files_by_work_tree(needed: &[NeededLockFiles<'_>]) -> BTreeMap<PathBuf, Vec<PathBuf>> {
-    let mut files: BTreeMap<PathBuf, Vec<PathBuf>> = BTreeMap::new();
-    for NeededLockFiles { root, names } in needed {
-        if !names.is_empty()
-            && let Ok(dir) = fs::canonicalize(&root.module.dir)
-            && let Some(work_tree) = find_repository_root(&dir, None)
-            && work_tree.starts_with(root.module.repository.dir())
-            && let Ok(relative) = dir.strip_prefix(&work_tree)
-        {
-            files
-                .entry(work_tree)
-                .or_default()
-                .extend(names.iter().map(|name| relative.join(name)));
-        }
-    }
-
-    files
 }
 
 /// The warning. It advises an exception, because the pattern may also cover `.terraform`.

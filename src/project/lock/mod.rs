@@ -17,11 +17,12 @@ mod platforms;
 mod providers;
 mod request;
 mod run;
+mod write;
 
 pub use command::{LockDifference, LockReport, LockRules, LockSelection, lock};
 pub(crate) use hasher::{HashedPackage, PackageHasher};
 pub(crate) use keep::Keep;
-pub(crate) use plan::LockPlan;
+pub(crate) use plan::{LockPlan, apply_plans};
 pub(crate) use platforms::{LockedPlatforms, likely_platforms};
 pub(crate) use providers::hash_providers;
 pub use request::LockOptions;

@@ -8,12 +8,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use provender_configuration::lockfile::{MODULE_LOCK_NAME, ModuleLock};
 use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{Diagnostic, hint};
-use provender_foundation::fs::run_blocking;
-use provender_packages::module::module_lock_differs;
+use provender_packages::module::{module_lock_differs, read_module_lock};
 use provender_packages::report::{Action, ModuleOutcome, Reporter, Summary, WriteMode};
 
+use crate::lock::write::write_lock_file;
 use crate::resolve::{LockDiff, ModuleChange, ResolvedRoot};
-use crate::roots::{RootState, WriteOutcome, write_if_changed};
+use crate::roots::{RootState, WriteOutcome};
 
 /// Applies the changes of `diff` to the module lock. Returns the results for the calls that have
 /// not failed.
@@ -30,10 +30,12 @@ pub(super) async fn apply_module_changes(
     note_unknown_sources(resolved, &new, state.options.reporter);
 
     let mut summary = Summary::default();
+    let mut is_written_by_source = false;
     if failed_calls.is_empty() && (old.is_some() || !new.calls.is_empty()) {
         match write_module_lock(state, diff, &new, write_mode).await {
             Ok(WriteOutcome::Written) => summary.written_lock_files.push(MODULE_LOCK_NAME),
-            Ok(WriteOutcome::Unchanged | WriteOutcome::WouldChange) => {}
+            Ok(WriteOutcome::Unchanged) => is_written_by_source = resolved.locks().shares_modules,
+            Ok(WriteOutcome::WouldChange) => {}
             Err(error) => summary.failures.push(error),
         }
     }
@@ -46,7 +48,7 @@ pub(super) async fn apply_module_changes(
     }
 
     let is_skipped = write_mode == WriteMode::Write && summary.written_lock_files.is_empty();
-    for (key, change) in &diff.modules {
+    for (key, change) in diff.modules.iter().filter(|_| !is_written_by_source) {
         let action = if is_skipped {
             Action::Skipped
         } else {
@@ -79,15 +81,23 @@ async fn write_module_lock(
     new: &ModuleLock,
     write_mode: WriteMode,
 ) -> Result<WriteOutcome, Diagnostic> {
-    let path = state.root.module.dir.join(MODULE_LOCK_NAME);
-    let text = new.render();
-    let outcome = run_blocking(move || write_if_changed(&path, &text, write_mode)).await?;
+    let root = &state.root.module;
+    let is_covered = || {
+        let of_source = read_module_lock(root)?.unwrap_or_default().calls;
+        Ok(new.calls.iter().all(|(key, entry)| of_source.get(key) == Some(entry)))
+    };
+
+    let file = &root.lock_files.modules;
+    let reporter = state.options.reporter;
+    let outcome = write_lock_file(file, new.render(), is_covered, write_mode, reporter).await?;
     if outcome != WriteOutcome::WouldChange {
         return Ok(outcome);
     }
 
     let mut changes = diff.describe_modules();
-    if changes.is_empty() {
+    if changes.is_empty() && !file.own.unchecked().exists() {
+        changes.push("it does not exist".to_owned());
+    } else if changes.is_empty() {
         changes.push("its formatting differs from what `provender lock` writes".to_owned());
     }
 

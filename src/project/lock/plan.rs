@@ -1,18 +1,21 @@
 //! The new locks of one root module, until they are written or compared with its lock files.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
-use provender_configuration::lockfile::{LOCK_FILE_NAME, Locks};
+use provender_configuration::lockfile::{LOCK_FILE_NAME, LockFilePath, Locks};
 use provender_foundation::address::{CallKey, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{ExitCode, hint};
-use provender_foundation::fs::run_blocking;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::fs;
 use provender_packages::report::{Action, ModuleOutcome, Reporter, Summary, WriteMode};
 
 use crate::lock::keep::Keep;
 use crate::lock::modules::apply_module_changes;
+use crate::lock::write::write_lock_file;
 use crate::resolve::{LockDiff, ProviderConstraints, ResolvedRoot, UnusedEntries};
 use crate::roots::{
-    DependencyScope, LOCK_VERB, RootContext, RootOptions, RootState, WriteOutcome, write_if_changed,
+    DependencyScope, LOCK_VERB, RootContext, RootOptions, RootState, WriteOutcome,
+    read_locks_leniently,
 };
 
 /// What `lock` does to one root module. Pass it to `hash_providers`, then apply it.
@@ -84,7 +87,7 @@ impl<'r> LockPlan<'r> {
 
     /// Writes the lock files, or in a dry run records each that would change. A lock
     /// file stays as it is if one of its packages has failed.
-    pub(crate) async fn apply(&self, write_mode: WriteMode) {
+    async fn apply(&self, write_mode: WriteMode) {
         if self.locks_modules {
             let applied =
                 apply_module_changes(&self.state, &self.diff, &self.failed_calls, write_mode);
@@ -111,13 +114,14 @@ impl<'r> LockPlan<'r> {
         let required = state.resolved.required();
         let needs_nothing = required.unread.is_empty() && required.requirements.is_empty();
         let may_be_absent = write_mode == WriteMode::DryRun || !needs_nothing;
-        if new.providers.is_empty() && may_be_absent && !required.lock_path.exists() {
+        let file = &state.root.module.lock_files.providers;
+        if new.providers.is_empty() && may_be_absent && !file.own.unchecked().exists() {
             return;
         }
 
-        let path = required.lock_path.clone();
-        let text = state.render(&new);
-        match run_blocking(move || write_if_changed(&path, &text, write_mode)).await {
+        let is_covered = || self.is_covered_by_source(&new);
+        let reporter = state.options.reporter;
+        match write_lock_file(file, state.render(&new), is_covered, write_mode, reporter).await {
             Ok(WriteOutcome::Unchanged) => {}
             Ok(WriteOutcome::Written) => {
                 state.mark_written();
@@ -136,9 +140,28 @@ impl<'r> LockPlan<'r> {
             }
             Err(error) => {
                 state.revert_locked_outcomes();
-                state.fail(error.into());
+                state.fail(error);
             }
         }
+    }
+
+    /// Whether the file of the unit's source has the selected versions, with all hashes in `new`.
+    fn is_covered_by_source(&self, new: &Locks) -> Result<bool, Diagnostic> {
+        let of_source = read_locks_leniently(&self.state.root.module)?.providers;
+        let mut selected =
+            self.state.providers().filter_map(|(addr, _)| new.providers.get_key_value(addr));
+
+        Ok(selected.all(|(addr, new)| {
+            of_source.get(addr).is_some_and(|lock| {
+                lock.version == new.version
+                    && new.hashes.iter().all(|hash| lock.hashes.contains(hash))
+            })
+        }))
+    }
+
+    /// The directory of the unit's source, if the unit uses one of its lock files.
+    fn source_dir(&self) -> Option<&Path> {
+        self.state.root.module.lock_files.both().into_iter().find_map(LockFilePath::source_dir)
     }
 
     fn note_removed_providers(&self) {
@@ -154,17 +177,45 @@ impl<'r> LockPlan<'r> {
         let resolved = &self.state.resolved;
 
         let mut changes = Vec::new();
-        if !resolved.required().lock_path.exists() {
+        let file = &self.state.root.module.lock_files.providers;
+        let is_own = file.source_dir().is_none();
+        if is_own && !file.own.unchecked().exists() {
             changes.push("it does not exist".to_owned());
         }
         changes.extend(self.diff.describe_providers());
-        changes.extend(describe_constraints(&resolved.locks().on_disk, new));
+        if is_own {
+            changes.extend(describe_constraints(&resolved.locks().on_disk, new));
+        }
         changes.extend(describe_missing_hashes(&self.state));
 
         if changes.is_empty() {
             changes.push("its formatting differs from what the tool writes".to_owned());
         }
         changes
+    }
+}
+
+/// Applies `plans`. A unit that uses the lock files of its source comes after that, and keeps using
+/// them if the source has failed.
+pub(crate) async fn apply_plans(plans: &[&LockPlan<'_>], write_mode: WriteMode) {
+    let (sharing, others): (Vec<&LockPlan<'_>>, Vec<_>) =
+        plans.iter().partition(|plan| plan.source_dir().is_some());
+
+    let mut failed = BTreeSet::new();
+    for plan in others {
+        plan.apply(write_mode).await;
+        if plan.state.has_errors() {
+            failed.extend(fs::real_path(&plan.state.root.module.dir));
+        }
+    }
+
+    for plan in sharing {
+        let source = plan.source_dir().and_then(|dir| fs::real_path(dir).ok());
+        if source.is_some_and(|dir| failed.contains(&dir)) && !plan.state.has_errors() {
+            plan.state.revert_locked_outcomes();
+        } else {
+            plan.apply(write_mode).await;
+        }
     }
 }
 

@@ -10,7 +10,7 @@ use provender_packages::report::Reporter;
 
 use crate::lock::ignored::{NeededLockFiles, warn_about_ignored_lock_files};
 use crate::lock::keep::Keep;
-use crate::lock::plan::LockPlan;
+use crate::lock::plan::{LockPlan, apply_plans};
 use crate::lock::platforms::LockedPlatforms;
 use crate::lock::providers::hash_providers;
 use crate::lock::request::LockRequest;
@@ -41,9 +41,9 @@ pub(super) async fn lock_roots(
     let locked_platforms = LockedPlatforms::new(fetcher, &request.options);
     hash_providers(&readable, fetcher, &request.options, &locked_platforms).await;
 
-    for plan in &readable {
-        plan.apply(request.options.write_mode).await;
-        if request.options.is_check {
+    apply_plans(&readable, request.options.write_mode).await;
+    if request.options.is_check {
+        for plan in &readable {
             plan.state.fail_on_differences();
         }
     }
@@ -176,7 +176,7 @@ fn check_unit_is_locked(root: &RootContext<'_>, resolved: &ResolvedRoot) -> Opti
     let unlocked = addrs.filter(|addr| resolved.locks().provider_version(addr).is_none());
     let unlocked: Vec<_> = unlocked.map(|addr| addr.for_display(resolved.tool())).collect();
 
-    let has_locks = required.lock_path.exists() || !resolved.constraints().is_empty();
+    let has_locks = root.module.lock_files.providers.exists() || !resolved.constraints().is_empty();
     if has_locks && unlocked.is_empty() {
         return None;
     }

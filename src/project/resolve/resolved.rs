@@ -46,6 +46,10 @@ pub(crate) struct RootLocks {
     pub(crate) usable: Locks,
     /// `None` if there is no module lock.
     pub(crate) modules: Option<ModuleLock>,
+    /// Whether the dependency lock file belongs to the source of this unit.
+    pub(crate) shares_providers: bool,
+    /// Whether the module lock belongs to the source of this unit.
+    pub(crate) shares_modules: bool,
 }
 
 /// A call of a module that is not local.

@@ -15,7 +15,7 @@ use provender_packages::module::{read_module_lock, start_walk};
 use provender_packages::report::Warnings;
 
 use crate::resolve::resolved::RootLocks;
-use crate::roots::{DependencyScope, adopt_terraform_locks, lock_file_to_read, read_locks_with};
+use crate::roots::{DependencyScope, adopt_terraform_locks, read_locks_with};
 
 /// What is known about a root module without any package.
 pub(crate) struct RootFiles {
@@ -69,10 +69,15 @@ impl RootFiles {
         scope: DependencyScope,
         purpose: ReadFor,
     ) -> Result<Self, Diagnostic> {
-        let mut files = Self { walk: None, locks: RootLocks::default() };
+        let locks = RootLocks {
+            shares_providers: root.lock_files.providers.source_dir().is_some(),
+            shares_modules: root.lock_files.modules.source_dir().is_some(),
+            ..RootLocks::default()
+        };
+        let mut files = Self { walk: None, locks };
 
         if scope != DependencyScope::Providers {
-            let walk = if purpose == ReadFor::Needs && lock_file_to_read(root).exists() {
+            let walk = if purpose == ReadFor::Needs && root.lock_files.providers.exists() {
                 ModuleWalk::start(root, &root.inputs())?
             } else {
                 start_walk(root)?

@@ -1,11 +1,11 @@
 //! Reads the lock file of a root module, and writes or compares it.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
+use provender_configuration::RootModule;
 use provender_configuration::lockfile::{
-    LOCK_FILE_NAME, LockFileError, LockFileText, Locks, NonCanonicalConstraints, OtherBlocks,
+    LockFileError, LockFileText, Locks, NonCanonicalConstraints, OtherBlocks,
 };
-use provender_configuration::{RootModule, UnitSource};
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
@@ -27,21 +27,8 @@ pub(crate) fn read_locks_with(
     root: &RootModule,
     constraint_policy: NonCanonicalConstraints,
 ) -> Result<Locks, Diagnostic> {
-    Ok(read(&lock_file_to_read(root), Some(&root.repository), root.tool, constraint_policy)?)
-}
-
-/// The lock file to start from. A unit that has none uses the lock file of its local source, which
-/// Terragrunt copies along.
-pub(crate) fn lock_file_to_read(root: &RootModule) -> PathBuf {
-    let own = root.dir.join(LOCK_FILE_NAME);
-    if !own.exists()
-        && let Ok(Some(unit)) = root.read_unit()
-        && let UnitSource::Local { package, subdir } = unit.source
-    {
-        return package.join(subdir).join(LOCK_FILE_NAME);
-    }
-
-    own
+    let path = &root.lock_files.providers.current;
+    Ok(read(path, Some(&root.repository), root.tool, constraint_policy)?)
 }
 
 /// Reads the lock file at `path`. A missing file means no locks. If a symlink leads out of
@@ -104,24 +91,27 @@ pub(crate) enum WriteOutcome {
 
 /// Writes `text`, or compares the file with it. Line ends make no difference. Blocks.
 pub(crate) fn write_if_changed(
-    path: &Path,
+    path: &RootedPath,
     text: &str,
     write_mode: WriteMode,
 ) -> Result<WriteOutcome, DiskError> {
-    let on_disk = LockFileText::read(path, None);
+    let on_disk = LockFileText::read(path.unchecked(), None);
     let is_same = on_disk.is_ok_and(|file| file.is_some_and(|file| file.text == text));
 
     match (is_same, write_mode) {
         (true, _) => Ok(WriteOutcome::Unchanged),
         (false, WriteMode::DryRun) => Ok(WriteOutcome::WouldChange),
         (false, WriteMode::Write) => {
-            let path = RootedPath::from_file(path);
-            // A run that was killed while it wrote this file has left its temporary file here.
-            if let Some(Err(error)) = path.parent_dir().as_ref().map(fs::remove_stale_temps) {
-                tracing::info!("{error}: {}", error.source);
+            if let Some(dir) = path.parent_dir() {
+                fs::create_dir_all(&dir)?;
+
+                // A run that was killed while it wrote this file has left its temporary file here.
+                if let Err(error) = fs::remove_stale_temps(&dir) {
+                    tracing::info!("{error}: {}", error.source);
+                }
             }
 
-            fs::write_atomically(&path, text.as_bytes())?;
+            fs::write_atomically(path, text.as_bytes())?;
             Ok(WriteOutcome::Written)
         }
     }

@@ -6,10 +6,13 @@
 //! `requirements` reads their required providers, and `unread` lists
 //! what is missing from these. `root_state` tracks one root module during `install` or `lock`.
 //! `lock_hashes` decides which hashes to lock, and `lock_file` reads and writes the file.
+//! `lock_location` says where the lock files of units are, for which `ignored` asks git.
 //! `units` has the warnings and errors for Terragrunt units that cannot be read.
 
+mod ignored;
 mod lock_file;
 mod lock_hashes;
+mod lock_location;
 mod other_tool;
 mod others;
 mod outcome;
@@ -23,12 +26,15 @@ mod sources;
 mod units;
 mod unread;
 
+pub(crate) use ignored::find_ignored_files;
 pub use lock_file::read_lock_file;
 pub(crate) use lock_file::{
-    WriteOutcome, adopt_terraform_locks, lock_file_to_read, read_locks, read_locks_leniently,
-    read_locks_with, write_if_changed,
+    WriteOutcome, adopt_terraform_locks, read_locks, read_locks_leniently, read_locks_with,
+    write_if_changed,
 };
 pub(crate) use lock_hashes::{hashes_after_install, hashes_after_link};
+pub use lock_location::locate_lock_files;
+pub(crate) use lock_location::{has_entry, update_copies};
 pub(crate) use others::find_other_roots;
 pub use outcome::RootsSummary;
 pub(crate) use requirements::{

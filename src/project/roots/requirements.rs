@@ -10,7 +10,6 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use provender_configuration::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use provender_configuration::{
     DependencyGraph, ModuleCallError, ModuleCallErrorKind, ModuleWalk, RootModule, StateLocation,
     UnresolvedCall, read_state_providers, state_files,
@@ -23,7 +22,7 @@ use provender_foundation::version::{Prereleases, VersionConstraints};
 use provender_packages::module::{ModulesDir, start_walk};
 use provender_packages::report::Warnings;
 
-use crate::roots::lock_file::{adopt_terraform_locks, lock_file_to_read, read_locks_leniently};
+use crate::roots::lock_file::{adopt_terraform_locks, read_locks_leniently};
 use crate::roots::units::unreadable_unit_error;
 use crate::roots::unread::{UnknownSource, Unread};
 
@@ -42,8 +41,6 @@ pub(crate) struct RootRequirements {
     pub(crate) lock_only: BTreeSet<ProviderAddr>,
     /// The hosts of registries that only third-party modules need.
     pub(crate) third_party_hosts: BTreeSet<Hostname>,
-    /// The root module's lock file; may not exist.
-    pub(crate) lock_path: PathBuf,
     /// The backend that is declared or may be generated; `None` for the default local state.
     pub(crate) backend: Option<StateLocation>,
     /// The host that `localterraform.com` stands for.
@@ -84,7 +81,6 @@ impl RootRequirements {
             requirements: walk.requirements(),
             locations: walk.locations(),
             third_party_hosts: walk.third_party_hosts(),
-            lock_path: root.dir.join(LOCK_FILE_NAME),
             graph,
             backend,
             backend_host: walk.backend_host.clone(),
@@ -153,10 +149,7 @@ impl RootRequirements {
     fn reject_unreadable_unit(&self, root: &RootModule) -> Result<(), Diagnostic> {
         // A source that is known but not available has its own error.
         let is_unreadable = self.unread.is_everything && self.unread.calls.is_empty();
-        if is_unreadable
-            && !lock_file_to_read(root).exists()
-            && !root.dir.join(MODULE_LOCK_NAME).exists()
-        {
+        if is_unreadable && !root.lock_files.any_exists() {
             return Err(unreadable_unit_error(&self.unread.unit_parts));
         }
         Ok(())
@@ -236,7 +229,7 @@ pub(crate) fn installed_requirements(
     warnings: Warnings,
 ) -> Result<RootRequirements, Diagnostic> {
     let (walk, mut not_installed) = walk_installed(root)?;
-    if root.is_cache_only() && root.dir.join(LOCK_FILE_NAME).exists() {
+    if root.is_cache_only() && root.lock_files.providers.exists() {
         // Modules are never installed there, so their providers are taken from the lock file.
         not_installed.clear();
     }
@@ -250,7 +243,7 @@ pub(crate) fn requires_providers(root: &RootModule) -> Result<bool, Diagnostic> 
     let required = installed_requirements(root, Warnings::Hide)?;
 
     // Without any lock file, nothing shows what the remote source of a unit requires.
-    let is_unknown = required.unread.is_everything && !root.dir.join(MODULE_LOCK_NAME).exists();
+    let is_unknown = required.unread.is_everything && !root.lock_files.modules.exists();
     Ok(is_unknown || !required.requirements.is_empty())
 }
 

@@ -169,6 +169,11 @@ impl<'r> RootState<'r> {
         !results.has_failed
     }
 
+    /// Whether a package, a module or the root module itself has failed so far.
+    pub(crate) fn has_errors(&self) -> bool {
+        self.results.borrow().summary.errors().next().is_some()
+    }
+
     /// Whether there are unfinished packages.
     pub(crate) fn has_pending_packages(&self) -> bool {
         self.results.borrow().pending > 0

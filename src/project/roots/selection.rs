@@ -14,7 +14,7 @@ use provender_packages::provider::ProviderFetcher;
 use provender_packages::report::{Reporter, pluralize};
 
 use crate::roots::sources::RootSources;
-use crate::{RootContext, discover_root_modules, warn_about_unknown_parts};
+use crate::{RootContext, discover_root_modules, locate_lock_files, warn_about_unknown_parts};
 
 /// At least one root module, with the clients that serve each.
 pub(crate) struct RootModules {
@@ -66,13 +66,14 @@ impl RootModules {
     }
 
     /// Each root module, paired with its sources.
-    pub(crate) fn with_sources(&self, context: &RunContext<'_>) -> Vec<RootContext<'_>> {
+    pub(crate) async fn with_sources(&self, context: &RunContext<'_>) -> Vec<RootContext<'_>> {
         let modules = self.roots.iter().map(|root| {
             let name = context.settings.has_many_roots().then(|| root.name.clone());
             (name, context.root_module(root.dir.clone(), root.tool))
         });
 
-        let contexts = self.sources.attach(modules);
+        let mut contexts = self.sources.attach(modules);
+        locate_lock_files(context, contexts.iter_mut().map(|root| &mut root.module)).await;
         warn_about_unknown_parts(contexts.iter().map(|root| &root.module));
         contexts
     }
@@ -297,6 +298,9 @@ fn finish_search(
     for skipped in &discovered.skipped {
         let text = format!("skipping root modules: {skipped}");
         tracing::warn!("{text}");
+    }
+    if let Some(warning) = discovered.ungenerated_warning() {
+        tracing::warn!("{warning}");
     }
     check_nested_project_files(context, &discovered.roots)?;
 

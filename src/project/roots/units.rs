@@ -3,13 +3,11 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use provender_configuration::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
+use provender_configuration::lockfile::LOCK_FILE_NAME;
 use provender_configuration::{RootModule, UnitSource, UnknownPart};
 use provender_foundation::diagnostic::{CommandLine, Diagnostic, ExitCode, UserDisplay, hint};
 use provender_foundation::fs::normalize_path;
 use provender_packages::report::pluralize;
-
-use crate::roots::lock_file::lock_file_to_read;
 
 /// The hint for a unit without a lock file, if `--allow-env` would not help.
 const TERRAGRUNT_LOCK_HINT: &str = "let Terragrunt write it: `terragrunt run -- providers lock`";
@@ -80,15 +78,11 @@ pub fn warn_about_unknown_parts<'r>(roots: impl IntoIterator<Item = &'r RootModu
     for root in roots {
         // The command itself reports a unit that cannot be read.
         let Ok(Some(unit)) = root.read_unit() else { continue };
-        let has_lock_file = lock_file_to_read(root).exists();
-        if unit.source == UnitSource::Unknown
-            && !has_lock_file
-            && !root.dir.join(MODULE_LOCK_NAME).exists()
-        {
+        if unit.source == UnitSource::Unknown && !root.lock_files.any_exists() {
             continue;
         }
 
-        let units = if has_lock_file { &mut locked } else { &mut unlocked };
+        let units = if root.lock_files.providers.exists() { &mut locked } else { &mut unlocked };
         units.add(&unit.file, unit.unknown);
     }
 

@@ -33,7 +33,7 @@ pub async fn tree(
     }
 
     let found = RootModules::find(context, SearchMode::Lenient, Purpose::Resolve).await?;
-    let roots = found.with_sources(context);
+    let roots = found.with_sources(context).await;
 
     let reporter = context.reporter();
     let cache = context.writable_cache();

@@ -14,7 +14,8 @@ use crate::candidates::{Planner, UpgradeGoals, UpgradeRequest};
 use crate::lock::{LockOptions, LockPlan, hash_providers};
 use crate::resolve::{ModuleFiles, UnusedEntries};
 use crate::roots::{
-    RootModules, RootsSummary, SearchMode, find_other_roots, warn_about_lost_platforms,
+    RootModules, RootsSummary, SearchMode, find_other_roots, update_copies,
+    warn_about_lost_platforms,
 };
 use crate::upgrade::changes::VersionChanges;
 use crate::upgrade::report::UpgradeReport;
@@ -41,7 +42,7 @@ pub async fn upgrade(
 
     let mode = SearchMode::strict_if(options.lock.is_check);
     let found = RootModules::find(context, mode, Purpose::Resolve).await?;
-    let roots = found.with_sources(context);
+    let roots = found.with_sources(context).await;
     let request = UpgradeRequest {
         roots: &roots,
         goals: options.goals,
@@ -56,6 +57,9 @@ pub async fn upgrade(
     let writes = request.options.write_mode == WriteMode::Write;
     let markers = writes.then(|| found.mark_assumed_roots(context));
     let result = Box::pin(upgrade_roots(&fetcher, &request, &context.dir)).await;
+    if writes {
+        update_copies(context, roots.iter().map(|root| &root.module)).await;
+    }
 
     let is_partial = result.as_ref().is_ok_and(|report| report.roots.exit_code().is_some());
     if !is_partial && let Some(markers) = markers {

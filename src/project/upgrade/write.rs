@@ -11,7 +11,7 @@ use provender_foundation::process::defer_interruption;
 use provender_packages::report::WriteMode;
 
 use crate::candidates::EditedFile;
-use crate::lock::LockPlan;
+use crate::lock::{LockPlan, apply_plans};
 
 /// Fails, with nothing changed, if one of `files` cannot be written or was changed meanwhile.
 pub(super) async fn write_upgrade(
@@ -27,10 +27,7 @@ pub(super) async fn write_upgrade(
         }
     }
 
-    for lock in locks {
-        lock.apply(WriteMode::Write).await;
-    }
-
+    apply_plans(locks, WriteMode::Write).await;
     Ok(())
 }
 

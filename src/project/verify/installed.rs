@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 
 use futures_util::{StreamExt, stream};
 
-use provender_configuration::lockfile::{MODULE_LOCK_NAME, ProviderLock};
+use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::archive::{DirectoryHashError, hash_directory};
 use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, with_causes};
@@ -169,7 +169,7 @@ fn plan_checks(
 ) -> Result<CheckPlan, Diagnostic> {
     let location = LockFileLocation::for_root(root.name.clone(), &root.module);
     let required = RequiredProviders::for_root(root);
-    let has_module_lock = || root.module.dir.join(MODULE_LOCK_NAME).exists();
+    let has_module_lock = || root.module.lock_files.modules.exists();
     let needs_nothing =
         required.providers.is_empty() && (!required.is_incomplete || has_module_lock());
 

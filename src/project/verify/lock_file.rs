@@ -4,9 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use provender_configuration::RootModule;
-use provender_configuration::lockfile::{
-    LOCK_FILE_NAME, LockFileError, Locks, ProviderLock, no_lock_file,
-};
+use provender_configuration::lockfile::{LockFileError, Locks, ProviderLock, no_lock_file};
 use provender_foundation::address::{PackageId, Platform, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::ReadRoot;
@@ -33,7 +31,7 @@ pub struct LockFileLocation {
 impl LockFileLocation {
     /// The lock file of a root module.
     pub fn for_root(name: Option<String>, root: &RootModule) -> Self {
-        let path = root.dir.join(LOCK_FILE_NAME);
+        let path = root.lock_files.providers.current.clone();
         Self {
             name,
             path,

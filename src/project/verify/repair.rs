@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use provender_configuration::lockfile::LOCK_FILE_NAME;
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::run_blocking;
@@ -66,7 +65,7 @@ impl Reinstaller<'_> {
             run_blocking(move || remove_damaged_packages(&cache, &damaged)).await?;
         }
 
-        let locked = self.roots.iter().filter(|(_, root)| root.dir.join(LOCK_FILE_NAME).is_file());
+        let locked = self.roots.iter().filter(|(_, root)| root.lock_files.providers.exists());
         let runs = self.platforms.iter().map(|platform| InstallOptions {
             platform: platform.clone(),
             lock_mode: LockMode::Locked,

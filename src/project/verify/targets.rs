@@ -3,17 +3,20 @@
 //! `lock_files` are the files of `--lock`. If there are any, they replace the run's root modules.
 
 use std::collections::BTreeMap;
-use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use provender_configuration::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
+use provender_configuration::lockfile::{LockFilePath, MODULE_LOCK_NAME};
 use provender_configuration::{RootModule, ToolChoice};
 use provender_foundation::address::DirPattern;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::real_path;
+use provender_foundation::hcl::MAX_HCL_BYTES;
 use provender_packages::context::RunContext;
 
-use crate::roots::{SearchMode, discover_root_modules, requires_providers, select_root_modules};
+use crate::roots::{
+    SearchMode, discover_root_modules, has_entry, locate_lock_files, requires_providers,
+    select_root_modules,
+};
 use crate::verify::lock_file::LockFileLocation;
 
 /// A root module, with its name in reports.
@@ -52,7 +55,7 @@ impl PublishedTargets {
             named_lock_files(context, lock_files)
         };
         locks.retain(|lock| !(lock.path.ends_with(MODULE_LOCK_NAME) && lock.path.exists()));
-        roots.retain(|(_, root)| has_entry(&root.dir, MODULE_LOCK_NAME));
+        roots.retain(|(_, root)| has_entry(&root.lock_files.modules.current));
 
         Ok(Self { locks, roots })
     }
@@ -64,14 +67,35 @@ pub(super) async fn named_roots(context: &RunContext<'_>) -> Result<Vec<VerifyRo
         let name = context.settings.has_many_roots().then_some(root.name);
         (name, context.root_module(root.dir, root.tool))
     });
-    Ok(roots.collect())
+    Ok(with_lock_files(context, roots.collect()).await)
+}
+
+async fn with_lock_files(context: &RunContext<'_>, mut roots: Vec<VerifyRoot>) -> Vec<VerifyRoot> {
+    locate_lock_files(context, roots.iter_mut().map(|(_, root)| root)).await;
+    roots
 }
 
 fn expected_lock_files(roots: &[VerifyRoot]) -> Vec<LockFileLocation> {
-    let expected = roots.iter().filter(|(_, root)| {
-        has_entry(&root.dir, LOCK_FILE_NAME) || requires_providers(root).unwrap_or(true)
-    });
-    expected.map(|(name, root)| LockFileLocation::for_root(name.clone(), root)).collect()
+    let mut locks = Vec::new();
+    for (name, root) in roots {
+        let file = &root.lock_files.providers;
+        let location = LockFileLocation::for_root(name.clone(), root);
+
+        // Without `exec`, Terragrunt uses the file in the unit's directory (promise 3).
+        let read = |path: &Path| root.repository.read_capped(path, MAX_HCL_BYTES).ok();
+        let copy = file.copy.iter().filter(|copy| has_entry(copy));
+        let differing =
+            copy.filter(|copy| read(copy).is_none() || read(copy) != read(&file.current));
+        locks.extend(
+            differing.map(|copy| LockFileLocation { path: copy.clone(), ..location.clone() }),
+        );
+
+        if has_entry(&file.current) || requires_providers(root).unwrap_or(true) {
+            locks.push(location);
+        }
+    }
+
+    locks
 }
 
 /// The files of `--lock`.
@@ -121,8 +145,8 @@ fn tool_in(context: &RunContext<'_>, dir: &Path) -> ToolChoice {
 }
 
 /// The root modules with a lock file that are missing from `discovered`, because the project file
-/// excludes them, they are behind a symlink, or they are the source of a unit or a component. A
-/// pull request could hide a lock file like this (promise 3).
+/// excludes them, they are behind a symlink, or they are the generated source of a unit. A pull
+/// request could hide a lock file like this (promise 3).
 async fn find_hidden_roots(
     context: &RunContext<'_>,
     discovered: &[VerifyRoot],
@@ -131,7 +155,7 @@ async fn find_hidden_roots(
     let trusts_patterns = settings.has_exclude_option || !settings.project_files.is_in_checkout();
     let excluded: &[DirPattern] = if trusts_patterns { &settings.excluded } else { &[] };
 
-    let all = discover_root_modules(
+    let mut all = discover_root_modules(
         &context.dir,
         settings.default_tool,
         context.environment,
@@ -139,25 +163,28 @@ async fn find_hidden_roots(
         &settings.unit_environment,
         &settings.project_files,
     )
-    .await?
-    .require_complete()?;
+    .await?;
+
+    // A template has no lock files to hide.
+    all.ungenerated.retain(|stack| stack.has_lock_files);
+    let all = all.require_complete()?;
 
     let is_inside = |dir: &Path| real_path(dir).is_ok_and(|dir| settings.checkout.contains(&dir));
     let indirect = all.indirect.into_iter().filter(|root| is_inside(&root.dir));
-    let hidden = all.roots.into_iter().chain(indirect).filter(|root| {
-        [LOCK_FILE_NAME, MODULE_LOCK_NAME].iter().any(|lock| has_entry(&root.dir, lock))
-            && discovered.iter().all(|(name, _)| name.as_ref() != Some(&root.name))
-    });
+    let hidden = (all.roots.into_iter().chain(indirect))
+        .filter(|root| discovered.iter().all(|(name, _)| name.as_ref() != Some(&root.name)));
 
     let named = hidden.map(|root| {
         let tool = root.tool.for_root_module(&root.dir);
         (Some(root.name), context.root_module(root.dir, tool))
     });
-    Ok(named.collect())
-}
+    let mut hidden = with_lock_files(context, named.collect()).await;
 
-/// Whether `dir` may have a file of this name. A broken link counts, because it may lead somewhere
-/// when the tools run (promise 3).
-fn has_entry(dir: &Path, name: &str) -> bool {
-    !dir.join(name).symlink_metadata().is_err_and(|error| error.kind() == ErrorKind::NotFound)
+    // The files of a unit's source are verified with the source.
+    let has_own = |file: &LockFilePath| {
+        let own = file.source_dir().is_none().then_some(&file.current);
+        own.into_iter().chain(&file.copy).any(|path| has_entry(path))
+    };
+    hidden.retain(|(_, root)| root.lock_files.both().into_iter().any(has_own));
+    Ok(hidden)
 }

@@ -36,6 +36,8 @@ pub(crate) struct LockDiff {
     pub(crate) modules: Vec<(CallKey, ModuleChange)>,
     /// The unused providers that stay locked. They are not a difference.
     kept: Vec<(ProviderAddr, KeepReason)>,
+    /// The calls in the module lock of a unit's source that only the source has, as in its tests.
+    source_calls: Vec<CallKey>,
 }
 
 impl LockDiff {
@@ -53,6 +55,8 @@ impl LockDiff {
     /// The module lock `old` after these changes.
     pub(crate) fn apply_to_modules(&self, old: Option<&ModuleLock>) -> ModuleLock {
         let mut lock = old.cloned().unwrap_or_default();
+        lock.calls.retain(|key, _| !self.source_calls.contains(key));
+
         for (key, change) in &self.modules {
             match change {
                 ModuleChange::Add(new) | ModuleChange::Replace { new, .. } => {
@@ -124,8 +128,8 @@ impl LockDiff {
         let required = &resolved.required;
         let locked = &resolved.locks.on_disk.providers;
 
-        // A module that is missing from this run may require any provider.
-        if required.unread.has_modules() {
+        // A module that is missing from this run may require any provider, and so may the source.
+        if required.unread.has_modules() || resolved.locks.shares_providers {
             return;
         }
 
@@ -172,7 +176,13 @@ impl LockDiff {
             let call = required.graph.modules.get(key).and_then(|module| module.call.as_ref());
             let is_called = call.is_some_and(|call| !matches!(call.source, ModuleSource::Local(_)));
 
-            if !is_called && !required.unread.may_contain(key) {
+            if is_called || required.unread.may_contain(key) {
+                continue;
+            }
+
+            if resolved.locks.shares_modules {
+                self.source_calls.push(key.clone());
+            } else {
                 self.modules.push((key.clone(), ModuleChange::Remove(old.clone())));
             }
         }

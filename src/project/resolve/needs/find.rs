@@ -1,6 +1,5 @@
 //! Reads root modules, and the modules that they need.
 
-use provender_configuration::lockfile::MODULE_LOCK_NAME;
 use provender_configuration::{ParsedPackages, RootModule, UnresolvedCall};
 use provender_foundation::address::{ModuleSource, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Location, UserDisplay, with_causes};
@@ -12,7 +11,7 @@ use crate::resolve::needs::rules::{NeedsRules, UnreachedModule};
 use crate::resolve::pins::Pins;
 use crate::resolve::resolved::{CallPackage, ResolvedCall, ResolvedRoot, RootLocks};
 use crate::resolve::root_files::{ReadFor, RootFiles, RootFilesReader};
-use crate::roots::{DependencyScope, Unread, lock_file_to_read, unlocked_unit_error};
+use crate::roots::{DependencyScope, Unread, unlocked_unit_error};
 
 const EXCLUDE_HINT: &str = "to leave the root module out, add it to `exclude` in `provender.hcl`, or pass `--exclude GLOB`";
 
@@ -101,7 +100,7 @@ fn derive_needs(root: &RootModule, resolved: ResolvedRoot) -> (Needs, Vec<Unreac
     let providers = rules.providers();
     let unreached = rules.unreached_modules();
 
-    let has_lock_file = root.is_first_party && lock_file_to_read(root).exists();
+    let has_lock_file = root.is_first_party && root.lock_files.providers.exists();
 
     let required = &resolved.required;
     let (mut covered, mut unknown) = rules.unknown_sources(has_lock_file);
@@ -152,7 +151,7 @@ fn job_for_entry(root: &RootModule, module: UnreachedModule) -> Result<ModuleJob
         return Err(ExitCode::Local.error(message).hint("run `provender lock` to write it again"));
     };
 
-    let location = Location::new(root.dir.join(MODULE_LOCK_NAME), 1);
+    let location = Location::new(&root.lock_files.modules.current, 1);
     let call = UnresolvedCall {
         key,
         source,

@@ -1,0 +1,73 @@
+//! Where the lock files of a root module are.
+
+use std::path::{Path, PathBuf};
+
+use provender_foundation::fs::RootedPath;
+
+use crate::lockfile::modules::MODULE_LOCK_NAME;
+use crate::lockfile::providers::LOCK_FILE_NAME;
+
+/// Both lock files of a root module. They are in its directory, except for some Terragrunt units.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LockFiles {
+    /// The dependency lock file.
+    pub providers: LockFilePath,
+    /// The module lock.
+    pub modules: LockFilePath,
+}
+
+/// Where one lock file is read and written. None of these files has to exist.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LockFilePath {
+    /// The file that applies now.
+    pub current: PathBuf,
+    /// The root module's own file, which is the only one that its locks are written to.
+    pub own: RootedPath,
+    pub owner: LockOwner,
+    /// The file in a unit's directory, if that only repeats `current` for Terragrunt.
+    pub copy: Option<PathBuf>,
+}
+
+/// The root module that maintains a lock file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum LockOwner {
+    Itself,
+    /// The source of the unit, as long as its file covers the unit. Then the unit gets its own.
+    Source,
+    /// The source of the unit, because git ignores the unit's own file.
+    OnlySource,
+}
+
+impl LockFiles {
+    /// The files of a root module that keeps them in `dir`.
+    pub fn in_dir(dir: &RootedPath) -> Self {
+        let path = |name| {
+            let own = dir.join(name);
+            let current = own.unchecked().to_owned();
+            LockFilePath { current, own, owner: LockOwner::Itself, copy: None }
+        };
+
+        Self { providers: path(LOCK_FILE_NAME), modules: path(MODULE_LOCK_NAME) }
+    }
+
+    pub fn both(&self) -> [&LockFilePath; 2] {
+        [&self.providers, &self.modules]
+    }
+
+    /// Whether either file that applies exists.
+    pub fn any_exists(&self) -> bool {
+        self.both().into_iter().any(LockFilePath::exists)
+    }
+}
+
+impl LockFilePath {
+    /// Whether the file that applies exists.
+    pub fn exists(&self) -> bool {
+        self.current.exists()
+    }
+
+    /// The directory of the unit's source, if the file belongs to that.
+    pub fn source_dir(&self) -> Option<&Path> {
+        self.current.parent().filter(|_| self.owner != LockOwner::Itself)
+    }
+}

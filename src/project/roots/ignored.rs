@@ -1,0 +1,43 @@
+//! Finds the files of root modules that git ignores.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use provender_configuration::RootModule;
+use provender_foundation::fs::{self, RootedPath};
+use provender_foundation::settings::find_repository_root;
+use provender_protocols::git::{GitClient, IgnoredFile};
+
+/// The `files` that `git add` would skip. Each comes with its root module, and need not exist. Runs
+/// git once for each repository, and finds nothing if that fails.
+pub(crate) async fn find_ignored_files(
+    git: &GitClient,
+    files: &[(&RootModule, RootedPath)],
+) -> Vec<IgnoredFile> {
+    let mut by_work_tree: BTreeMap<PathBuf, Vec<PathBuf>> = BTreeMap::new();
+    for (root, file) in files {
+        if let Some(work_tree) = find_repository_root(file.root(), None)
+            && work_tree.starts_with(root.repository.dir())
+            && let Some(path) = absolute_path(file)
+            && let Ok(relative) = path.strip_prefix(&work_tree)
+        {
+            by_work_tree.entry(work_tree).or_default().push(relative.to_owned());
+        }
+    }
+
+    let mut ignored = Vec::new();
+    for (work_tree, files) in by_work_tree {
+        match git.ignored_files(&work_tree, &files).await {
+            Ok(files) => ignored.extend(files),
+            Err(error) => tracing::debug!("found no lock file that git ignores: {error}"),
+        }
+    }
+
+    ignored
+}
+
+/// The path that an [`IgnoredFile`] has for `file`.
+pub(super) fn absolute_path(file: &RootedPath) -> Option<PathBuf> {
+    let relative = file.unchecked().strip_prefix(file.root()).ok()?;
+    Some(fs::canonicalize(file.root()).ok()?.join(relative))
+}

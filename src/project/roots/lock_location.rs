@@ -1,0 +1,256 @@
+//! Decides where the lock files of Terragrunt units are. For each of the two files:
+//!
+//! 1. A unit's own file applies if it exists, and git does not ignore it. For a generated unit,
+//!    that file is in `.provender-locks`.
+//! 2. Otherwise the file of a locked source in the repository applies, as long as it covers the
+//!    unit.
+//! 3. Otherwise the unit gets its own. That starts from what Terragrunt would use: the file in the
+//!    unit's directory, or else the one that it copies with a local source.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use provender_configuration::lockfile::{
+    LOCK_FILE_NAME, LockFilePath, LockFileText, LockFiles, LockOwner, Locks,
+};
+use provender_configuration::{ModuleWalk, RootKind, RootModule, UnitSource, stack_lock_dir};
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::fs::{self, RootedPath};
+use provender_foundation::hcl::parallel_map;
+use provender_foundation::version::Prereleases;
+use provender_packages::context::RunContext;
+use provender_packages::report::WriteMode;
+
+use crate::roots::ignored::{absolute_path, find_ignored_files};
+use crate::roots::lock_file::{read_lock_file, read_locks_leniently, write_if_changed};
+
+/// Sets [`RootModule::lock_files`] for the units among `roots`.
+pub async fn locate_lock_files<'r>(
+    context: &RunContext<'_>,
+    roots: impl IntoIterator<Item = &'r mut RootModule>,
+) {
+    let mut units: Vec<_> = roots.into_iter().filter(|root| root.is_unit()).collect();
+    let mut candidates = parallel_map(&units, |unit| Candidates::find(unit));
+
+    let mut sources = BTreeMap::new();
+    let mut own_files = Vec::new();
+    for (unit, candidates) in units.iter().zip(&mut candidates) {
+        let Some(dir) = &candidates.source_dir else { continue };
+        let source = sources.entry(dir.clone()).or_insert_with(|| locked_source(context, dir));
+
+        candidates.source = source.clone().filter(|source| can_share(unit, source));
+        if candidates.source.is_some() {
+            own_files.extend(candidates.own.both().map(|file| (&**unit, file.own.clone())));
+        }
+    }
+
+    let ignored = find_ignored_files(&context.local_git(), &own_files).await;
+    let ignored: BTreeSet<_> = ignored.into_iter().map(|file| file.path).collect();
+
+    let pairs: Vec<_> = units.iter().zip(&candidates).collect();
+    let chosen = parallel_map(&pairs, |(unit, candidates)| candidates.choose(unit, &ignored));
+    for (unit, lock_files) in units.iter_mut().zip(chosen) {
+        unit.lock_files = lock_files;
+    }
+}
+
+/// The places where the lock files of a unit can be.
+struct Candidates {
+    own: LockFiles,
+    /// The files in the unit's directory, which differ from `own` if a stack has generated it.
+    in_unit: LockFiles,
+    /// Its source, if that is another directory on this machine.
+    source_dir: Option<PathBuf>,
+    /// That directory as a root module, if the unit may use its lock files.
+    source: Option<RootModule>,
+}
+
+impl Candidates {
+    /// Blocks.
+    fn find(unit: &RootModule) -> Self {
+        let dir = RootedPath::new(&unit.dir);
+        let in_unit = LockFiles::in_dir(&dir);
+        let own = LockFiles::in_dir(&stack_lock_dir(&unit.dir).unwrap_or(dir));
+
+        let source_dir = match unit.read_unit().ok().flatten().map(|unit| unit.source) {
+            Some(UnitSource::Local { package, subdir }) => {
+                Some(fs::normalize_path(&package.join(subdir)))
+            }
+            Some(UnitSource::None | UnitSource::Package { .. } | UnitSource::Unknown) | None => {
+                None
+            }
+        };
+        Self { own, in_unit, source_dir, source: None }
+    }
+
+    /// Blocks.
+    fn choose(&self, unit: &RootModule, ignored: &BTreeSet<PathBuf>) -> LockFiles {
+        let mut chosen = LockFiles {
+            providers: self.choose_file(
+                |files| &files.providers,
+                ignored,
+                |source| covers_providers(source, unit, &self.in_unit.providers.current),
+            ),
+            modules: self.choose_file(
+                |files| &files.modules,
+                ignored,
+                |source| covers_calls(source, unit),
+            ),
+        };
+
+        let of_source = self.source_dir.as_ref().map(|dir| dir.join(LOCK_FILE_NAME));
+        if let Some(file) = of_source.filter(|file| !chosen.providers.exists() && file.exists()) {
+            chosen.providers.current = file;
+            chosen.providers.copy = None;
+        }
+        chosen
+    }
+
+    fn choose_file(
+        &self,
+        select: fn(&LockFiles) -> &LockFilePath,
+        ignored: &BTreeSet<PathBuf>,
+        covers: impl Fn(&RootModule) -> Option<bool>,
+    ) -> LockFilePath {
+        let own = select(&self.own).clone();
+        let in_unit = &select(&self.in_unit).current;
+        let is_ignored = absolute_path(&own.own).is_some_and(|path| ignored.contains(&path));
+
+        // Without any file, the unit needs no check: `lock` gives it its own if that is necessary.
+        if let Some(source) = &self.source
+            && (is_ignored || !has_entry(&own.current))
+            && ((!is_ignored && !has_entry(in_unit)) || covers(source) == Some(true))
+        {
+            return LockFilePath {
+                current: select(&source.lock_files).current.clone(),
+                owner: if is_ignored { LockOwner::OnlySource } else { LockOwner::Source },
+                copy: Some(in_unit.clone()),
+                ..own
+            };
+        }
+
+        if own.current == *in_unit {
+            own
+        } else if !has_entry(&own.current) && has_entry(in_unit) {
+            LockFilePath { current: in_unit.clone(), ..own }
+        } else {
+            LockFilePath { copy: Some(in_unit.clone()), ..own }
+        }
+    }
+}
+
+/// Whether there may be a file at `path`. A broken link counts, because it may lead somewhere when
+/// the tools run (promise 3).
+pub(crate) fn has_entry(path: &Path) -> bool {
+    !path.symlink_metadata().is_err_and(|error| error.kind() == std::io::ErrorKind::NotFound)
+}
+
+/// The root module in `dir`, if it is a plain one that has lock files to stay.
+fn locked_source(context: &RunContext<'_>, dir: &Path) -> Option<RootModule> {
+    if !LockFiles::in_dir(&RootedPath::new(dir)).any_exists() || stack_lock_dir(dir).is_some() {
+        return None;
+    }
+
+    let source = context.root_module(dir.to_owned(), context.settings.tool_for(dir).ok()?);
+    (source.kind == RootKind::Plain && source.is_first_party).then_some(source)
+}
+
+fn can_share(unit: &RootModule, source: &RootModule) -> bool {
+    source.tool == unit.tool && unit.repository.resolve(&source.dir).is_ok()
+}
+
+/// Whether the source's dependency lock file has what `unit` requires beyond its source. The rest
+/// is the source's business. `None` if either cannot be read.
+fn covers_providers(source: &RootModule, unit: &RootModule, unit_lock: &Path) -> Option<bool> {
+    let inherited = read_local_modules(source)?.requirements();
+    let Locks { providers: locked, .. } = read_locks_leniently(source).ok()?;
+
+    let walk = read_local_modules(unit)?;
+    let mut required = walk.requirements();
+    if walk.has_unknown_parts() {
+        // Only the file that Terragrunt has written shows what these parts require.
+        let written = read_lock_file(unit_lock, Some(&unit.repository), unit.tool).ok()?;
+        for addr in written.providers.into_keys() {
+            required.entry(addr).or_default();
+        }
+    }
+
+    Some(required.into_iter().all(|(addr, constraints)| {
+        let added = match inherited.get(&addr).map(|inherited| constraints.without(inherited)) {
+            Some(added) if added.is_empty() => return true,
+            Some(added) => added,
+            None => constraints,
+        };
+        locked.get(&addr).is_some_and(|lock| added.allows(&lock.version, Prereleases::Included))
+    }))
+}
+
+/// Whether `unit` calls only modules that its source calls. `None` if either cannot be read.
+fn covers_calls(source: &RootModule, unit: &RootModule) -> Option<bool> {
+    let calls = |root| {
+        let calls = read_local_modules(root)?.advance().into_iter();
+        Some(calls.map(|call| (call.key, call.source, call.constraints)).collect::<Vec<_>>())
+    };
+
+    let inherited = calls(source)?;
+    Some(calls(unit)?.iter().all(|call| inherited.contains(call)))
+}
+
+fn read_local_modules(root: &RootModule) -> Option<ModuleWalk> {
+    let mut walk = ModuleWalk::start(root, &root.inputs()).ok()?;
+    walk.advance();
+    Some(walk)
+}
+
+/// Makes the lock files in the directories of units equal to those that apply, so that Terragrunt
+/// uses them even without `exec`. A failure is a warning, since `exec` needs no copy.
+pub(crate) async fn update_copies<'r>(
+    context: &RunContext<'_>,
+    roots: impl IntoIterator<Item = &'r RootModule>,
+) {
+    let may_have_copy = |root: &&RootModule| {
+        root.lock_files
+            .both()
+            .iter()
+            .any(|file| file.current != file.own.unchecked() || file.copy.is_some())
+    };
+    let mut units: Vec<_> = roots.into_iter().filter(may_have_copy).cloned().collect();
+
+    // The run may have given a unit its own files.
+    locate_lock_files(context, &mut units).await;
+
+    for unit in &units {
+        for file in unit.lock_files.both() {
+            // Terragrunt takes the file of a source by itself, unless the unit has one.
+            let is_needed = |copy: &&PathBuf| file.source_dir().is_none() || has_entry(copy);
+
+            if let Some(copy) = file.copy.as_ref().filter(is_needed)
+                && let Err(error) = copy_lock_file(unit, file, copy)
+            {
+                tracing::warn!("{}", with_causes(&error));
+            }
+        }
+    }
+}
+
+/// Writes the lock file that applies to `destination`, if it exists. Blocks.
+pub(crate) fn copy_lock_file(
+    unit: &RootModule,
+    file: &LockFilePath,
+    destination: &Path,
+) -> Result<(), Diagnostic> {
+    let Some(LockFileText { text, outside_error }) =
+        LockFileText::read(&file.current, Some(&unit.repository))?
+    else {
+        return Ok(());
+    };
+
+    // A link must not bring a file from outside into the checkout (promise 5). Without git, a unit
+    // is its own repository, and the file beside its stack is outside of that.
+    let is_own = file.own.checked().is_ok_and(|own| own == file.current);
+    if outside_error.is_none() || is_own {
+        write_if_changed(&RootedPath::from_file(destination), &text, WriteMode::Write)?;
+    }
+
+    Ok(())
+}
