@@ -65,6 +65,11 @@ impl ModuleConstraints {
         self.terms.iter().all(|term| term.matches(version))
     }
 
+    /// Whether a term allows only one version.
+    pub fn is_exact(&self) -> bool {
+        self.terms.iter().any(|term| term.operator == Operator::Equal)
+    }
+
     /// Whether any release with three numbers could satisfy `all`.
     pub fn have_common_version(all: &[Self]) -> bool {
         // The lowest such release is 0.0.0, the version in a term, or the next patch version.

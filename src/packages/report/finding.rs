@@ -61,6 +61,7 @@ pub enum FindingKind {
     NotPublished,
     Missing,
     Unlocked,
+    MovedSource,
     Incomparable,
     NotExecutable,
     Leftover,
@@ -79,7 +80,7 @@ pub enum Fixability {
 }
 
 impl FindingKind {
-    pub const ALL: [Self; 17] = [
+    pub const ALL: [Self; 18] = [
         Self::Mismatch,
         Self::Damaged,
         Self::BadSignature,
@@ -91,6 +92,7 @@ impl FindingKind {
         Self::NotPublished,
         Self::Missing,
         Self::Unlocked,
+        Self::MovedSource,
         Self::Incomparable,
         Self::NotExecutable,
         Self::Leftover,
@@ -131,6 +133,8 @@ impl FindingKind {
                 .fixable(),
             Self::Unlocked => KindSpec::new("unlocked", ExitCode::Difference, "a package or module is not in the lock file")
                 .with_hint(|| hint!("lock it with ", ["lock"])),
+            Self::MovedSource => KindSpec::new("moved-source", ExitCode::Difference, "Terragrunt would download another commit or version of a unit's source than the locked one")
+                .with_hint(|| hint!("name a tag, a commit or an exact version in the source").or(hint!("accept the new one with ", ["lock", "--upgrade", "module.terragrunt-source"]))),
             Self::Incomparable => KindSpec::new("incomparable", ExitCode::Difference, "the locked hashes cannot be compared with the package, e.g. `zh` hashes or the `h1` hash of an archive with a directory")
                 .with_hint(|| hint!("run ", ["lock"], " to add the `h1` and `zh` hashes of the package that the registry publishes")),
             Self::NotExecutable => KindSpec::new("not-executable", ExitCode::Difference, "the plugin of an installed package is not executable")

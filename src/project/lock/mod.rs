@@ -12,6 +12,7 @@ mod hasher;
 mod ignored;
 mod keep;
 mod modules;
+mod moving;
 mod plan;
 mod platforms;
 mod providers;

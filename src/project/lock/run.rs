@@ -10,6 +10,7 @@ use provender_packages::report::Reporter;
 
 use crate::lock::ignored::{NeededLockFiles, warn_about_ignored_lock_files};
 use crate::lock::keep::Keep;
+use crate::lock::moving::warn_about_moving_sources;
 use crate::lock::plan::{LockPlan, apply_plans};
 use crate::lock::platforms::LockedPlatforms;
 use crate::lock::providers::hash_providers;
@@ -46,6 +47,8 @@ pub(super) async fn lock_roots(
         for plan in &readable {
             plan.state.fail_on_differences();
         }
+    } else {
+        warn_about_moving_sources(&readable).await;
     }
     warn_about_lost_platforms(&readable.iter().map(|plan| &plan.state).collect::<Vec<_>>());
 

@@ -13,6 +13,7 @@ mod ignored;
 mod lock_file;
 mod lock_hashes;
 mod lock_location;
+mod moving_source;
 mod other_tool;
 mod others;
 mod outcome;
@@ -35,6 +36,7 @@ pub(crate) use lock_file::{
 pub(crate) use lock_hashes::{hashes_after_install, hashes_after_link};
 pub use lock_location::locate_lock_files;
 pub(crate) use lock_location::{has_entry, update_copies};
+pub(crate) use moving_source::{MovingSource, unit_source};
 pub(crate) use others::find_other_roots;
 pub use outcome::RootsSummary;
 pub(crate) use requirements::{

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use provender_configuration::{PartKind, UnreadPart};
+use provender_packages::module::RefsCache;
 use provender_packages::report::{
     Action, Finding, FindingKind, FindingSubject, ModuleOutcome, ModuleSubject, SilentReporter,
 };
@@ -15,7 +16,9 @@ use crate::resolve::{
     CallPackage, LockDiff, ModuleChange, ModuleFiles, ResolveOptions, ResolvedRoot, Resolver,
     UnusedEntries,
 };
-use crate::roots::{DependencyScope, RootContext, unverifiable_module_error};
+use crate::roots::{
+    DependencyScope, MovingSource, RootContext, unit_source, unverifiable_module_error,
+};
 use crate::verify::modules::ModuleVerification;
 
 /// Verifies the module lock of each root module.
@@ -35,6 +38,7 @@ pub(crate) async fn verify_published_modules(
     };
     let results = Resolver::new(roots, options).resolve_locked(roots).await;
 
+    let refs = RefsCache::default();
     let mut all = Vec::new();
     for (root, result) in roots.iter().zip(results) {
         let mut verified = ModuleVerification::default();
@@ -42,6 +46,7 @@ pub(crate) async fn verify_published_modules(
             Ok(resolved) => {
                 compare_calls(&mut verified, &resolved);
                 reject_unread_parts(&mut verified, &resolved);
+                compare_unit_source(&mut verified, root, &resolved, &refs).await;
             }
             Err(error) => verified.failures.push(error),
         }
@@ -85,6 +90,29 @@ fn compare_calls(verified: &mut ModuleVerification, resolved: &ResolvedRoot) {
     }
 
     verified.outcomes.extend(outcomes.into_values());
+}
+
+/// Reports a unit whose source has moved, since Terragrunt would not download the locked one.
+async fn compare_unit_source(
+    verified: &mut ModuleVerification,
+    root: &RootContext<'_>,
+    resolved: &ResolvedRoot,
+    refs: &RefsCache,
+) {
+    let Some((call, locked)) = unit_source(resolved) else { return };
+    let difference = match MovingSource::find(root, call, refs).await {
+        Ok(source) => source.and_then(|source| source.difference(locked)),
+        Err(error) => return verified.failures.push(error),
+    };
+
+    if let Some((actual, expected)) = difference
+        && let Some(outcome) = verified.outcomes.iter_mut().find(|outcome| outcome.key == *call.key)
+    {
+        outcome.action = Action::Failed;
+        let finding =
+            finding(FindingKind::MovedSource, outcome).actual(&actual).expected(&expected);
+        verified.findings.push(finding.because("Terragrunt would not download the locked source"));
+    }
 }
 
 /// Fails for the downloads whose sources are unknown, since lock entries alone are not trusted.
