@@ -87,7 +87,7 @@ fn fail_like_tool(
     ExitCode::Local
 }
 
-/// A call of `init` or `get`, with the options of `provender exec`.
+/// A call of the tool, with the options of `provender exec`.
 struct Shim<'s> {
     tool: Tool,
     call: &'s ToolCall,

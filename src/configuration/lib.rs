@@ -41,7 +41,7 @@ pub use module_walk::{
     DependencyGraph, GraphCall, GraphModule, ModuleWalk, PACKAGE_PLACEHOLDER, ParsedPackages,
     TreeModule, UnresolvedCall,
 };
-pub use root_kind::{has_configuration, is_working_copy};
+pub use root_kind::{has_configuration, has_unit_file, is_working_copy};
 pub use root_module::{RootKind, RootModule, data_dir};
 pub use root_modules::{
     ClassifiedDirectory, DirectoryRole, DiscoveredRootModule, DiscoveredRootModules,
@@ -54,8 +54,9 @@ pub use scan::{
 };
 pub use state::{STATE_FILE, read_state_providers, read_workspace_providers, state_files};
 pub use terragrunt::{
-    STACK_LOCKS_DIR, Unit, UnitEnvironment, UnitSource, UnknownPart, has_stack_file, stack_lock_dir,
+    OtherEdits, STACK_LOCKS_DIR, Unit, UnitDownload, UnitEnvironment, UnitSource, UnknownPart,
+    has_stack_file, stack_lock_dir,
 };
 pub use tool_choice::{ChosenBy, ToolChoice};
 pub use unread_part::{NotUnderstood, PartKind, UnreadPart};
-pub use working_copy::unit_of_working_copy;
+pub use working_copy::{DownloadedSource, unit_of_working_copy};

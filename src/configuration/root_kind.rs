@@ -9,12 +9,12 @@ use provender_foundation::fs::RootedPath;
 use crate::eval::EvalError;
 use crate::root_module::{RootKind, RootModule};
 use crate::scan::{ScanError, is_configuration_file, is_stack};
-use crate::terragrunt::{Unit, UnitEnvironment, UnitSource, UnknownPart, unit_file};
+use crate::terragrunt::{Unit, UnitDownload, UnitEnvironment, UnitSource, UnknownPart, unit_file};
 
 /// The directory in a unit below which Terragrunt makes working copies.
 pub(super) const DOWNLOAD_DIR: &str = ".terragrunt-cache";
 /// Marks a working copy, even in another download directory.
-const SOURCE_VERSION_FILE: &str = ".terragrunt-source-version";
+pub(super) const SOURCE_VERSION_FILE: &str = ".terragrunt-source-version";
 
 impl RootModule {
     /// Detects the kind of the root module. A directory with a `terragrunt.hcl` is a unit, unless
@@ -58,6 +58,12 @@ impl RootModule {
         Ok(Some(unit))
     }
 
+    /// What Terragrunt downloads for it; `None` unless it is a unit with a known source. Blocks.
+    pub fn read_download(&self) -> Option<UnitDownload> {
+        let RootKind::Unit(environment) = &self.kind else { return None };
+        Unit::read_download(&self.dir, &self.repository, environment)
+    }
+
     /// The root module that has the installed packages: this one, or for a unit, the working copy
     /// that Terragrunt has used last. `None` if `init` has not run in any, and for a stack. Blocks.
     pub fn working_copy(&self) -> Option<Self> {
@@ -95,6 +101,11 @@ pub fn has_configuration(dir: &Path) -> bool {
     let names = fs::file_names(dir).unwrap_or_default();
 
     unit_file(dir).is_some() || names.iter().any(|name| is_configuration_file(name))
+}
+
+/// Whether `dir` has the file of a Terragrunt unit, as a unit and its working copies do.
+pub fn has_unit_file(dir: &Path) -> bool {
+    unit_file(dir).is_some()
 }
 
 /// Whether Terragrunt has made `dir` to run the tool in.

@@ -150,6 +150,15 @@ const BLOCKS: &[BlockSchema] = &[
     ignored("required_providers", 0),
 ];
 
+const UNIT_TERRAFORM: BodySchema = BodySchema {
+    blocks: &[hook("before_hook"), hook("after_hook"), hook("error_hook")],
+    ..deferred(&[], Names::Only(&["source", "version"]))
+};
+
+const fn hook(kind: &'static str) -> BlockSchema {
+    evaluated(kind, 1, deferred(&[], Names::Only(&["commands"])))
+}
+
 const STACK_MEMBER: BodySchema =
     deferred(&[], Names::Only(&["path", "no_dot_terragrunt_stack", "enabled"]));
 
@@ -157,7 +166,8 @@ const STACK_MEMBER: BodySchema =
 pub(super) static TERRAGRUNT: BodySchema = BodySchema {
     blocks: &[
         evaluated("locals", 0, deferred(&[], Names::All)),
-        evaluated("terraform", 0, deferred(&[], Names::Only(&["source", "version"]))),
+        evaluated("terraform", 0, UNIT_TERRAFORM),
+        evaluated("remote_state", 0, deferred(&[], Names::Only(&["generate"]))),
         evaluated("generate", 1, deferred(&[], Names::All)),
         evaluated("unit", 1, STACK_MEMBER),
         evaluated("stack", 1, STACK_MEMBER),

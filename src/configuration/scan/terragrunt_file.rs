@@ -12,6 +12,8 @@ use crate::scan::source_file::SourceFile;
 use crate::scan::syntax::{Attribute, Block, Content};
 use crate::scan::{json, native, schema};
 
+const HOOKS: [&str; 3] = ["before_hook", "after_hook", "error_hook"];
+
 /// The arguments of a block, by name.
 pub(crate) type Expressions = BTreeMap<String, ExpressionText>;
 
@@ -25,6 +27,9 @@ pub(crate) struct TerragruntFile {
     pub(crate) terraform: Expressions,
     /// The lines of the arguments in the `terraform` block, by name.
     pub(crate) terraform_lines: BTreeMap<String, usize>,
+    /// The hooks in the `terraform` block, each named `TYPE.LABEL`.
+    pub(crate) hooks: Vec<(String, Expressions)>,
+    pub(crate) remote_state: Expressions,
     /// The `include` blocks with their labels, which may be empty.
     pub(crate) includes: Vec<(String, Expressions)>,
     /// The `generate` blocks with their labels.
@@ -60,10 +65,6 @@ impl TerragruntFile {
         let merged = |kind| content.blocks(kind).flat_map(|block| &block.content.attributes);
         let labelled =
             |block: &Block| (block.labels.concat(), expressions(&block.content.attributes));
-        let named = |kind| {
-            let blocks = content.blocks(kind).map(labelled);
-            blocks.map(move |(label, block)| (format!("{kind}.{label}"), block))
-        };
 
         Self {
             path: path.to_owned(),
@@ -73,15 +74,29 @@ impl TerragruntFile {
             terraform_lines: merged("terraform")
                 .map(|attribute| (attribute.name.clone(), attribute.location.line))
                 .collect(),
+            hooks: (content.blocks("terraform"))
+                .flat_map(|block| named_blocks(&block.content, &HOOKS))
+                .collect(),
+            remote_state: expressions(merged("remote_state")),
             includes: content.blocks("include").map(labelled).collect(),
             generate: content.blocks("generate").map(labelled).collect(),
-            members: named("unit").chain(named("stack")).collect(),
+            members: named_blocks(content, &["unit", "stack"]),
         }
     }
 
     pub(crate) fn dir(&self) -> &Path {
         self.path.parent().unwrap_or(&self.path)
     }
+}
+
+fn named_blocks(content: &Content, kinds: &[&'static str]) -> Vec<(String, Expressions)> {
+    let mut named = Vec::new();
+    for kind in kinds {
+        named.extend(content.blocks(kind).map(|block| {
+            (format!("{kind}.{}", block.labels.concat()), expressions(&block.content.attributes))
+        }));
+    }
+    named
 }
 
 fn expressions<'a>(attributes: impl IntoIterator<Item = &'a Attribute>) -> Expressions {

@@ -2,7 +2,9 @@
 //!
 //! `unit` merges a unit's file with those that it includes. `source` and `generate` decode the two
 //! parts that decide packages. `scope` resolves references, and `functions` has Terragrunt's own
-//! functions. `stack` has the little that is needed of stacks. The rules are those of Terragrunt 1.1.
+//! functions. `download` has what `exec` needs to check a downloaded source, and
+//! `stack` the little that is needed of stacks.
+//! The rules are those of Terragrunt 1.1.
 //!
 //! Only the expressions that these parts need are evaluated, so a file can use `run_cmd` or
 //! `dependency` for anything else. Attacks and their defences:
@@ -11,6 +13,7 @@
 //! - *An included or read file outside the repository*: not read (promise 5).
 //! - *Files that read each other*: all files of a unit share one limit on cost and depth.
 
+mod download;
 mod environment;
 mod file_names;
 mod functions;
@@ -22,6 +25,7 @@ mod stack;
 mod tests;
 mod unit;
 
+pub use download::{OtherEdits, UnitDownload};
 pub use environment::UnitEnvironment;
 pub(crate) use file_names::{GENERATED_UNITS_DIR, STACK_FILE, unit_file};
 pub(crate) use generate::IfExists;

@@ -182,7 +182,7 @@ impl<'s> Scope<'s> {
     }
 
     /// The part of a block that `path` selects. `block_name` must be unique in this file.
-    fn block(
+    pub(super) fn block(
         &self,
         block_name: &str,
         block: &Expressions,

@@ -12,6 +12,7 @@ use provender_foundation::hcl::with_large_stack;
 
 use crate::eval::{EvalError, ValueRestriction};
 use crate::scan::{Expressions, ScanError, TerragruntFile};
+use crate::terragrunt::download::UnitDownload;
 use crate::terragrunt::environment::UnitEnvironment;
 use crate::terragrunt::file_names::{AUTOINCLUDE_FILE, UNIT_FILES, unit_file};
 use crate::terragrunt::generate::{GeneratedFile, IfExists, generated_files};
@@ -75,6 +76,21 @@ impl Unit {
             values.next()?.ok()
         });
         program.ok().flatten()
+    }
+
+    /// The download of the unit in `dir`; `None` if it has no source that is known.
+    pub(crate) fn read_download(
+        dir: &Path,
+        repository: &ReadRoot,
+        environment: &UnitEnvironment,
+    ) -> Option<UnitDownload> {
+        let download = with_scope(dir, repository, environment, |file, own| {
+            let mut unit = Self::empty(file);
+            let files = unit.merged_files(own);
+            let (_, source) = unit.terraform_argument(&files, "source").ok()??;
+            Some(UnitDownload::new(source, &files))
+        });
+        download.ok().flatten()
     }
 
     /// Whether it is known to have neither a source nor generated configuration.

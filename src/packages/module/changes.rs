@@ -34,7 +34,7 @@ pub struct ModuleChanges {
 }
 
 impl ModuleChanges {
-    fn new(files: FileChanges, package: &FileList) -> Self {
+    pub fn new(files: FileChanges, package: &FileList) -> Self {
         let configuration: Vec<_> =
             package.names().filter(|name| is_configuration_file(name)).collect();
         let modules: BTreeSet<_> = configuration.iter().map(|name| parent_dir(name)).collect();
@@ -52,7 +52,7 @@ impl ModuleChanges {
         changed.iter().chain(removed).chain(added).map(String::as_str)
     }
 
-    pub(super) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.names().next().is_none()
     }
 
@@ -190,7 +190,7 @@ impl ChangeFinder<'_> {
     }
 
     /// Fetches and verifies the locked package, and returns its directory. Installs nothing.
-    pub(super) async fn fetch(
+    pub async fn fetch(
         &self,
         call: &UnresolvedCall,
         locked: &LockedModule,

@@ -43,7 +43,7 @@ mod versions;
 mod visitor;
 
 pub use cached_fetcher::{CachedModuleFetcher, FetchedModulePackage};
-pub use changes::ChangeFinder;
+pub use changes::{ChangeFinder, ModuleChanges};
 pub use error::ModuleInstallError;
 pub use getter::{
     FetchedModule, ModuleFetchError, ModuleFetcher, Subdir, find_subdir, is_archive,

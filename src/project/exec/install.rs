@@ -23,6 +23,7 @@ use crate::exec::lock_file_state::LockFileState;
 use crate::exec::restrictions::Restriction;
 use crate::exec::snapshot::Snapshot;
 use crate::exec::tool_call::{ToolCall, ToolCommand};
+use crate::exec::unit::prepare_unit;
 use crate::exec::working_dir::WorkingDir;
 use crate::roots::{RootRequirements, Unread, read_locks, root_requirements};
 use crate::{DependencyScope, InstallRequest, RootContext, UnusedEntries, install_roots};
@@ -81,10 +82,16 @@ pub async fn install_for_call(
     dir: &WorkingDir,
     progress: ShimProgress,
 ) -> Result<NextStep, Diagnostic> {
+    let unit = prepare_unit(context, call, dir).await?;
+    if call.command == ToolCommand::Run {
+        return Ok(NextStep::run_tool(Vec::new()));
+    }
+
+    let new_installer = || CallInstaller::new(context, call, dir, unit.as_ref(), progress);
     let (ToolCommand::Init, Some(source), Ok(())) =
         (call.command, call.value("from-module"), call.validate())
     else {
-        return CallInstaller::new(context, call, dir, progress)?.install().await;
+        return new_installer()?.install().await;
     };
 
     if !is_empty_target(&dir.path)? {
@@ -92,7 +99,7 @@ pub async fn install_for_call(
         return Ok(NextStep::run_tool(Vec::new()));
     }
 
-    let installer = CallInstaller::new(context, call, dir, progress)?;
+    let installer = new_installer()?;
     match parse_source(source, &dir.path, context.tool) {
         Ok(source) => copy_into(&installer.context, &source, &dir.path).await?,
         Err(error) => {
@@ -101,7 +108,7 @@ pub async fn install_for_call(
         }
     }
 
-    let mut step = CallInstaller::new(context, call, dir, progress)?.install().await?;
+    let mut step = new_installer()?.install().await?;
     if let NextStep::RunTool { args, .. } = &mut step {
         args.push("-from-module=".into());
     }
@@ -115,17 +122,17 @@ impl<'a> CallInstaller<'a> {
         context: &RunContext<'a>,
         call: &'a ToolCall,
         dir: &WorkingDir,
+        unit: Option<&RootModule>,
         progress: ShimProgress,
     ) -> Result<Self, Diagnostic> {
         let backend_host = find_backend_host(&dir.path, context.tool, context.environment);
         let context = context.with_dir(&dir.path).with_backend_host(backend_host);
 
-        let read = |dir| context.root_module(dir, context.tool_choice());
-        let mut root = read(dir.path.clone());
+        let mut root = context.root_module(dir.path.clone(), context.tool_choice());
         // Terragrunt has already copied all files here, so its own files do not make this a unit.
         root.kind = RootKind::Plain;
-        if let Some(unit) = dir.unit.clone().map(read) {
-            root.lock_files.modules = unit.lock_files.modules;
+        if let Some(unit) = unit {
+            root.lock_files.modules = unit.lock_files.modules.clone();
         }
 
         let module_lock = read_module_lock(&root)?.filter(|lock| !lock.calls.is_empty());

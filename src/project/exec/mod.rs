@@ -6,6 +6,7 @@
 //!   `bypass` warns if they are not used.
 //! - `tool_call` reads the tool's command line, and `real_tool` finds and starts the tool.
 //! - `install` does the work, `working_dir` says where, and `from_module` fills that directory first.
+//! - `unit` applies the lock files of a Terragrunt unit, and `unit_source` checks its source.
 //! - `restrictions` decides whether the tool may download what is left.
 //! - `audit` checks what the tool has added. `snapshot` undoes that, or the shim's changes if the
 //!   tool fails.
@@ -23,6 +24,8 @@ mod real_tool;
 mod restrictions;
 mod snapshot;
 mod tool_call;
+mod unit;
+mod unit_source;
 mod working_dir;
 
 pub use audit::{Additions, Violation};

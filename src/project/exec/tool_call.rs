@@ -1,20 +1,22 @@
-//! The command line of a call of `init` or `get`.
+//! The command line of a call that a shim acts on.
 
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use provender_configuration::{Flag, ParsedFlags, parse_flags, split_words};
+use provender_configuration::{Flag, ParsedFlags, has_unit_file, parse_flags, split_words};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::settings::{Environment, environment};
 
-/// The commands of the tools that download packages.
+/// The commands of the tools that download or run packages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum ToolCommand {
     Init,
     Get,
+    /// `plan`, `apply` and the like. Only a Terragrunt unit needs anything for these.
+    Run,
 }
 
-/// A call of a tool that downloads packages.
+/// A call of a tool that downloads or runs packages.
 #[derive(Debug)]
 pub struct ToolCall {
     pub(super) command: ToolCommand,
@@ -28,7 +30,7 @@ pub struct ToolCall {
 }
 
 impl ToolCall {
-    /// `None` for other commands and for help.
+    /// `None` for help, and for the calls that need nothing from a shim.
     pub fn parse(args: &[OsString], environment: &Environment) -> Option<Self> {
         let args: Vec<String> = args.iter().map(|arg| arg.to_string_lossy().into_owned()).collect();
         let is_command = |arg: &String| !arg.is_empty() && !arg.starts_with('-');
@@ -41,6 +43,9 @@ impl ToolCall {
         let command = match name.as_str() {
             "init" => ToolCommand::Init,
             "get" => ToolCommand::Get,
+            "plan" | "apply" | "destroy" | "refresh" | "import" | "test" | "validate" => {
+                ToolCommand::Run
+            }
             _ => return None,
         };
 
@@ -63,6 +68,10 @@ impl ToolCall {
         }
 
         let dir = options.iter().find_map(|arg| arg.strip_prefix("-chdir=")).unwrap_or_default();
+        if command == ToolCommand::Run && !has_unit_file(&Path::new(".").join(dir)) {
+            return None;
+        }
+
         Some(Self { command, dir: dir.into(), words, parsed, unreadable_variable })
     }
 
@@ -119,6 +128,7 @@ impl ToolCall {
         let name = match self.command {
             ToolCommand::Init => "upgrade",
             ToolCommand::Get => "update",
+            ToolCommand::Run => return false,
         };
         self.switch(name) == Some(true)
     }
@@ -134,7 +144,7 @@ impl ToolCall {
     /// The flag that keeps an upgrade from replacing the installed modules.
     pub(super) fn keep_modules_flag(&self) -> &'static str {
         match self.command {
-            ToolCommand::Init => "-get=false",
+            ToolCommand::Init | ToolCommand::Run => "-get=false",
             ToolCommand::Get => "-update=false",
         }
     }
@@ -142,6 +152,10 @@ impl ToolCall {
     /// `base` with all arguments in `TF_CLI_ARGS_init`, where `install` finds `-var`, `-var-file`,
     /// `-plugin-dir` and `-test-directory`.
     pub fn environment(&self, base: &Environment) -> Environment {
+        if self.command == ToolCommand::Run {
+            return base.clone();
+        }
+
         let quote = |word: &String| format!("'{}'", word.replace('\'', r"'\''"));
         let args = self.words.iter().map(quote).collect::<Vec<_>>().join(" ");
         base.clone().with(environment::TF_CLI_ARGS, "").with(environment::TF_CLI_ARGS_INIT, &args)

@@ -2,14 +2,16 @@
 
 use std::path::{Path, PathBuf};
 
-use provender_configuration::{is_working_copy, unit_of_working_copy};
+use provender_configuration::{has_unit_file, is_working_copy, unit_of_working_copy};
 use provender_foundation::diagnostic::UserDisplay as _;
 
 /// Where a tool runs.
 pub struct WorkingDir {
     pub(super) path: PathBuf,
-    /// The directory with the module lock, if Terragrunt has copied a unit to `path`.
+    /// The Terragrunt unit that is in `path`, or has been copied there.
     pub(super) unit: Option<PathBuf>,
+    /// Where `provender exec` has started its command.
+    pub(super) exec_dir: Option<PathBuf>,
     /// Where the search for the project file starts. It is never in a unit's downloaded source.
     pub project_dir: PathBuf,
 }
@@ -18,7 +20,13 @@ impl WorkingDir {
     /// `path` is canonical. `exec_dir` is where `provender exec` has started its command.
     pub fn new(path: PathBuf, exec_dir: Option<&Path>) -> Self {
         if !is_working_copy(&path) {
-            return Self { project_dir: path.clone(), path, unit: None };
+            let unit = has_unit_file(&path).then(|| path.clone());
+            return Self {
+                project_dir: path.clone(),
+                path,
+                unit,
+                exec_dir: exec_dir.map(Path::to_owned),
+            };
         }
 
         let unit = unit_of_working_copy(&path, exec_dir);
@@ -30,6 +38,11 @@ impl WorkingDir {
         }
 
         let project_dir = unit.as_deref().or(exec_dir).or(path.ancestors().last());
-        Self { project_dir: project_dir.unwrap_or(&path).to_owned(), path, unit }
+        Self {
+            project_dir: project_dir.unwrap_or(&path).to_owned(),
+            path,
+            unit,
+            exec_dir: exec_dir.map(Path::to_owned),
+        }
     }
 }

@@ -35,7 +35,7 @@ pub(crate) use lock_file::{
 };
 pub(crate) use lock_hashes::{hashes_after_install, hashes_after_link};
 pub use lock_location::locate_lock_files;
-pub(crate) use lock_location::{has_entry, update_copies};
+pub(crate) use lock_location::{copy_lock_file, has_entry, update_copies};
 pub(crate) use moving_source::{MovingSource, unit_source};
 pub(crate) use others::find_other_roots;
 pub use outcome::RootsSummary;

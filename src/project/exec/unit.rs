@@ -1,0 +1,51 @@
+//! Applies the lock files of a Terragrunt unit to the directory in which the tool runs.
+
+use provender_configuration::lockfile::LOCK_FILE_NAME;
+use provender_configuration::{RootModule, has_unit_file};
+use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
+use provender_foundation::settings::home_dir;
+use provender_packages::context::RunContext;
+use provender_packages::report::Warnings;
+
+use crate::exec::tool_call::{ToolCall, ToolCommand};
+use crate::exec::unit_source::check_unit_source;
+use crate::exec::working_dir::WorkingDir;
+use crate::roots::{copy_lock_file, locate_lock_files};
+
+/// Prepares `dir` for `call`, and returns its unit, if it has one. Fails if the tool must not start.
+pub(super) async fn prepare_unit(
+    context: &RunContext<'_>,
+    call: &ToolCall,
+    dir: &WorkingDir,
+) -> Result<Option<RootModule>, Diagnostic> {
+    let Some(unit_dir) = &dir.unit else { return Ok(None) };
+
+    let mut unit = context.root_module(unit_dir.clone(), context.tool_choice());
+    if let Some(top) = &dir.exec_dir {
+        unit = unit.with_search_root(top, home_dir(context.environment).as_deref());
+    }
+    locate_lock_files(context, [&mut unit]).await;
+
+    // A hook may run the tool in another directory of the download.
+    if !has_unit_file(&dir.path) {
+        return Ok(Some(unit));
+    }
+
+    // Terragrunt runs `init` before the other commands, so that says everything once.
+    let warnings = if call.command == ToolCommand::Run { Warnings::Hide } else { Warnings::Show };
+    check_unit_source(context, &unit, &dir.path, warnings).await?;
+
+    let file = &unit.lock_files.providers;
+    if file.copy.is_some() && file.exists() {
+        copy_lock_file(&unit, file, &dir.path.join(LOCK_FILE_NAME))?;
+
+        if call.command == ToolCommand::Init && call.upgrades() {
+            tracing::warn!(
+                "the next run goes by `{}` again; to upgrade that, run `provender lock --upgrade`",
+                file.current.user_display()
+            );
+        }
+    }
+
+    Ok(Some(unit))
+}
