@@ -121,10 +121,13 @@ pub(crate) enum Command {
     ///
     /// Puts shims for `terraform` and `tofu` first on `PATH`, so it works with Terragrunt, Atmos,
     /// Terramate and Makefiles. On `init` and `get`, a shim installs modules and providers from
-    /// the package cache or the mirror, and then runs the real tool. Other commands go straight to
-    /// the tool. The exit code is that of the command.
+    /// the package cache or the mirror, and then runs the real tool. Versioned programs such as
+    /// `terraform1.9.8` get shims, too. The exit code is that of the command.
     ///
-    /// Under Terragrunt, the module lock beside `terragrunt.hcl` applies. If a package cannot be
+    /// Under Terragrunt, the unit's lock files apply. The shim also compares the downloaded source
+    /// with the module lock, before `init`, `plan` and `apply`.
+    ///
+    /// If a package cannot be
     /// downloaded or verified, or the project file denies it, the tool is not started, and the shim
     /// exits with 1 like the tool. A configuration that cannot be read is left to the tool with a
     /// warning, unless there is a module lock, a mirror, a release policy or `--offline`.
@@ -168,7 +171,8 @@ pub(crate) enum Command {
     ///
     /// Providers: writes exactly what `terraform providers lock` or `tofu providers lock` would,
     /// for the root module in `--chdir`. Locked versions are kept, and hashes are added but never
-    /// removed. Packages come from the same sources as for `install`, or from their registries with
+    /// removed. A version that no longer fits is raised, within its major version if possible.
+    /// Packages come from the same sources as for `install`, or from their registries with
     /// `--no-mirror`. Each package is downloaded once, into the package cache. If a package
     /// is not published for a platform, that is reported, and the rest is written.
     ///

@@ -373,6 +373,10 @@ const INSTALL_FILES: &[(&str, &str)] = &[
          `lock` writes it; `install`, `mirror` and `verify` check modules against it.",
     ),
     (
+        ".provender-locks/",
+        "The lock files of the units that a Terragrunt stack generates, beside the outermost stack file. Commit it.",
+    ),
+    (
         ".terraform/providers/",
         "The installed providers of a root module. With a plugin cache, these are links.",
     ),
