@@ -1,4 +1,4 @@
-//! The commands on Terragrunt units.
+//! Reading Terragrunt units.
 
 use std::fs;
 

@@ -1,0 +1,3 @@
+//! The commands on Terragrunt units and stacks.
+
+mod units;
