@@ -126,12 +126,12 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let stale = dir.path().join(".provender-0123456789.tmp");
         std::fs::write(&stale, "half").unwrap();
-        let path = dir.path().join(LOCK_FILE_NAME);
+        let path = dir.path().join("lock.hcl");
 
-        write_if_changed(&path, "text", WriteMode::DryRun).unwrap();
+        write_if_changed(&RootedPath::from_file(&path), "text", WriteMode::DryRun).unwrap();
         assert!(stale.exists());
 
-        write_if_changed(&path, "text", WriteMode::Write).unwrap();
+        write_if_changed(&RootedPath::from_file(&path), "text", WriteMode::Write).unwrap();
         assert!(!stale.exists());
     }
 }

@@ -400,3 +400,15 @@ fn init_gets_the_locked_commit_of_a_branch_that_has_moved() {
 
     assert_eq!(modules.content("a", "x/main.tf"), "# one");
 }
+
+#[test]
+fn versioned_program_gets_a_shim() {
+    let fixture = fixture();
+    fixture.root([("acme/net", "1.0.0")]);
+    write_program(&fixture, "bin/tofu1.9.0", "echo old tofu");
+
+    let outcome = fixture.run(["exec", "sh", "-c", "tofu1.9.0 init"]).expect_code(0);
+
+    assert_eq!(outcome.stdout, "old tofu\n");
+    assert!(fixture.lock_file().unwrap().contains("tofu init"));
+}

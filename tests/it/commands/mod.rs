@@ -30,6 +30,7 @@ mod publish;
 mod security;
 #[cfg(unix)]
 mod serve;
+mod source_rules;
 mod sources;
 #[cfg(unix)]
 mod terragrunt;

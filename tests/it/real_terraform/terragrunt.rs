@@ -1,8 +1,10 @@
-//! The lock file of a Terragrunt unit is the one that `terragrunt run -- providers lock` writes.
+//! What is locked for a Terragrunt unit is what the real Terragrunt runs.
 
 use std::fs;
+use std::path::PathBuf;
 
-use crate::support::{TestRegistry, programs};
+use crate::support::archive::{ArchiveEntry, zip};
+use crate::support::{Outcome, Reply, TestRegistry, programs, symlink, tree};
 
 use super::fixture::{Fixture, HOST, configuration, provider};
 
@@ -39,4 +41,165 @@ fn lock_file_of_a_unit_is_the_one_that_terragrunt_writes() {
     let listed = fixture.provender(&["list", "-C", "ours", "--json"]).stdout;
     assert_eq!(listed.matches("\"1.0.0\"").count(), 2, "locked and installed: {listed}");
     fixture.provender(&["verify", "-C", "ours"]);
+}
+
+/// A repository in which Terragrunt runs behind `exec`, and a catalog in git beside it.
+struct Live {
+    fixture: Fixture,
+    terragrunt: PathBuf,
+    catalog: PathBuf,
+}
+
+impl Live {
+    fn new(registry: &TestRegistry) -> Option<Self> {
+        let mut fixture = Fixture::with_registry(registry)?;
+        let terragrunt = programs::find("terragrunt")?;
+        symlink(&fixture.tool.program, fixture.context.path("bin/terraform")).unwrap();
+        fixture.context.env("TG_TF_PATH", "terraform");
+        fixture.context.env("TG_NON_INTERACTIVE", "true");
+        fixture.context.env("TG_NO_COLOR", "true");
+        fixture.context.write(".gitignore", ".terragrunt-*\n");
+
+        let catalog = fixture.context.path("catalog");
+        let live = Self { fixture, terragrunt, catalog };
+        live.git(&["init", "--quiet", "."]);
+        live.git(&["init", "--quiet", "--initial-branch=main", "../catalog"]);
+        Some(live)
+    }
+
+    fn git(&self, arguments: &[&str]) {
+        let identity = ["-c", "user.name=t", "-c", "user.email=t@example.test"];
+        let mut git = programs::git();
+        git.env("GIT_CONFIG_NOSYSTEM", "1").env("GIT_CONFIG_GLOBAL", "/dev/null");
+        git.args(identity).args(arguments).current_dir(self.fixture.context.work_dir());
+        assert!(git.status().unwrap().success());
+    }
+
+    /// Commits a module that requires `acme/net`, and a unit with that module at `reference`.
+    fn release(&self, tag: &str, constraint: &str, reference: &str) {
+        let context = &self.fixture.context;
+        let module = configuration(&[(&format!("{HOST}/acme/net"), constraint)]);
+        context.write("../catalog/module/main.tf", format!("# {tag}\n{module}"));
+        context
+            .write("../catalog/unit/terragrunt.hcl", unit(&self.source("module", reference), ""));
+
+        self.git(&["-C", "../catalog", "add", "."]);
+        self.git(&["-C", "../catalog", "commit", "--quiet", "-m", tag]);
+        self.git(&["-C", "../catalog", "tag", tag]);
+    }
+
+    fn source(&self, dir: &str, reference: &str) -> String {
+        format!("git::file://{}//{dir}?ref={reference}", self.catalog.display())
+    }
+
+    /// Writes the stack for a release of the catalog, and generates it from scratch.
+    fn generate(&self, tag: &str) {
+        let source = self.source("unit", tag);
+        let stack = format!("unit \"app\" {{\n  source = \"{source}\"\n  path = \"app\"\n}}\n");
+        self.fixture.context.write("terragrunt.stack.hcl", stack);
+
+        for command in ["clean", "generate"] {
+            self.fixture.context.run_program(&self.terragrunt, ["stack", command]).expect_code(0);
+        }
+    }
+
+    fn exec(&self, dir: &str, arguments: &str) -> Outcome {
+        let terragrunt = self.terragrunt.to_str().unwrap();
+        let start = ["exec", "--", terragrunt, "run", "--working-dir", dir];
+        self.fixture.context.run(start.into_iter().chain(arguments.split(' ')))
+    }
+
+    /// Runs `init`, and returns the versions of `acme/net` in the unit's working copies.
+    fn running_versions(&self, dir: &str) -> Vec<String> {
+        let outcome = self.exec(dir, "-- init").expect_code(0);
+        assert!(!outcome.stderr.contains("not compared"), "{outcome}");
+
+        let names = tree::names(&self.fixture.context.work_dir().join(dir));
+        let paths = names.iter().filter_map(|name| name.split_once("/acme/net/"));
+        let mut versions: Vec<_> =
+            paths.filter_map(|(_, path)| Some(path.split_once('/')?.0.to_owned())).collect();
+        versions.dedup();
+        versions
+    }
+}
+
+fn unit(source: &str, hooks: &str) -> String {
+    format!("terraform {{\n  source = \"{source}\"\n{hooks}}}\n")
+}
+
+#[track_caller]
+fn assert_is_stopped(outcome: &Outcome) {
+    assert!(outcome.code != 0 && outcome.stderr.contains("downloaded another source"), "{outcome}");
+}
+
+#[test]
+fn stack_runs_the_locked_versions_after_each_step() {
+    const UNIT: &str = ".terragrunt-stack/app";
+    let net = provider("acme/net").version("1.0.0");
+    let registry = TestRegistry::new([net.clone()]);
+    let Some(live) = Live::new(&registry) else { return };
+    let lock = |arguments: &[&str]| live.fixture.provender(&[&["lock", "-r"], arguments].concat());
+
+    live.release("v1", ">= 1.0.0", "v1");
+    live.generate("v1");
+    lock(&[]);
+
+    // New releases change nothing, although the unit has lost its lock file.
+    registry.publish(&net.version("1.1.0").version("2.0.0"));
+    live.generate("v1");
+    lock(&["--check"]);
+    assert_eq!(live.running_versions(UNIT), ["1.0.0"]);
+
+    // A bot raises the catalog's version, and with it the constraint.
+    live.release("v2", ">= 1.1.0", "main");
+    live.generate("v2");
+    lock(&[]);
+    live.generate("v2");
+    assert_eq!(live.running_versions(UNIT), ["1.1.0"]);
+
+    // Somebody pushes to the branch that the unit now names.
+    live.release("v3", ">= 1.1.0", "main");
+    live.generate("v2");
+    assert_is_stopped(&live.exec(UNIT, "-- init"));
+    assert_is_stopped(&live.exec(UNIT, "--no-auto-init -- plan"));
+
+    let replaced = live.exec(UNIT, &format!("--source {} -- init", live.source("module", "v3")));
+    assert!(replaced.expect_code(0).stderr.contains("not compared"));
+
+    lock(&["--upgrade"]);
+    live.generate("v2");
+    assert_eq!(live.running_versions(UNIT), ["2.0.0"]);
+}
+
+#[test]
+fn archive_is_compared_without_the_files_that_terragrunt_and_hooks_write() {
+    let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
+    let Some(live) = Live::new(&registry) else { return };
+    let context = &live.fixture.context;
+    let publish = |main: &str| {
+        let files = [("main.tf", main), ("own.tf", ""), ("made.tf", ""), ("data.txt", "")];
+        let entries = files.map(|(name, text)| ArchiveEntry {
+            name: format!("app/{name}"),
+            mode: 0o644,
+            content: text.into(),
+        });
+        registry.route("/module.zip", Reply::body(zip(&entries)));
+    };
+
+    let source = registry.url("/module.zip") + "//app";
+    let generate = "generate \"g\" {\n  path = \"made.tf\"\n  if_exists = \"overwrite\"\n  contents = \"# made\"\n}\n";
+    let hook = "  before_hook \"edit\" {\n    commands = [\"init\"]\n    execute = [\"sh\", \"-c\", \"echo '# hook' >>main.tf; rm -f data.txt\"]\n  }\n";
+    context.write("plain/terragrunt.hcl", unit(&source, "") + generate);
+    context.write("plain/own.tf", "# own\n");
+    context.write("hooked/terragrunt.hcl", unit(&source, hook));
+    publish("# reviewed\n");
+    live.fixture.provender(&["lock", "-r"]);
+
+    for dir in ["plain", "hooked"] {
+        assert!(live.running_versions(dir).is_empty());
+    }
+
+    publish("# replaced\n");
+    assert_is_stopped(&live.exec("plain", "--source-update -- init"));
+    assert_is_stopped(&live.exec("hooked", "--source-update --no-auto-init -- plan"));
 }

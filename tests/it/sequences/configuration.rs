@@ -7,8 +7,18 @@ use super::step::{Constraint, Dependency, Root};
 
 /// The two calls of the registry module, and the file in `path.module` to which each appends. Only
 /// the second file is part of the package.
-pub(super) const REGISTRY_CALLS: [(&str, &str); 2] =
-    [("blue", "built.txt"), ("green", "shipped.txt")];
+const FIRST_CALLS: [(&str, &str); 2] = [("blue", "built.txt"), ("green", "shipped.txt")];
+const RENAMED_CALLS: [(&str, &str); 2] = [("cyan", "built.txt"), ("lime", "shipped.txt")];
+
+/// The calls of the registry module under all of their names.
+pub(super) fn all_registry_calls() -> impl Iterator<Item = (&'static str, &'static str)> {
+    FIRST_CALLS.into_iter().chain(RENAMED_CALLS)
+}
+
+/// The calls of the registry module under their current names.
+pub(super) fn registry_calls(dependencies: &Dependencies) -> [(&'static str, &'static str); 2] {
+    if dependencies.contains_key(&Dependency::RenamedCalls) { RENAMED_CALLS } else { FIRST_CALLS }
+}
 
 /// What a root module depends on.
 pub(super) type Dependencies = BTreeMap<Dependency, Constraint>;
@@ -85,12 +95,14 @@ pub(super) fn root_module(
             Dependency::Provider(name) => providers.push((name, constraint)),
             Dependency::RegistryModule => {
                 let version = module_version.unwrap_or(constraint.text());
-                blocks.extend(REGISTRY_CALLS.map(|call| registry_call(root, call, version)));
+                let calls = registry_calls(dependencies);
+                blocks.extend(calls.map(|call| registry_call(root, call, version)));
             }
             Dependency::GitModule => {
                 blocks.push(call("vpc", &format!("git::{GIT_URL}?ref={}", constraint.tag())));
             }
             Dependency::SharedModule => blocks.push(call("shared", "../shared")),
+            Dependency::RenamedCalls => {}
         }
     }
 

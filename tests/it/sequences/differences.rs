@@ -13,10 +13,12 @@
 //!    warns, and `exec` installs the locked version. In these cases, both copies run the tool alone.
 //! 6. **`lock` removes the entry of a provider that nothing requires**, which `providers lock` keeps.
 //!    The reference copy loses the entries that the tool did not lock.
+//! 7. **`lock` raises a provider whose locked version no longer fits**, where `providers lock` fails.
+//!    The reference copy gets our version for each provider that the tool has rejected.
 
 use super::checkout::{Checkout, LOCK_FILE, RootState, Transcript, remove};
-use super::configuration::{Dependencies, REGISTRY_CALLS};
-use super::origins::{TAGS, module_files};
+use super::configuration::{Dependencies, all_registry_calls, registry_calls};
+use super::origins::{HOST, TAGS, module_files};
 use super::step::{Dependency, Root};
 
 /// What the module lock should hold. It comes from the reference copy, not from our file,
@@ -24,29 +26,33 @@ use super::step::{Dependency, Root};
 pub(super) struct ModuleLock {
     version: Option<String>,
     tag: Option<&'static str>,
+    /// The name of the first call of the registry module.
+    call: Option<String>,
 }
 
 impl ModuleLock {
     pub(super) fn new(dependencies: &Dependencies, reference: &RootState) -> Self {
         let tag = git_tag(dependencies);
         let version = if dependencies.contains_key(&Dependency::RegistryModule) {
-            reference.modules[REGISTRY_CALLS[0].0].version.clone()
+            reference.modules[registry_calls(dependencies)[0].0].version.clone()
         } else {
             None
         };
 
-        Self { version, tag }
+        let call = version.is_some().then(|| registry_calls(dependencies)[0].0.to_owned());
+        Self { version, tag, call }
     }
 
     /// Reads the text of our module lock.
     pub(super) fn parse(text: &str) -> Self {
         let body = hcl_edit::parser::parse_body(text).unwrap();
 
-        let mut lock = Self { version: None, tag: None };
+        let mut lock = Self { version: None, tag: None, call: None };
         for block in body.get_blocks("module") {
             let field = |name: &str| block.body.get_attribute(name)?.value.as_str();
             if let Some(version) = field("version") {
                 lock.version = Some(version.to_owned());
+                lock.call.get_or_insert_with(|| block.labels[0].as_str().to_owned());
             } else {
                 lock.tag = TAGS.into_iter().find(|tag| field("source").unwrap().ends_with(tag));
             }
@@ -66,6 +72,7 @@ impl ModuleLock {
         let has_registry_calls = dependencies.contains_key(&Dependency::RegistryModule);
 
         self.tag == git_tag(dependencies)
+            && self.call.as_deref().is_none_or(|call| call == registry_calls(dependencies)[0].0)
             && self.version.is_some() == has_registry_calls
             && self.version.as_deref() == self.held_version(dependencies)
     }
@@ -83,7 +90,7 @@ pub(super) fn restore_written_files(
     before: &RootState,
     held_version: &str,
 ) {
-    for (call, file) in REGISTRY_CALLS {
+    for (call, file) in all_registry_calls() {
         if let Some(module) = before.modules.get(call)
             && module.version.as_deref() == Some(held_version)
             && let Some(content) = module.files.get(file)
@@ -109,7 +116,7 @@ pub(super) fn replace_mixed_modules(
         })
     };
 
-    for (call, _) in REGISTRY_CALLS {
+    for (call, _) in all_registry_calls() {
         if is_mixed(before, call) && !is_mixed(&ours.state(root), call) {
             let dir = format!(".terraform/modules/{call}");
             remove(&reference.path(root, &dir));
@@ -138,4 +145,31 @@ pub(super) fn remove_unused_providers(reference: &Checkout, root: Root, output: 
     }
 
     reference.write(root, LOCK_FILE, &body.to_string());
+}
+
+/// Difference 7: gives the providers that `failure` names our higher versions, without hashes.
+pub(super) fn raise_rejected_providers(
+    reference: &Checkout,
+    ours: &Checkout,
+    root: Root,
+    failure: &Transcript,
+) {
+    let Some(text) = reference.read(root, LOCK_FILE) else { return };
+    let old = reference.state(root).locked_providers;
+    let parse = |version: &str| semver::Version::parse(version).unwrap();
+
+    let mut body = hcl_edit::parser::parse_body(&text).unwrap();
+    let mut raised = Vec::new();
+    for (name, version) in ours.state(root).locked_providers {
+        let address = format!("{HOST}/acme/{name}");
+        if failure.stderr_contains(&address)
+            && old.get(&name).is_some_and(|old| parse(old) < parse(&version))
+        {
+            let blocks = body.remove_blocks("provider").into_iter();
+            body.extend(blocks.filter(|block| block.labels[0].as_str() != address));
+            raised.push(format!("\nprovider \"{address}\" {{\n  version = \"{version}\"\n}}\n"));
+        }
+    }
+
+    reference.write(root, LOCK_FILE, &(body.to_string() + &raised.concat()));
 }

@@ -11,7 +11,7 @@ use super::configuration::{
 use super::differences::{self, ModuleLock};
 use super::laws::{LAWS, Transition};
 use super::origins::{FOREIGN_PLATFORM, GitRepository, Registry, platforms};
-use super::step::{Constraint, InitOption, LockScope, Root, Step, Via};
+use super::step::{Constraint, Dependency, InitOption, LockScope, Root, Step, Via};
 use super::upgrade_laws::UpgradeRun;
 use crate::support::terraform::RealTool;
 
@@ -25,7 +25,7 @@ pub(super) struct Fixture<'a> {
     pub(super) registry: Registry,
     tool: &'a RealTool,
     repository: &'a GitRepository,
-    dependencies: BTreeMap<Root, Dependencies>,
+    pub(super) dependencies: BTreeMap<Root, Dependencies>,
     module_locks: BTreeMap<Root, ModuleLock>,
 }
 
@@ -99,12 +99,11 @@ impl<'a> Fixture<'a> {
             Step::Apply(root, init) => self.apply(root, init, runs),
             Step::Lock(root, scope) => self.lock(root, scope, runs),
             Step::Upgrade(root) => self.upgrade(root, runs),
-            Step::AddOrRemove(root, dependency) => {
-                let dependencies = self.dependencies.entry(root).or_default();
-                if dependencies.remove(&dependency).is_none() {
-                    dependencies.insert(dependency, Constraint::Any);
-                }
-                self.write_root_module(root);
+            Step::AddOrRemove(root, dependency) => self.add_or_remove(root, dependency),
+            Step::RenameCalls(root) => self.add_or_remove(root, Dependency::RenamedCalls),
+            Step::BotEdit(root, dependency, constraint) => {
+                self.perform(Step::Constrain(root, dependency, constraint), runs);
+                self.lock(root, LockScope::ProvidersAndModules, runs);
             }
             Step::Constrain(root, dependency, constraint) => {
                 self.dependencies.entry(root).or_default().insert(dependency, constraint);
@@ -140,6 +139,14 @@ impl<'a> Fixture<'a> {
                 self.get_modules(root, runs);
             }
         }
+    }
+
+    fn add_or_remove(&mut self, root: Root, dependency: Dependency) {
+        let dependencies = self.dependencies.entry(root).or_default();
+        if dependencies.remove(&dependency).is_none() {
+            dependencies.insert(dependency, Constraint::Any);
+        }
+        self.write_root_module(root);
     }
 
     fn init(&self, root: Root, option: InitOption, via: Via, runs: &mut Runs) {
@@ -229,15 +236,21 @@ impl<'a> Fixture<'a> {
         }
 
         let [current, foreign] = platforms();
-        let providers_lock = format!("providers lock -platform={current} -platform={foreign}");
-        runs.reference.append(self.reference.tool(root, &providers_lock));
-        if runs.reference.is_success() {
-            differences::remove_unused_providers(&self.reference, root, &runs.reference);
-        }
-
         let flag = if scope == LockScope::Providers { "--providers-only" } else { "" };
         let lock = format!("lock --platform={current},{foreign} {flag}");
         runs.ours.append(self.ours.provender(root, &lock));
+
+        let providers_lock = format!("providers lock -platform={current} -platform={foreign}");
+        let mut reference = self.reference.tool(root, &providers_lock);
+        if !reference.is_success() && runs.ours.is_success() {
+            differences::raise_rejected_providers(&self.reference, &self.ours, root, &reference);
+            reference = self.reference.tool(root, &providers_lock);
+        }
+
+        runs.reference.append(reference);
+        if runs.reference.is_success() {
+            differences::remove_unused_providers(&self.reference, root, &runs.reference);
+        }
 
         if scope == LockScope::ProvidersAndModules {
             runs.ours.append(self.ours.provender(root, "install --modules-only"));

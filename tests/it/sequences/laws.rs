@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 
 use super::checkout::{Snapshot, Transcript};
-use super::configuration::REGISTRY_CALLS;
+use super::configuration::registry_calls;
 use super::fixture::{Fixture, Runs};
 use super::step::{InitOption, Root, Step};
 use super::{lock_laws, upgrade_laws};
@@ -27,6 +27,7 @@ pub(super) const LAWS: &[Law] = &[
     other_root_modules_are_unchanged,
     versions_and_files_agree,
     locked_modules_have_their_configuration,
+    lock_laws::lock_moves_nothing_that_fits,
     lock_laws::check_passes_after_lock,
     lock_laws::fresh_clone_installs_after_lock,
     lock_laws::configured_mirror_replaces_the_registry,
@@ -84,6 +85,7 @@ fn locked_modules_have_their_configuration(transition: &Transition<'_>) -> Resul
     | Step::Plan(root, Some(_))
     | Step::Apply(root, Some(_))
     | Step::Lock(root, _)
+    | Step::BotEdit(root, ..)
     | Step::Upgrade(root)
     | Step::RestoreDataDir(root)) = *step
     else {
@@ -95,7 +97,7 @@ fn locked_modules_have_their_configuration(transition: &Transition<'_>) -> Resul
     let Some(version) = fixture.held_version(root) else { return Ok(()) };
 
     let state = fixture.ours.state(root);
-    for (call, _) in REGISTRY_CALLS {
+    for (call, _) in registry_calls(&fixture.dependencies[&root]) {
         let module = state.modules.get(call);
         if !module.is_some_and(|module| module.has_configuration_of(version)) {
             return Err(format!("`{call}` lacks the configuration of {version}: {module:?}"));

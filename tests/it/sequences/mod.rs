@@ -72,6 +72,32 @@ fn upgrade_step_moves_every_kind_of_dependency() {
     assert!(state.modules["vpc"].source.ends_with("?ref=v1.1.0"));
 }
 
+/// The law for `lock` would also hold if it never had anything to move.
+#[test]
+fn lock_answers_a_bot_and_keeps_the_version_of_renamed_calls() {
+    let Some(tool) = terraform::all().pop() else { return };
+    let root = Root::Prod;
+    let steps = [
+        Step::Lock(root, LockScope::ProvidersAndModules),
+        Step::Publish(Package::Module),
+        Step::Publish(Package::Provider("dns")),
+        Step::Publish(Package::Provider("net")),
+        Step::RenameCalls(root),
+        Step::BotEdit(root, Dependency::Provider("dns"), Constraint::NotOldest),
+    ];
+    let repository = GitRepository::create();
+
+    let mut fixture = Fixture::new(&tool, &repository);
+    for step in steps {
+        let runs = fixture.check(step).unwrap_or_else(|error| panic!("{step:?}: {error}"));
+        assert!(runs.ours.is_success(), "{step:?}\n{}", runs.ours);
+    }
+
+    let state = fixture.ours.state(root);
+    assert_eq!(Vec::from_iter(state.locked_providers.values()), ["1.1.0", "1.1.0"]);
+    assert_eq!(state.modules["cyan"].version.as_deref(), Some("1.1.0"));
+}
+
 /// The copies would also agree if the fixture made every command fail.
 #[test]
 fn usual_workflow_succeeds_and_writes_into_the_modules() {

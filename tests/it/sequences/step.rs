@@ -19,6 +19,10 @@ pub(super) enum Step {
     AddOrRemove(Root, Dependency),
     /// Also adds the dependency if it is missing.
     Constrain(Root, Dependency, Constraint),
+    /// Changes a constraint, and answers with plain `lock`.
+    BotEdit(Root, Dependency, Constraint),
+    /// Gives the calls of the registry module their other names.
+    RenameCalls(Root),
     /// Changes the constraint on the provider `net` in the shared local module.
     ConstrainShared(Constraint),
     Publish(Package),
@@ -80,6 +84,8 @@ pub(super) enum Dependency {
     RegistryModule,
     GitModule,
     SharedModule,
+    /// Not a dependency itself: with it, the calls of the registry module have their second names.
+    RenamedCalls,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -121,6 +127,8 @@ impl Step {
             | Self::Upgrade(own)
             | Self::AddOrRemove(own, _)
             | Self::Constrain(own, ..)
+            | Self::BotEdit(own, ..)
+            | Self::RenameCalls(own)
             | Self::TakeForeignLockFile(own)
             | Self::DeleteDataDir(own)
             | Self::RestoreDataDir(own)
@@ -182,6 +190,9 @@ fn changes() -> impl Strategy<Value = Step> {
         3 => select(Package::ALL.to_vec()).prop_map(Step::Publish),
         1 => constraints().prop_map(Step::ConstrainShared),
         3 => (roots(), select(all)).prop_map(|(root, dependency)| Step::AddOrRemove(root, dependency)),
+        2 => roots().prop_map(Step::RenameCalls),
+        3 => (roots(), select(versioned.clone()), constraints())
+            .prop_map(|(root, dependency, constraint)| Step::BotEdit(root, dependency, constraint)),
         3 => (roots(), select(versioned), constraints())
             .prop_map(|(root, dependency, constraint)| Step::Constrain(root, dependency, constraint)),
     ]

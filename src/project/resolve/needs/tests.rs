@@ -27,7 +27,7 @@ fn root(locked: Option<&str>, constraints: Option<&str>) -> ResolvedRoot {
     ResolvedRoot {
         tool,
         scope: DependencyScope::All,
-        locks: RootLocks { on_disk: locks.clone(), usable: locks, modules: None },
+        locks: RootLocks { on_disk: locks.clone(), usable: locks, ..RootLocks::default() },
         required,
         calls: [].into(),
         selection: None,

@@ -119,7 +119,7 @@ fn locked_refuses_a_version_that_the_constraints_no_longer_allow() {
     --- stderr
     error: the lock file `.terraform.lock.hcl` does not match the configuration: `registry.example.test/acme/net` is locked at 1.0.0, but `~> 2.0` is required
 
-    hint: run `provender lock --upgrade registry.example.test/acme/net`, then commit the lock file
+    hint: run `provender lock`, with `--platform` if several are locked, then commit the lock files
     ");
 
     assert_snapshot!(fixture.install([]), @"

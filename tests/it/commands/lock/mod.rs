@@ -3,6 +3,7 @@
 mod branches;
 mod ignored;
 mod line_endings;
+mod minimal;
 mod module_tree;
 pub(super) mod modules;
 mod platforms;

@@ -31,7 +31,7 @@ fn repack_archive(fixture: &Fixture) {
 }
 
 /// Offers further versions of `acme/far/any`.
-fn publish_versions(fixture: &Fixture, versions: &[&str]) {
+pub(super) fn publish_versions(fixture: &Fixture, versions: &[&str]) {
     let listed: Vec<String> =
         versions.iter().map(|version| format!("{{\"version\":\"{version}\"}}")).collect();
     let body = format!("{{\"modules\":[{{\"versions\":[{}]}}]}}", listed.join(","));

@@ -151,7 +151,7 @@ fn platform_that_many_root_modules_lack_is_reported_once() {
     error: cannot lock the root modules `a`, `b`, `c`
       caused by: the lock file `.terraform.lock.hcl` would change: hashes for `darwin_arm64` are missing
 
-    hint: run `provender lock --recursive` with the same arguments but without `--check`, then commit the lock file
+    hint: run `provender lock --root a --root b --root c` with the same arguments but without `--check`, then commit the lock file
     ");
 }
 

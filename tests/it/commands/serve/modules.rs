@@ -349,3 +349,24 @@ fn list_of_a_module_warns_while_the_upstream_is_down() {
         assert!(listed.code == 0 && listed.stderr.contains("its stored versions"), "{listed}");
     }
 }
+
+#[test]
+fn denied_repository_is_refused_without_a_request() {
+    let origins = origins();
+    let allowed = origins.repository("net");
+    allowed.commit([("main.tf", "")], "v1");
+    origins.repository("evil").commit([("main.tf", "")], "v1");
+    let rules =
+        format!("deny \"**\" {{ reason = \"not approved\" }}\nallow \"{}\" {{}}\n", allowed.url);
+    origins.fixture.cx.write("provender.hcl", rules);
+
+    let server = start(&origins, &[]);
+    let host = origins.server.host();
+    let refs =
+        |name| server.get(&format!("git/{host}/{name}.git/info/refs?service=git-upload-pack"));
+
+    let denied = refs("evil");
+    assert!(denied.status() == 410 && denied.text().contains("not approved"), "{denied:?}");
+    assert_eq!(origins.requests(), [""; 0]);
+    assert_eq!(refs("net").status(), 200);
+}

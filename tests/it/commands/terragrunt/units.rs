@@ -75,6 +75,7 @@ fn unit_without_a_lock_file_starts_from_the_source_lock_file() {
     fixture.root_in("app", [("acme/net", "")]);
     write_unit(&fixture, "../app", "");
 
+    // The source's file is for Terraform, so the unit cannot share it.
     run(&fixture, &["lock"]).expect_code(0);
     assert_eq!(locked(&fixture), ["1.0.0"]);
 }
@@ -119,7 +120,7 @@ fn registry_source_is_locked_mirrored_and_cached() {
 }
 
 #[test]
-fn git_source_is_locked_unless_it_is_on_this_disk() {
+fn git_source_is_locked_unless_its_path_depends_on_the_checkout() {
     let modules = ModuleFixture::new();
     let fixture = &modules.fixture;
     let repository = modules.repository("infra");
@@ -127,14 +128,46 @@ fn git_source_is_locked_unless_it_is_on_this_disk() {
         [("app/main.tf", &*call("n", "../net")), ("net/main.tf", &module([("acme/net", "")]))];
     let commit = repository.commit(files, "v1");
 
-    write_unit(fixture, &format!("git::{}//app?ref=v1", repository.work.display()), "");
+    write_unit(fixture, "git::../../work-infra//app?ref=v1", "");
     run(fixture, &["lock"]).expect_code(0);
     run(fixture, &["install", "--locked"]).expect_code(0);
     assert_eq!(names(fixture, "unit"), [".terraform.lock.hcl", "terragrunt.hcl"]);
 
-    write_unit(fixture, &repository.source("//app?ref=v1"), "");
-    run(fixture, &["lock"]).expect_code(0);
-    assert!(fixture.cx.read(MODULE_LOCK).contains(&commit));
+    for url in [format!("git::{}", repository.work.display()), repository.source("")] {
+        write_unit(fixture, &format!("{url}//app?ref=v1"), "");
+        run(fixture, &["lock"]).expect_code(0);
+        assert!(fixture.cx.read(MODULE_LOCK).contains(&commit));
+    }
+}
+
+#[test]
+fn patch_of_a_stack_is_merged_last() {
+    let fixture = Fixture::standard();
+    fixture.root_in("old", [("acme/net", "1.0.0")]);
+    fixture.root_in("new", [("acme/net", "")]);
+    write_unit(
+        &fixture,
+        "../old",
+        &generate("p.tf", "overwrite", &module([("acme/net", "1.0.0")])),
+    );
+
+    let pins = generate("main.tf", "overwrite", &module([("acme/net", "< 2")]));
+    fixture.cx.write("unit/terragrunt.autoinclude.hcl", super::unit("../new") + &pins);
+
+    run(&fixture, &["lock"]).expect_code(0);
+    assert_eq!(locked(&fixture), ["1.1.0", "< 2.0.0"]);
+}
+
+#[test]
+fn source_in_the_store_of_terragrunt_goes_by_the_lock_file() {
+    let fixture = Fixture::standard();
+    fixture.root_in("app", [("acme/net", "1.0.0")]);
+    write_unit(&fixture, "../app", "");
+    run(&fixture, &["lock"]).expect_code(0);
+
+    write_unit(&fixture, "cas::sha1:f39ea0ebf891c9954c89d07b73b487ff938ef08b//app", "");
+    let outcome = run(&fixture, &["lock", "--check"]).expect_code(0);
+    assert!(outcome.stderr.contains("is not understood"), "{outcome}");
 }
 
 #[test]

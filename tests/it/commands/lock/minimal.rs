@@ -1,0 +1,136 @@
+//! After an edit, `lock` changes as little as it can.
+
+use super::modules::{lock, locked_value, publish_versions};
+use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::commands::install::modules::{far, registry_with_modules};
+use crate::commands::module_fixture::{ModuleFixture, git};
+
+/// A root module that has locked `acme/net` at `version`, and now has `constraint`.
+fn edited(version: &str, constraint: &str) -> Fixture {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", version)]);
+    lock(&fixture, &[]).expect_code(0);
+    fixture.root([("acme/net", constraint)]);
+    fixture
+}
+
+fn has_version(fixture: &Fixture, version: &str) -> bool {
+    fixture.lock_file().unwrap().contains(&format!("version     = \"{version}\""))
+}
+
+#[test]
+fn provider_rises_within_its_major_version_if_it_can() {
+    for (constraint, expected) in [(">= 1.0", "1.0.0"), ("> 1.0.0", "1.1.0"), (">= 1.5", "2.0.0")] {
+        let fixture = edited("1.0.0", constraint);
+
+        let outcome = lock(&fixture, &[]).expect_code(0);
+
+        assert!(has_version(&fixture, expected), "{constraint}");
+        let is_named = outcome.to_string().contains(&format!("1.0.0 -> {expected}"));
+        assert_eq!(is_named, expected != "1.0.0", "{outcome}");
+    }
+}
+
+#[test]
+fn install_and_providers_lock_still_refuse() {
+    let fixture = edited("1.0.0", "> 1.0.0");
+
+    assert!(fixture.install([]).expect_code(11).stderr.contains("run `provender lock`"));
+    assert_ne!(fixture.run(["providers", "lock"]).code, 0);
+    assert!(has_version(&fixture, "1.0.0"));
+}
+
+#[test]
+fn lower_version_and_replacement_of_a_denied_one_need_upgrade() {
+    let denied = edited("1.0.0", "> 1.0.0");
+    denied.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.0.0\" {{}}\n"));
+
+    for fixture in [edited("2.0.0", "< 2.0"), edited("2.0.0", "!= 2.0.0"), denied] {
+        let before = fixture.lock_file();
+
+        let outcome = lock(&fixture, &[]);
+
+        assert!(outcome.stderr.contains(&format!("lock --upgrade {HOST}/acme/net")), "{outcome}");
+        assert_eq!(fixture.lock_file(), before);
+    }
+}
+
+#[test]
+fn hint_names_only_the_root_modules_that_have_failed() {
+    let fixture = Fixture::standard();
+    for dir in ["a", "b", "c"] {
+        fixture.root_in(dir, [("acme/net", "")]);
+    }
+    lock(&fixture, &["-r"]).expect_code(0);
+    for dir in ["a", "c"] {
+        fixture.root_in(dir, [("acme/net", "< 2")]);
+    }
+
+    let stderr = lock(&fixture, &["-r"]).expect_code(11).stderr;
+
+    assert!(stderr.contains("--root a --root c") && !stderr.contains("--recursive"), "{stderr}");
+}
+
+#[test]
+fn module_stays_in_its_major_version_and_keeps_it_under_a_new_name() {
+    let fixture = registry_with_modules();
+    let with_version = |text: &str| far().replace('}', &format!("  version = \"{text}\"\n}}"));
+    fixture.cx.write("main.tf", far());
+    lock(&fixture, &[]).expect_code(0);
+    publish_versions(&fixture, &["1.0.0", "1.1.0", "2.0.0"]);
+
+    fixture.cx.write("main.tf", far().replace("\"far\"", "\"renamed\""));
+    lock(&fixture, &[]).expect_code(0);
+    assert_eq!(locked_value(&fixture, "version"), "1.0.0");
+
+    fixture.cx.write("main.tf", with_version("> 1.0.0").replace("\"far\"", "\"renamed\""));
+    assert!(lock(&fixture, &[]).expect_code(0).stderr.contains("1.0.0 -> 1.1.0"));
+}
+
+#[test]
+fn added_call_of_a_branch_gets_the_locked_commit() {
+    let modules = ModuleFixture::new();
+    let repository = modules.repository("vpc");
+    let commit = repository.commit([("main.tf", "# one")], "v1");
+    let source = repository.source("?ref=main");
+    modules.root(".", [("a", &source)]);
+    lock(&modules.fixture, &[]).expect_code(0);
+
+    repository.commit([("main.tf", "# two")], "v2");
+    modules.root(".", [("a", &source), ("b", &source)]);
+    modules.install(".", []).expect_code(0);
+    lock(&modules.fixture, &[]).expect_code(0);
+
+    assert_eq!(modules.content(".", "b/main.tf"), "# one");
+    assert_eq!(modules.fixture.cx.read(".provender.lock.hcl").matches(&commit).count(), 2);
+}
+
+#[test]
+fn search_stops_at_another_worktree() {
+    let fixture = Fixture::standard();
+    let top = fixture.cx.work_dir();
+    fixture.root_in("app", [("acme/net", "")]);
+    git(&top, &["init", "--quiet"]);
+    git(&top, &["add", "."]);
+    git(&top, &["commit", "--quiet", "-m", "one"]);
+    git(&top, &["worktree", "add", "--quiet", "trees/feature"]);
+
+    lock(&fixture, &["-r"]).expect_code(0);
+    assert_eq!(fixture.names("trees/feature/app"), ["main.tf"]);
+
+    lock(&fixture, &["-r", "-C", "trees/feature"]).expect_code(0);
+    assert_eq!(fixture.names("trees/feature/app"), [".terraform.lock.hcl", "main.tf"]);
+}
+
+#[test]
+fn check_says_that_a_root_module_is_for_the_other_tool() {
+    let fixture = Fixture::standard();
+    fixture.root_in("old", [("acme/net", "")]);
+    fixture.cx.write("old/provender.hcl", "tool = \"terraform\"\n");
+    lock(&fixture, &["-r"]).expect_code(0);
+
+    let check = |tool| fixture.run(["--tool", tool, "lock", "--check", "-r", "--platform", LINUX]);
+
+    assert!(check("tofu").expect_code(11).stderr.contains("second run with `--tool terraform`"));
+    check("terraform").expect_code(0);
+}

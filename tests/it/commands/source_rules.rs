@@ -1,0 +1,78 @@
+//! `deny` and `allow` blocks for hosts and paths.
+
+use super::fixture::{HOST, LINUX, module};
+use super::install::modules::{far, registry_with_modules};
+use super::module_fixture::{ModuleFixture, call};
+
+const DENY_ALL: &str = "deny \"**\" { reason = \"not approved\" }\n";
+
+fn allow(pattern: &str) -> String {
+    format!("allow \"{pattern}\" {{}}\n")
+}
+
+#[test]
+fn nested_call_of_a_denied_repository_gets_no_request() {
+    let modules = ModuleFixture::new();
+    let fixture = &modules.fixture;
+    let inner = modules.repository("inner");
+    inner.commit([("main.tf", "")], "v1");
+    let outer = modules.repository("outer");
+    outer.commit([("main.tf", &*call("inner", &inner.source("?ref=v1")))], "v1");
+    modules.root(".", [("outer", &outer.source("?ref=v1"))]);
+    fixture.cx.write("provender.hcl", DENY_ALL.to_owned() + &allow(&outer.url));
+
+    for line in ["install", "lock", "tree", "mirror --root . --to mirror"] {
+        let outcome = fixture.cx.run(line.split(' ')).expect_code(12);
+        assert!(outcome.stderr.contains("is denied: not approved"), "{line}: {outcome}");
+    }
+
+    let requests = modules.requests();
+    assert!(requests.iter().all(|line| line.contains("/outer.git/")), "{requests:?}");
+}
+
+#[test]
+fn module_that_is_locked_and_installed_is_denied_too() {
+    let modules = ModuleFixture::new();
+    let repository = modules.repository("vpc");
+    repository.commit([("main.tf", "")], "v1");
+    modules.root(".", [("vpc", &repository.source("?ref=v1"))]);
+    modules.fixture.run(["lock"]).expect_code(0);
+    modules.install(".", []).expect_code(0);
+
+    modules.fixture.cx.write("provender.hcl", DENY_ALL);
+
+    modules.install(".", ["--locked"]).expect_code(12);
+    modules.fixture.run(["lock", "--check"]).expect_code(12);
+}
+
+#[test]
+fn registry_module_and_provider_are_judged_by_their_addresses() {
+    let fixture = registry_with_modules();
+    fixture.cx.write("main.tf", far());
+    fixture.cx.write("provender.hcl", DENY_ALL.to_owned() + &allow(&format!("{HOST}/acme/**")));
+    fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+
+    let rules = DENY_ALL.to_owned() + &allow(&format!("{HOST}/acme/far/**"));
+    fixture.cx.write("provender.hcl", rules);
+    fixture.install(["--modules-only"]).expect_code(0);
+
+    fixture.cx.write("main.tf", module([("acme/net", "")]));
+    fixture.install([]).expect_code(12);
+}
+
+#[test]
+fn mirror_withholds_a_repository_that_it_has_stored() {
+    let modules = ModuleFixture::new();
+    let fixture = &modules.fixture;
+    let repository = modules.repository("vpc");
+    repository.commit([("main.tf", "")], "v1");
+    modules.root("app", [("vpc", &repository.source("?ref=v1"))]);
+    fixture.mirror(["--root", "app"]).expect_code(0);
+
+    fixture.cx.write("provender.hcl", DENY_ALL);
+    fixture.mirror(["--root", "app"]).expect_code(12);
+
+    fixture.cx.write("provender.hcl", "");
+    let outcome = modules.install("app", ["--mirror", "../mirror", "--no-cache"]).expect_code(12);
+    assert!(outcome.stderr.contains("not approved"), "{outcome}");
+}

@@ -1,0 +1,157 @@
+//! The lock files of the units that a Terragrunt stack generates.
+
+use std::fs;
+
+use insta::assert_snapshot;
+
+use super::{LOCK, init_repository, run, versions};
+use crate::commands::exec::write_program;
+use crate::commands::fixture::Fixture;
+
+const UNIT: &str = "prod/.terragrunt-stack/eu/.terragrunt-stack/app";
+const KEPT: &str = "prod/.provender-locks/eu/app";
+
+fn member(kind: &str, path: &str) -> String {
+    format!("{kind} \"{path}\" {{\n  source = \"../x\"\n  path = \"{path}\"\n}}\n")
+}
+
+/// A stack with a nested stack, and the ordinary root module `plain`.
+fn repository() -> Fixture {
+    let mut fixture = Fixture::standard();
+    init_repository(&mut fixture, ".terragrunt-stack\n");
+    fixture.cx.write("prod/terragrunt.stack.hcl", member("stack", "eu"));
+    fixture.root_in("plain", [("acme/net", "")]);
+    fixture.backend_in("plain");
+    fixture
+}
+
+/// Replaces the generated directory, as `terragrunt stack generate` does.
+fn generate(fixture: &Fixture, constraint: &str) {
+    let dir = fixture.cx.work_dir().join("prod/.terragrunt-stack");
+    if dir.exists() {
+        fs::remove_dir_all(dir).unwrap();
+    }
+
+    fixture.cx.write("prod/.terragrunt-stack/eu/terragrunt.stack.hcl", member("unit", "app"));
+    fixture.cx.write(&format!("{UNIT}/terragrunt.hcl"), "");
+    fixture.root_in(UNIT, [("acme/net", constraint)]);
+}
+
+#[test]
+fn locks_outlive_the_next_generation() {
+    let fixture = repository();
+    generate(&fixture, "1.0.0");
+    let outcome = run(&fixture, "lock -r").expect_code(0);
+    assert!(outcome.stderr.contains("commit that directory"), "{outcome}");
+    assert!(!outcome.stderr.contains("warning"), "{outcome}");
+    assert_eq!(versions(&fixture, UNIT), versions(&fixture, KEPT));
+
+    generate(&fixture, "");
+    run(&fixture, "lock -r").expect_code(0);
+    assert_eq!(versions(&fixture, KEPT).unwrap(), "1.0.0");
+
+    generate(&fixture, "");
+    run(&fixture, "lock --check -r").expect_code(0);
+    run(&fixture, "verify --registry -r").expect_code(0);
+    assert_eq!(versions(&fixture, UNIT), None);
+
+    run(&fixture, "install --locked -r --platform linux_amd64").expect_code(0);
+    assert_eq!(versions(&fixture, UNIT).unwrap(), "1.0.0");
+
+    generate(&fixture, "");
+    write_program(&fixture, "bin/tofu", "true");
+    run(&fixture, &format!("exec -- tofu -chdir={UNIT} plan")).expect_code(0);
+    assert_eq!(versions(&fixture, UNIT).unwrap(), "1.0.0");
+
+    run(&fixture, "upgrade -r").expect_code(0);
+    assert_eq!([KEPT, UNIT].map(|dir| versions(&fixture, dir).unwrap()), ["1.1.0"; 2]);
+}
+
+#[test]
+fn file_of_a_generated_unit_is_taken_over() {
+    let fixture = repository();
+    fixture.root_in("plain", [("acme/net", "1.1.0")]);
+    run(&fixture, "lock -C plain").expect_code(0);
+    generate(&fixture, "");
+    fixture.cx.write(&format!("{UNIT}/{LOCK}"), fixture.cx.read(&format!("plain/{LOCK}")));
+
+    run(&fixture, "lock --check -r").expect_code(11);
+    run(&fixture, "lock -r").expect_code(0);
+
+    assert_eq!(versions(&fixture, KEPT).unwrap(), "1.1.0");
+}
+
+#[test]
+fn stack_that_is_not_generated_fails_what_has_to_be_complete() {
+    let fixture = repository();
+    let outcome = run(&fixture, "lock -r").expect_code(0);
+    assert!(outcome.stderr.contains("warning: the Terragrunt stack in `prod`"), "{outcome}");
+
+    assert_snapshot!(run(&fixture, "lock --check -r"), @r"
+    code: 1
+    --- stdout
+    --- stderr
+    error: the Terragrunt stack in `prod` is not generated
+
+    hint: run `terragrunt stack generate` first
+    hint: if a stack is only a template, add it to `exclude` in `provender.hcl`
+    ");
+    for line in
+        ["verify --registry -r", "mirror -r --to mirror", "mirror prune -r --mirror mirror --yes"]
+    {
+        assert!(run(&fixture, line).expect_code(1).stderr.contains("not generated"), "{line}");
+    }
+
+    fixture.cx.write("provender.hcl", "platforms = [\"linux_amd64\"]\nexclude = [\"prod\"]\n");
+    run(&fixture, "lock --check -r").expect_code(0);
+    run(&fixture, "verify --registry -r").expect_code(0);
+}
+
+#[test]
+fn unit_that_was_added_to_a_generated_stack_is_missed() {
+    let fixture = repository();
+    generate(&fixture, "");
+    run(&fixture, "lock -r").expect_code(0);
+
+    fixture.cx.write("prod/terragrunt.stack.hcl", member("stack", "eu") + &member("unit", "db"));
+    run(&fixture, "lock --check -r").expect_code(1);
+}
+
+#[test]
+fn registry_check_reads_the_kept_file_and_its_copy() {
+    let fixture = repository();
+    generate(&fixture, "1.0.0");
+    run(&fixture, "lock -r").expect_code(0);
+    let honest = fixture.cx.read(&format!("{KEPT}/{LOCK}"));
+    let hash = |version| fixture.registry.h1("acme/net", version, "linux_amd64");
+
+    for dir in [KEPT, UNIT] {
+        fixture.cx.write(&format!("{dir}/{LOCK}"), honest.replace(&hash("1.0.0"), &hash("2.0.0")));
+        run(&fixture, "verify --registry -r").expect_code(10);
+        fixture.cx.write(&format!("{dir}/{LOCK}"), &honest);
+    }
+}
+
+#[test]
+fn kept_files_without_a_unit_or_that_git_ignores_are_named() {
+    let fixture = repository();
+    generate(&fixture, "");
+    fixture.cx.write(&format!("prod/.provender-locks/gone/{LOCK}"), "");
+    fixture.cx.write(".gitignore", ".terragrunt-stack\n.provender-*/\n");
+
+    let stderr = run(&fixture, "lock -r").expect_code(0).stderr;
+
+    assert!(stderr.contains("the lock files in `prod/.provender-locks/gone`"), "{stderr}");
+    assert!(stderr.contains("git ignores `prod/.provender-locks`"), "{stderr}");
+}
+
+#[test]
+fn kept_files_are_not_written_through_a_link() {
+    let fixture = repository();
+    generate(&fixture, "");
+    let link = fixture.cx.work_dir().join("prod/.provender-locks");
+    std::os::unix::fs::symlink(fixture.cx.home(), link).unwrap();
+
+    assert_ne!(run(&fixture, "lock -r").code, 0);
+    assert!(!fixture.cx.home().join("eu").exists());
+}
