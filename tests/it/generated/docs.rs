@@ -12,6 +12,7 @@ use super::command;
 const FOREIGN: &[&str] = &[
     "--armor",
     "--clean",
+    "--error-unmatch",
     "--export",
     "--no-run",
     "--retry",
