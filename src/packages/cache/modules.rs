@@ -122,6 +122,28 @@ impl ModuleCache {
         identities.next().is_none().then_some(only)
     }
 
+    /// Whether a download would add the `expected` package, or else the first one of its source.
+    /// Blocks.
+    pub(crate) fn would_add(
+        &self,
+        key: ModuleCacheKey,
+        expected: Option<&PackageIdentity>,
+    ) -> bool {
+        let is_cached =
+            expected.map_or_else(|| self.has_source(key), |identity| self.contains(key, identity));
+        !is_cached && !self.cache.is_shared()
+    }
+
+    /// Tells other processes that this one downloads the source; `None` if one of them does.
+    pub(crate) fn try_lock_download(
+        &self,
+        key: ModuleCacheKey,
+    ) -> Result<Option<FileLock>, CacheError> {
+        // The lock of the key itself is taken again to add the package.
+        let name = Sha256Digest::compute(&key.0.0);
+        Ok(FileLock::try_exclusive(&self.layout().lock(name))?)
+    }
+
     /// Keeps `cache gc` from deleting any module while the lock exists. A lock for each package
     /// would need too many open files. Blocks.
     pub(crate) fn lock_for_reading(&self) -> Result<FileLock, CacheError> {

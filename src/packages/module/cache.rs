@@ -5,11 +5,12 @@
 //! points to it. Under `--offline`, the latest cached package is used.
 
 use std::path::Path;
+use std::time::{Duration, Instant};
 
 use provender_foundation::address::split_query;
 use provender_foundation::archive::ModuleChecksum;
 use provender_foundation::fs;
-use provender_foundation::fs::{RootedPath, run_blocking};
+use provender_foundation::fs::{FileLock, RootedPath, run_blocking};
 use provender_foundation::hash::PackageIdentity;
 use provender_protocols::git::{GitError, GitSource};
 use provender_protocols::registry::SpecifiedModule;
@@ -18,6 +19,11 @@ use crate::cache::{CacheError, ModuleCache, ModuleCacheKey, PackageCache};
 use crate::module::getter::ModuleFetcher;
 use crate::module::package_source::ModulePackageSource;
 use crate::provider::tolerate_cache_error;
+
+/// The other process may be stopped, or wait for a password. A second download does no harm.
+const MAX_DOWNLOAD_WAIT: Duration = Duration::from_secs(60);
+const ANNOUNCE_WAIT_AFTER: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_millis(25);
 
 /// Whether a fetched package is the one that its source points to now.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -35,6 +41,37 @@ pub(crate) struct ModuleCacheClient {
 impl ModuleCacheClient {
     pub(crate) fn new(cache: Option<&PackageCache>) -> Self {
         Self { cache: cache.map(PackageCache::modules) }
+    }
+
+    /// If the cache lacks the package, waits while another process downloads it. Returns a lock
+    /// if it is this process's turn.
+    pub(crate) async fn await_download(
+        &self,
+        origin: &ModulePackageSource,
+        expected: Option<&PackageIdentity>,
+    ) -> Option<FileLock> {
+        let cache = self.cache.as_ref().filter(|_| origin.is_cacheable())?;
+        let key = origin.cache_key();
+
+        let start = Instant::now();
+        let mut is_announced = false;
+        while start.elapsed() < MAX_DOWNLOAD_WAIT && cache.would_add(key, expected) {
+            // In a read-only cache, everybody downloads.
+            if let Some(lock) = cache.try_lock_download(key).ok()? {
+                return Some(lock);
+            }
+
+            if !is_announced && start.elapsed() > ANNOUNCE_WAIT_AFTER {
+                tracing::warn!(
+                    "waiting for another process that downloads `{}`",
+                    origin.redacted()
+                );
+                is_announced = true;
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+
+        None
     }
 
     /// If the cache has the `expected` package, puts it into the new directory `dest` and returns

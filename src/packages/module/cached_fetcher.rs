@@ -213,6 +213,7 @@ impl<'g> CachedModuleFetcher<'g> {
         // not stay.
         let content = staged.path().join("package");
 
+        let _download = self.cache.await_download(origin, expected).await;
         let restored = self.cache.restore(origin, expected, &content).await;
         let is_restored = restored.is_some();
 

@@ -45,8 +45,8 @@ fn concurrent_runs_in_one_root_module_give_the_same_result_as_one() {
 fn concurrent_runs_in_separate_root_modules_share_one_cache() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
-    repository.commit([("main.tf", "# x\n")], "v1");
-    let source = repository.source("?ref=v1");
+    let commit = repository.commit([("main.tf", "# x\n")], "v1");
+    let source = repository.source(&format!("?ref={commit}"));
     let roots = ["r1", "r2", "r3", "r4"];
     for root in roots {
         fixture.root(root, [("x", &source)]);
@@ -60,6 +60,10 @@ fn concurrent_runs_in_separate_root_modules_share_one_cache() {
     for root in roots {
         assert_eq!(fixture.content(root, "x/main.tf"), "# x\n");
     }
+
+    // One process has downloaded the module, and the others have waited for it.
+    assert_eq!(fixture.requests().iter().filter(|line| line.contains("/info/refs")).count(), 1);
+
     fixture.fixture.run(["cache", "verify"]).expect_code(0);
     let names = tree::names(&fixture.fixture.cx.cache());
     assert!(!names.iter().any(|name| name.contains(".provender-")), "{names:?}");
