@@ -25,6 +25,7 @@ use crate::exec::snapshot::Snapshot;
 use crate::exec::tool_call::{ToolCall, ToolCommand};
 use crate::exec::unit::prepare_unit;
 use crate::exec::working_dir::WorkingDir;
+use crate::list::installed_versions;
 use crate::roots::{RootRequirements, Unread, read_locks, root_requirements};
 use crate::{DependencyScope, InstallRequest, RootContext, UnusedEntries, install_roots};
 
@@ -83,11 +84,15 @@ pub async fn install_for_call(
     progress: ShimProgress,
 ) -> Result<NextStep, Diagnostic> {
     let unit = prepare_unit(context, call, dir).await?;
+    let new_installer = || CallInstaller::new(context, call, dir, unit.as_ref(), progress);
+
     if call.command == ToolCommand::Run {
-        return Ok(NextStep::run_tool(Vec::new()));
+        return match &unit {
+            Some(unit) => new_installer()?.refresh(unit).await,
+            None => Ok(NextStep::run_tool(Vec::new())),
+        };
     }
 
-    let new_installer = || CallInstaller::new(context, call, dir, unit.as_ref(), progress);
     let (ToolCommand::Init, Some(source), Ok(())) =
         (call.command, call.value("from-module"), call.validate())
     else {
@@ -149,6 +154,52 @@ impl<'a> CallInstaller<'a> {
         };
 
         Ok(self.with_snapshot(step, original, installed))
+    }
+
+    /// Brings an initialized working copy up to the lock files that Terragrunt does not know. It runs
+    /// no `init` when they change, or after an `init` without the shim.
+    async fn refresh(&self, unit: &RootModule) -> Result<NextStep, Diagnostic> {
+        let providers = &unit.lock_files.providers;
+        let has_dir = |name| self.root.data_dir.join(name).unchecked().is_dir();
+
+        let mut scopes = Vec::new();
+        if self.module_lock.is_some() && has_dir("modules") {
+            scopes.push(DependencyScope::Modules);
+        }
+        if providers.copy.is_some()
+            && providers.exists()
+            && has_dir("providers")
+            && self.lacks_providers()
+        {
+            scopes.push(DependencyScope::Providers);
+        }
+
+        for scope in scopes {
+            let pass =
+                InstallPass { scope, lock_mode: LockMode::Locked, purpose: Purpose::Install };
+            let errors = match self.run_pass(pass).await? {
+                Ok(summary) => summary.errors().cloned().collect(),
+                Err(error) => vec![error],
+            };
+
+            // The tool reports a configuration that is invalid, or newer than its `init`.
+            let is_for_tool = |error: &Diagnostic| {
+                matches!(error.exit_code(), ExitCode::Local | ExitCode::Difference)
+            };
+            if !errors.iter().all(is_for_tool) {
+                return Ok(NextStep::Stop(errors));
+            }
+        }
+
+        Ok(NextStep::run_tool(Vec::new()))
+    }
+
+    /// Whether a locked version of a provider is not installed.
+    fn lacks_providers(&self) -> bool {
+        let locks = read_locks(&self.root).unwrap_or_default().providers;
+        locks
+            .iter()
+            .any(|(addr, lock)| !installed_versions(&self.root, addr).contains(&lock.version))
     }
 
     /// `None` for a lock file that cannot be read, and so is not written either.

@@ -152,10 +152,6 @@ impl ToolCall {
     /// `base` with all arguments in `TF_CLI_ARGS_init`, where `install` finds `-var`, `-var-file`,
     /// `-plugin-dir` and `-test-directory`.
     pub fn environment(&self, base: &Environment) -> Environment {
-        if self.command == ToolCommand::Run {
-            return base.clone();
-        }
-
         let quote = |word: &String| format!("'{}'", word.replace('\'', r"'\''"));
         let args = self.words.iter().map(quote).collect::<Vec<_>>().join(" ");
         base.clone().with(environment::TF_CLI_ARGS, "").with(environment::TF_CLI_ARGS_INIT, &args)

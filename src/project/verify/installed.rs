@@ -199,7 +199,7 @@ fn plan_checks(
                 root_index,
                 root: root.name.clone(),
             });
-        } else if !is_cache_only
+        } else if copy.is_some()
             && (required.is_incomplete || required.providers.contains(&id.addr))
         {
             findings.push(missing_finding(&id, &dir));

@@ -150,6 +150,14 @@ fn stack_runs_the_locked_versions_after_each_step() {
     lock(&["--check"]);
     assert_eq!(live.running_versions(UNIT), ["1.0.0"]);
 
+    // Terragrunt alone takes the newest version. The next command behind `exec` goes back.
+    live.generate("v1");
+    let alone = ["run", "--working-dir", UNIT, "--", "init"];
+    live.fixture.context.run_program(&live.terragrunt, alone).expect_code(0);
+    live.fixture.context.run(["verify", "-r"]).expect_code(11);
+    live.exec(UNIT, "--no-auto-init -- validate");
+    live.fixture.provender(&["verify", "-r"]);
+
     // A bot raises the catalog's version, and with it the constraint.
     live.release("v2", ">= 1.1.0", "main");
     live.generate("v2");
