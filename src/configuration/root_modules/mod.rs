@@ -52,8 +52,8 @@ use crate::root_modules::error::{
 };
 use crate::scan::{LocalCalls, is_stack_file};
 use crate::terragrunt::{
-    GENERATED_UNITS_DIR, STACK_FILE, STACK_LOCKS_DIR, Unit, UnitEnvironment, is_generated,
-    unit_file, unused_lock_dirs,
+    GENERATED_UNITS_DIR, Generation, STACK_FILE, STACK_LOCKS_DIR, Unit, UnitEnvironment,
+    find_generation, unit_file, unused_lock_dirs,
 };
 use crate::tool_choice::{ChosenBy, ToolChoice};
 
@@ -100,6 +100,8 @@ pub struct DiscoveredRootModules {
     pub skipped: Vec<SkippedDirectory>,
     /// The Terragrunt stacks whose units are missing, ordered by path.
     pub ungenerated: Vec<UngeneratedStack>,
+    /// The Terragrunt stacks whose files are newer than their units.
+    pub stale_stacks: Vec<String>,
     /// The patterns for excluded directories that match none.
     pub unmatched: Vec<DirPattern>,
 }
@@ -192,6 +194,7 @@ struct Walk<'s> {
     to_read: Vec<(QueuedDir, PathBuf, DirEntries)>,
     skipped: Vec<SkippedDirectory>,
     ungenerated: Vec<UngeneratedStack>,
+    stale_stacks: Vec<String>,
     /// For each pattern, whether it has matched a directory.
     matched: Vec<bool>,
 }
@@ -212,6 +215,7 @@ impl<'s> Walk<'s> {
             to_read: Vec::new(),
             skipped: Vec::new(),
             ungenerated: Vec::new(),
+            stale_stacks: Vec::new(),
             matched: vec![false; search.excluded.len()],
         }
     }
@@ -301,15 +305,19 @@ impl<'s> Walk<'s> {
     /// Records a Terragrunt stack that is not generated, or else its lock files without a unit.
     fn check_stack(&mut self, relative: &Path, dir: &Path) {
         let repository = self.repository_of(dir, self.search.tool);
+        let name = display_name(relative);
 
-        if is_generated(dir, &repository, &self.search.unit_environment) {
-            let unused = unused_lock_dirs(dir).into_iter();
-            let names = unused.map(|unused| display_name(&relative.join(unused)));
-            self.skipped.extend(names.map(SkippedDirectory::UnusedLocks));
-        } else {
-            let has_lock_files = dir.join(STACK_LOCKS_DIR).symlink_metadata().is_ok();
-            self.ungenerated
-                .push(UngeneratedStack { name: display_name(relative), has_lock_files });
+        match find_generation(dir, &repository, &self.search.unit_environment) {
+            Generation::Missing => {
+                let has_lock_files = dir.join(STACK_LOCKS_DIR).symlink_metadata().is_ok();
+                self.ungenerated.push(UngeneratedStack { name, has_lock_files });
+            }
+            Generation::MayBeStale => self.stale_stacks.push(name),
+            Generation::Current => {
+                let unused = unused_lock_dirs(dir).into_iter();
+                let names = unused.map(|unused| display_name(&relative.join(unused)));
+                self.skipped.extend(names.map(SkippedDirectory::UnusedLocks));
+            }
         }
     }
 
@@ -455,8 +463,16 @@ impl<'s> Walk<'s> {
         let unmatched =
             patterns.filter(|(_, has_matched)| !has_matched).map(|(pattern, _)| pattern.clone());
         let unmatched = unmatched.collect();
-        let ungenerated = self.ungenerated;
-        DiscoveredRootModules { roots, indirect, directories, skipped, ungenerated, unmatched }
+        let Self { ungenerated, stale_stacks, .. } = self;
+        DiscoveredRootModules {
+            roots,
+            indirect,
+            directories,
+            skipped,
+            ungenerated,
+            stale_stacks,
+            unmatched,
+        }
     }
 }
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 /// The names of a unit's file, in Terragrunt's order of preference.
 pub(super) const UNIT_FILES: [&str; 2] = ["terragrunt.hcl.json", "terragrunt.hcl"];
 
-/// The file in which a stack patches a generated unit (facts/new-versions 2.1).
+/// The file in which a stack patches a generated unit.
 pub(super) const AUTOINCLUDE_FILE: &str = "terragrunt.autoinclude.hcl";
 
 /// The file from which `terragrunt stack generate` makes units and further stacks.

@@ -30,6 +30,6 @@ pub use environment::UnitEnvironment;
 pub(crate) use file_names::{GENERATED_UNITS_DIR, STACK_FILE, unit_file};
 pub(crate) use generate::IfExists;
 pub use source::UnitSource;
+pub(crate) use stack::{Generation, find_generation, unused_lock_dirs};
 pub use stack::{STACK_LOCKS_DIR, has_stack_file, stack_lock_dir};
-pub(crate) use stack::{is_generated, unused_lock_dirs};
 pub use unit::{Unit, UnknownPart};

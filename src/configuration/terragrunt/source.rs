@@ -62,7 +62,7 @@ impl UnitSource {
             None => Self::parse_other(&split.package, subdir, context, tool),
         };
 
-        // Generated units may name a source in Terragrunt's own store (facts/new-versions 2.3).
+        // Generated units may name a source in Terragrunt's own store.
         if let Some(Self::Package { source: ModuleSource::Remote(module), .. }) = &source
             && !module.has_getter(tool)
         {

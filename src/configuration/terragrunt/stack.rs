@@ -1,8 +1,8 @@
 //! Terragrunt stacks: whether they are generated, and where their units' lock files are kept.
 //!
-//! `stack generate` replaces the units with their lock files, and git ignores them
-//! (facts/new-versions 2.4). So the lock files of `.terragrunt-stack/a/.terragrunt-stack/b` are kept
-//! in `.provender-locks/a/b`, beside the outermost stack file.
+//! `stack generate` replaces the units with their lock files, and git ignores them. So the lock
+//! files of `.terragrunt-stack/a/.terragrunt-stack/b` are kept in
+//! `.provender-locks/a/b`, beside the outermost stack file.
 
 use std::path::{Path, PathBuf};
 
@@ -34,13 +34,22 @@ pub fn has_stack_file(dir: &Path) -> bool {
     dir.join(STACK_FILE).is_file()
 }
 
-/// Whether all units and stacks that the stack in `dir` names exist. For those that cannot be
-/// computed, the directory of generated units has to. Blocks.
-pub(crate) fn is_generated(
+/// How far the units of a stack match its file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Generation {
+    Missing,
+    /// The file is newer than a unit. A restored cache can cause that, too.
+    MayBeStale,
+    Current,
+}
+
+/// Looks for all units and stacks that the stack in `dir` names. The directory of generated units
+/// stands in for those that cannot be computed. Blocks.
+pub(crate) fn find_generation(
     dir: &Path,
     repository: &ReadRoot,
     environment: &UnitEnvironment,
-) -> bool {
+) -> Generation {
     let read = || {
         let dir = fs::real_path(dir).ok()?;
         let file = TerragruntFile::read(&dir.join(STACK_FILE), repository).ok()?;
@@ -56,13 +65,23 @@ pub(crate) fn is_generated(
         Some(dirs)
     };
 
+    let modified = |path: PathBuf| path.metadata().and_then(|metadata| metadata.modified()).ok();
+    let edited = modified(dir.join(STACK_FILE));
+
     let has_units_dir = dir.join(GENERATED_UNITS_DIR).is_dir();
-    let Ok(Some(members)) = with_large_stack(read) else { return has_units_dir };
-    members.into_iter().all(|member| match member {
-        Ok(Some(path)) => dir.join(path).is_dir(),
-        Ok(None) => true,
-        Err(_) => has_units_dir,
-    })
+    let of_unknown = if has_units_dir { Generation::Current } else { Generation::Missing };
+    let Ok(Some(members)) = with_large_stack(read) else { return of_unknown };
+
+    let states = members.into_iter().map(|member| match member {
+        Ok(Some(path)) => match modified(dir.join(path)) {
+            None => Generation::Missing,
+            generated if generated < edited => Generation::MayBeStale,
+            Some(_) => Generation::Current,
+        },
+        Ok(None) => Generation::Current,
+        Err(_) => of_unknown,
+    });
+    states.min().unwrap_or(Generation::Current)
 }
 
 /// Where a `unit` or `stack` block is generated, relative to the stack; `None` if it is disabled.

@@ -302,6 +302,11 @@ fn finish_search(
     if let Some(warning) = discovered.ungenerated_warning() {
         tracing::warn!("{warning}");
     }
+    for name in &discovered.stale_stacks {
+        tracing::warn!(
+            "the Terragrunt stack in `{name}` has changed since it was generated; run `terragrunt stack generate` first"
+        );
+    }
     check_nested_project_files(context, &discovered.roots)?;
 
     context.announce_tools(discovered.roots.iter().map(|root| root.tool.tool));

@@ -1,6 +1,7 @@
 //! The lock files of the units that a Terragrunt stack generates.
 
 use std::fs;
+use std::time::SystemTime;
 
 use insta::assert_snapshot;
 
@@ -115,6 +116,19 @@ fn unit_that_was_added_to_a_generated_stack_is_missed() {
 
     fixture.cx.write("prod/terragrunt.stack.hcl", member("stack", "eu") + &member("unit", "db"));
     run(&fixture, "lock --check -r").expect_code(1);
+}
+
+#[test]
+fn stack_file_that_is_newer_than_its_units_causes_a_warning() {
+    let fixture = repository();
+    generate(&fixture, "");
+    let generated =
+        fs::File::open(fixture.cx.work_dir().join("prod/.terragrunt-stack/eu")).unwrap();
+    generated.set_modified(SystemTime::UNIX_EPOCH).unwrap();
+
+    let stderr = run(&fixture, "lock -r").expect_code(0).stderr;
+
+    assert!(stderr.contains("`prod` has changed since it was generated"), "{stderr}");
 }
 
 #[test]
