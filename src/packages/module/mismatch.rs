@@ -20,7 +20,7 @@ pub struct ModuleMismatch {
 pub(super) fn changed_hint() -> Hint {
     hint!("ask the publisher why it changed").and(hint!(
         "if the change is legitimate, run ",
-        ["lock", "--upgrade"],
+        ["lock", "--upgrade", "module.NAME"],
         " to lock it again"
     ))
 }

@@ -110,7 +110,7 @@ impl BlockReason {
         let name = name.escape_debug();
 
         ExitCode::NotFound.error(format!("`{name}` is {self}")).hint(format!(
-            "to use it anyway, add `allow \"{name}/**\" {{}}` to the end of the project file"
+            "to use it anyway, add `allow \"{name}/**\" {{}}` to the end of that file"
         ))
     }
 

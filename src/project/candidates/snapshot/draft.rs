@@ -5,7 +5,9 @@ use std::ops::Range;
 use std::rc::Rc;
 
 use provender_configuration::lockfile::LockedModule;
-use provender_configuration::{DeclaredProvider, DependencyGraph, GraphCall, PartKind, RootModule};
+use provender_configuration::{
+    DeclaredProvider, DependencyGraph, GraphCall, PartKind, RootModule, stack_lock_dir,
+};
 use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr};
 use provender_foundation::diagnostic::{Location, UserDisplay};
 use provender_foundation::fs::normalize_path;
@@ -283,6 +285,11 @@ impl DraftReader<'_> {
         let refuse = |reason: &str| format!("cannot edit `{line}`, because {reason}");
 
         let file = self.files.open(self.root, &location.file).map_err(|reason| refuse(&reason))?;
+        if file.is_generated && stack_lock_dir(&self.root.dir).is_some() {
+            return Err(refuse(
+                "a stack generates it; edit `terragrunt.stack.hcl` or the unit's template, run `terragrunt stack generate`, then `provender lock`",
+            ));
+        }
         if file.is_generated {
             return Err(refuse(
                 "the file is generated; edit its template and generate it, then run `provender upgrade` again",
