@@ -94,7 +94,7 @@ fn lock_answers_a_bot_and_keeps_the_version_of_renamed_calls() {
     }
 
     let state = fixture.ours.state(root);
-    assert_eq!(Vec::from_iter(state.locked_providers.values()), ["1.1.0", "1.1.0"]);
+    assert_eq!(state.locked_providers.values().collect::<Vec<_>>(), ["1.1.0", "1.1.0"]);
     assert_eq!(state.modules["cyan"].version.as_deref(), Some("1.1.0"));
 }
 

@@ -57,7 +57,7 @@ fn errors_do_not_show_the_path_in_the_cache() {
     lock(&fixture, &[]).expect_code(0);
 
     // Only the inner module has to be fetched again.
-    let entries = fixture.cx.read(LOCK).replace("\"far.inner\"", "\"far.other\"");
+    let entries = fixture.cx.read(LOCK).replace("/inner.zip", "/other.zip");
     fixture.cx.write(LOCK, entries);
     fixture.registry.route("/inner.zip", Reply::status(404));
     let outcome = lock(&fixture, &["--check"]);

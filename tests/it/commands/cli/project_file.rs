@@ -283,7 +283,7 @@ fn a_locked_version_that_is_denied_is_an_error_until_it_is_allowed_again() {
     --- stderr
     error: `registry.example.test/acme/net` 2.1.0 is denied: deletes buckets (provender.hcl)
 
-    hint: run `provender lock --upgrade` to select another version if the lock file has this one
+    hint: run `provender lock --upgrade registry.example.test/acme/net` to select another version if the lock file has this one
     hint: to use it anyway, add `allow "registry.example.test/acme/net@2.1.0" {}` to the end of the project file
     "#);
 

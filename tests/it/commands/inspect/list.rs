@@ -61,7 +61,6 @@ fn recursive_shows_the_role_of_each_directory() {
         ("live/.terragrunt-stack/db/main.tf", ""),
         ("modules/app/main.tf", &call("module", "../net")),
         ("modules/app/backend.tf", backend),
-        ("modules/app/.terraform.lock.hcl", ""),
         ("modules/net/main.tf", ""),
         ("modules/unused/main.tf", &call("module", "./inner")),
         ("modules/unused/inner/main.tf", ""),

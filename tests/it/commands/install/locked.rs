@@ -129,7 +129,7 @@ fn locked_refuses_a_version_that_the_constraints_no_longer_allow() {
     --- stderr
     error: the lock file selects `registry.example.test/acme/net` 1.0.0, but the configuration requires `~> 2.0`
 
-    hint: run `provender lock --upgrade registry.example.test/acme/net` to select another version, or change the constraint
+    hint: run `provender lock` to select another version, or change the constraint
     ");
     assert_eq!(fixture.lock_file(), lock_file);
 }
