@@ -67,12 +67,17 @@ impl ModuleLock {
         self.version.as_deref().filter(|version| constraint.allows(version))
     }
 
+    /// A renamed call gets the held version, but is not locked until the next `lock`.
+    pub(super) fn has_current_names(&self, dependencies: &Dependencies) -> bool {
+        self.call.as_deref().is_none_or(|call| call == registry_calls(dependencies)[0].0)
+    }
+
     /// Difference 4: whether the lock has exactly the remote calls among `dependencies`.
     pub(super) fn is_current(&self, dependencies: &Dependencies) -> bool {
         let has_registry_calls = dependencies.contains_key(&Dependency::RegistryModule);
 
         self.tag == git_tag(dependencies)
-            && self.call.as_deref().is_none_or(|call| call == registry_calls(dependencies)[0].0)
+            && self.has_current_names(dependencies)
             && self.version.is_some() == has_registry_calls
             && self.version.as_deref() == self.held_version(dependencies)
     }

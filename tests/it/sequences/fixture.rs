@@ -156,6 +156,7 @@ impl<'a> Fixture<'a> {
         runs.reference.append(self.reference.tool(root, &init));
         if option == InitOption::Upgrade
             && let Some(version) = self.held_version(root)
+            && self.module_locks[&root].has_current_names(&self.dependencies[&root])
         {
             differences::restore_written_files(&self.reference, root, &before, version);
         }
