@@ -68,6 +68,9 @@ impl LockFilePath {
 
     /// The directory of the unit's source, if the file belongs to that.
     pub fn source_dir(&self) -> Option<&Path> {
-        self.current.parent().filter(|_| self.owner != LockOwner::Itself)
+        match self.owner {
+            LockOwner::Itself => None,
+            LockOwner::Source | LockOwner::OnlySource => self.current.parent(),
+        }
     }
 }

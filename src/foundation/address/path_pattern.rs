@@ -1,6 +1,6 @@
 //! Patterns that select packages of any kind by their host and path.
 //!
-//! The source may be a stranger's, who wants it to look like an allowed one. So a name is what the
+//! An untrusted source may be written to look like an allowed one. So a name is what the
 //! server would be asked for, after escapes and `..` are resolved. A source that programs read in
 //! different ways has no name, and only `**` matches it.
 

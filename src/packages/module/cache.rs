@@ -50,7 +50,11 @@ impl ModuleCacheClient {
         origin: &ModulePackageSource,
         expected: Option<&PackageIdentity>,
     ) -> Option<FileLock> {
-        let cache = self.cache.as_ref().filter(|_| origin.is_cacheable())?;
+        if !origin.is_cacheable() {
+            return None;
+        }
+
+        let cache = self.cache.as_ref()?;
         let key = origin.cache_key();
 
         let start = Instant::now();

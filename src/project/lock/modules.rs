@@ -48,7 +48,10 @@ pub(super) async fn apply_module_changes(
     }
 
     let is_skipped = write_mode == WriteMode::Write && summary.written_lock_files.is_empty();
-    for (key, change) in diff.modules.iter().filter(|_| !is_written_by_source) {
+
+    // The source of a unit reports the changes to its own file.
+    let changes = if is_written_by_source { &[][..] } else { &diff.modules };
+    for (key, change) in changes {
         let action = if is_skipped {
             Action::Skipped
         } else {
