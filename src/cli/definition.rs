@@ -163,9 +163,8 @@ pub(crate) enum Command {
     /// fails.
     ///
     /// A module has the files that git tracks, or all files outside a repository, less those in
-    /// `.terraformignore`. It never has state, `.terraform`, or untracked `*.tfvars`,
-    /// `*.tfvars.json` and `.env*`. A provider needs its archives, SHA256SUMS and the signature, as
-    /// goreleaser leaves them in `dist`.
+    /// `.terraformignore`. What is left out is named, except for state and `.terraform`. A provider
+    /// needs its archives, SHA256SUMS and the signature, as goreleaser leaves them in `dist`.
     Publish(PublishArgs),
     /// Lock providers, for several platforms at once, and modules
     ///

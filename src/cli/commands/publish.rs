@@ -24,6 +24,12 @@ pub(crate) struct PublishArgs {
     #[arg(value_name = "DIR", value_parser = NonEmptyStringValueParser::new())]
     dir: Option<String>,
 
+    /// Also publish this file or directory of a module, which git does not track; repeatable
+    ///
+    /// The path starts from DIR, e.g. `build/function.zip`.
+    #[arg(long, value_name = "PATH")]
+    include: Vec<PathBuf>,
+
     /// Public key that has signed the provider, from `gpg --armor --export`
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
@@ -48,6 +54,7 @@ impl PublishArgs {
         let request = PublishRequest {
             release: &self.release,
             dir: self.dir.as_deref(),
+            include: &self.include,
             key: self.key.as_deref(),
             mirror: self.mirror.as_deref(),
             new_keys: if self.accept_new_keys {

@@ -1,11 +1,12 @@
 //! `publish`: collects the files of a release, checks them, and hands them to a server or a mirror.
 
-use std::path::Path;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
 
 use serde::Serialize;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt as _};
-use provender_foundation::fs::{RootedPath, TempDir, run_blocking, run_cpu_bound};
+use provender_foundation::fs::{RootedPath, TempDir, run_blocking};
 use provender_packages::context::{MirrorLocation, RunContext};
 use provender_packages::report::WriteMode;
 
@@ -15,7 +16,7 @@ use crate::publish::id::ADDRESS_HINT;
 use crate::publish::links::check_links;
 use crate::publish::module_files::ModuleSelection;
 use crate::publish::release::LocalFiles;
-use crate::publish::{CheckedRelease, PublishAction, Release, ReleaseId, StoreError};
+use crate::publish::{CheckedRelease, LeftOut, PublishAction, Release, ReleaseId, StoreError};
 use crate::trust::{NewKeyPolicy, TrustPolicy};
 use crate::{MirrorContext, open_mirror};
 
@@ -24,6 +25,8 @@ pub struct PublishRequest<'a> {
     pub release: &'a str,
     /// `None` for `.` with a module, and `dist` with a provider.
     pub dir: Option<&'a str>,
+    /// Untracked files and directories of a module, relative to the published directory.
+    pub include: &'a [PathBuf],
     /// The file with the public key of a provider.
     pub key: Option<&'a Path>,
     /// `None` to upload to the host of the address.
@@ -39,6 +42,8 @@ pub struct PublishReport {
     pub action: PublishAction,
     /// Relative to the published directory.
     pub files: Vec<String>,
+    /// The files that the package lacks. The name of a directory ends with `/`.
+    pub left_out: BTreeMap<String, LeftOut>,
     /// The total size of the archives, in bytes.
     pub size: u64,
 }
@@ -63,7 +68,7 @@ async fn publish_release(
 
     let scratch = TempDir::create_scratch_in(&context.temp_dir())?;
     let collected = collect(context, request, id, location.as_ref(), scratch.path().clone());
-    let LocalFiles { manifest, archives, names } = collected.await?;
+    let LocalFiles { manifest, archives, names, left_out } = collected.await?;
     let release = Release { id: id.clone(), manifest, archives, scratch }.check().await?;
 
     let action = match (request.mode, &location) {
@@ -75,7 +80,14 @@ async fn publish_release(
     };
 
     let size = release.sizes().iter().sum();
-    Ok(PublishReport { address: id.address(), version: id.version(), action, files: names, size })
+    Ok(PublishReport {
+        address: id.address(),
+        version: id.version(),
+        action,
+        files: names,
+        left_out,
+        size,
+    })
 }
 
 async fn collect(
@@ -86,6 +98,12 @@ async fn collect(
     scratch: RootedPath,
 ) -> Result<LocalFiles, Diagnostic> {
     if let ReleaseId::Provider(addr, version) = id {
+        if !request.include.is_empty() {
+            return Err(ExitCode::Usage
+                .error("`--include` is only for modules")
+                .hint(ADDRESS_HINT));
+        }
+
         let dist = Dist {
             addr: addr.clone(),
             version: version.clone(),
@@ -107,8 +125,12 @@ async fn collect(
     let mirror =
         if let Some(MirrorLocation::Dir(dir)) = location { Some(dir.as_path()) } else { None };
 
-    let selection = ModuleSelection::new(context, request.dir, mirror).await?;
-    run_cpu_bound(move || selection.pack(&scratch)).await
+    let mut selection = ModuleSelection::new(context, request.dir, mirror)?;
+    for path in request.include {
+        selection.include(path)?;
+    }
+
+    Box::pin(selection.pack(context, scratch)).await
 }
 
 async fn store(

@@ -1,5 +1,6 @@
 //! Finds the files of a provider release in a directory such as goreleaser's `dist`.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use serde::Deserialize;
@@ -59,7 +60,7 @@ impl Dist {
 
         let protocols = self.protocols(&shasums)?;
         let manifest = Manifest::Provider(ProviderManifest { shasums, signature, key, protocols });
-        Ok(LocalFiles { manifest, archives, names })
+        Ok(LocalFiles { manifest, archives, names, left_out: BTreeMap::new() })
     }
 
     fn prefix(&self) -> String {

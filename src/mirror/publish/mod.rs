@@ -2,10 +2,12 @@
 //!
 //! **files → [`Release`] → [`CheckedRelease`] → mirror**
 //!
-//! - `module_files`, with `ignore_file`, packs a module, and `dist` finds the files of a provider.
+//! - `module_files` packs a module, by `checkout` and `ignore_file`, and names what is `left_out`.
+//! - `dist` finds the files of a provider.
 //! - `release` checks them, with `module_check` and `provider_check`. A server repeats this.
 //! - `store` adds the result to a mirror, and `client` sends it to a server in the `wire` format.
 
+mod checkout;
 mod client;
 mod command;
 mod delete;
@@ -13,6 +15,7 @@ mod dist;
 mod error;
 mod id;
 mod ignore_file;
+mod left_out;
 mod links;
 mod module_check;
 mod module_files;
@@ -24,5 +27,6 @@ pub mod wire;
 pub use command::{PublishReport, PublishRequest, publish};
 pub use delete::{DeleteReport, DeleteRequest, delete};
 pub use id::ReleaseId;
+pub use left_out::LeftOut;
 pub use release::{CheckedRelease, Release};
 pub use store::{PublishAction, StoreError};

@@ -1,6 +1,7 @@
 //! Checks the archive of a module: it has no state, has a configuration, and is complete.
 
 use std::collections::BTreeSet;
+use std::io::Read as _;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
@@ -13,9 +14,13 @@ use provender_foundation::archive::{
     ModuleFormat, ModuleLimits, ZipReader, check_installable, unpack_module,
 };
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::{DiskError, RootedPath, TempDir, file_names, sha256_file};
+use provender_foundation::fs::{
+    DiskError, RootedPath, TempDir, WalkLimits, file_names, open_file, sha256_file,
+    to_slash_string, walk,
+};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::ModuleVersion;
+use provender_protocols::git::LFS_POINTER_START;
 
 use crate::Contents;
 use crate::catalog::{ModulePackage, ModuleRelease};
@@ -23,7 +28,14 @@ use crate::publish::error::invalid;
 
 pub(super) const PARENT_HINT: &str =
     "to pack a parent directory, name the module in it after `//`, as in `modules//vpc`";
-pub(super) const SELECTION_HINT: &str = "in a repository, only the files that git tracks are published; check `git status` and `.terraformignore`";
+pub(super) const SELECTION_HINT: &str = "in a repository, only the files that git tracks and those of `--include` are published; check `git status` and `.terraformignore`";
+
+/// How files start that only stand in for their content, what they are, and the remedy.
+const PLACEHOLDERS: [(&[u8], &str, &str); 3] = [
+    (LFS_POINTER_START, "a git-lfs pointer", "run `git lfs install` and `git lfs pull`"),
+    (b"/annex/objects/", "a git-annex pointer", "run `git annex get`"),
+    (b"\0GITCRYPT\0", "encrypted by git-crypt", "run `git-crypt unlock`"),
+];
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ModuleManifest {
@@ -59,6 +71,7 @@ pub(super) fn check_module(
     let unpacked = TempDir::create_private_in(scratch)?;
     unpack_module(archive, ModuleFormat::Zip, unpacked.path(), ModuleLimits::default())?;
     check_installable(unpacked.path().unchecked())?;
+    check_contents(unpacked.path().unchecked())?;
     check_calls(unpacked.path().unchecked(), &subdir)?;
 
     let package = ModulePackage {
@@ -92,6 +105,32 @@ fn check_names(archive: &Path) -> Result<(), Diagnostic> {
             return Err(invalid(format!("the package has `{name}`, which may contain secrets")));
         }
     }
+    Ok(())
+}
+
+/// Refuses a file whose real content is elsewhere, since a version cannot be repaired.
+fn check_contents(root: &Path) -> Result<(), Diagnostic> {
+    const START_LEN: u64 = 64;
+
+    for entry in walk(root, WalkLimits::default()) {
+        let entry = entry?;
+        if !entry.file_type().is_file() {
+            continue;
+        }
+
+        let mut start = Vec::new();
+        let read =
+            open_file(entry.path()).and_then(|file| file.take(START_LEN).read_to_end(&mut start));
+        read.map_err(DiskError::wrap("read", entry.path()))?;
+
+        let found = PLACEHOLDERS.iter().find(|(prefix, ..)| start.starts_with(prefix));
+        if let Some((_, kind, remedy)) = found {
+            let name = to_slash_string(entry.relative_path());
+            return Err(invalid(format!("`{}` is {kind}, not the real file", name.escape_debug()))
+                .hint(format!("{remedy}, or add the file to `.terraformignore`")));
+        }
+    }
+
     Ok(())
 }
 

@@ -1,6 +1,7 @@
 //! Selects the files of a module, and packs them.
 
-use std::collections::BTreeSet;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use unicode_normalization::UnicodeNormalization as _;
@@ -8,21 +9,21 @@ use unicode_normalization::UnicodeNormalization as _;
 use provender_configuration::is_configuration_file;
 use provender_foundation::address::{PackageDir, normalize_file_name};
 use provender_foundation::archive::{ModuleLimits, PackedFiles};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt as _, UserDisplay as _};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
 use provender_foundation::fs::{
-    DiskError, RootedPath, canonicalize, is_temp_name, sha256_file, to_slash_string,
+    DiskError, RootedPath, canonicalize, is_temp_name, run_blocking, run_cpu_bound, to_slash_string,
 };
-use provender_foundation::settings::{find_repository_root, home_dir};
 use provender_packages::context::{RunContext, not_a_directory};
-use provender_protocols::git::GitClient;
 
+use crate::publish::checkout::Checkout;
 use crate::publish::error::invalid;
 use crate::publish::ignore_file::IgnoreFile;
+use crate::publish::left_out::{LeftOut, name_list, report_left_out};
 use crate::publish::links::check_links;
 use crate::publish::module_check::{
-    ModuleManifest, PARENT_HINT, SELECTION_HINT, is_never_published, no_configuration, parse_subdir,
+    PARENT_HINT, SELECTION_HINT, is_never_published, no_configuration, parse_subdir,
 };
-use crate::publish::release::{LocalFiles, Manifest};
+use crate::publish::release::LocalFiles;
 
 /// Decides which files below a directory are published. Names are relative, with `/`, and in NFC.
 pub(super) struct ModuleSelection {
@@ -35,14 +36,24 @@ pub(super) struct ModuleSelection {
     ignore_files: Vec<(String, IgnoreFile)>,
     /// The tracked files and their parents; `None` outside a repository.
     tracked: Option<BTreeSet<String>>,
+    /// The files and directories of `--include`.
+    included: Vec<String>,
     /// The mirror that the module is published to, which may be below `root`.
     mirror: Option<PathBuf>,
+}
+
+/// What happens to a file or a directory.
+enum Decision {
+    Publish,
+    LeaveOut(LeftOut),
+    /// It is part of no package, so nobody expects it.
+    Skip,
 }
 
 impl ModuleSelection {
     /// `argument` is `DIR`, or `PARENT//SUBDIR` for a module that calls its neighbours.
     /// The default is `.`.
-    pub(super) async fn new(
+    pub(super) fn new(
         context: &RunContext<'_>,
         argument: Option<&str>,
         mirror: Option<&Path>,
@@ -75,54 +86,99 @@ impl ModuleSelection {
 
         // A mirror that does not exist yet has no files to leave out.
         let mirror = mirror.and_then(|mirror| canonicalize(mirror).ok());
-        let mut selection = Self { root, subdir, is_named, ignore_files, tracked: None, mirror };
-
-        let home = home_dir(context.environment);
-        if let Some(work_tree) = find_repository_root(&selection.root, home.as_deref()) {
-            let git = GitClient { temp_dir: context.temp_dir(), ..GitClient::default() };
-            selection.tracked = Some(selection.find_tracked(&git, work_tree).await?);
-        }
-
-        Ok(selection)
+        let included = Vec::new();
+        Ok(Self { root, subdir, is_named, ignore_files, tracked: None, included, mirror })
     }
 
-    /// Also lists the files of git submodules. Fails if one is not checked out.
-    async fn find_tracked(
-        &self,
-        git: &GitClient,
-        work_tree: PathBuf,
-    ) -> Result<BTreeSet<String>, Diagnostic> {
-        let mut tracked = BTreeSet::new();
-        let mut pending = vec![(work_tree, PathBuf::new())];
+    /// Publishes a file or a directory as if git tracked it. `path` is relative to the packed
+    /// directory.
+    pub(super) fn include(&mut self, path: &Path) -> Result<(), Diagnostic> {
+        let refuse = |problem: &str| {
+            ExitCode::Usage.error(format!("cannot include `{}`: {problem}", path.display()))
+        };
+        let path_hint = format!("the path starts from `{}`", self.root.user_display());
 
-        while let Some((work_tree, prefix)) = pending.pop() {
-            let files = git.tracked_files(&work_tree, &self.root.join(&prefix)).await;
-            for file in files.context("cannot list the files that git tracks")? {
-                let relative = prefix.join(file);
-                let path = self.root.join(&relative);
-                let is_submodule = path.is_dir() && !path.is_symlink();
-                if self.is_ignored(&to_name(&relative), is_submodule) {
-                    continue;
-                }
+        let relative = to_slash_string(path.strip_prefix(&self.root).unwrap_or(path));
+        let relative = relative.parse::<PackageDir>().ok().filter(|dir| !dir.is_root());
+        let Some(relative) = relative else {
+            return Err(refuse("it is not below the published directory").hint(path_hint));
+        };
 
-                tracked.extend(relative.ancestors().map(to_name));
-                if is_submodule {
-                    require_checkout(&path)?;
-                    pending.push((path, relative));
-                } else if !path.exists() && !path.is_symlink() {
-                    tracing::warn!("git tracks `{}`, but it does not exist", path.user_display());
-                }
+        // A link among its parents could choose another untracked file (promise 5).
+        let full = relative.to_path(&self.root);
+        let real = canonicalize(&full).map_err(|_| refuse("it does not exist").hint(path_hint))?;
+        if real != full {
+            return Err(refuse("its path has a symlink").hint("name the file that it leads to"));
+        }
+
+        let name: String = relative.to_string().nfc().collect();
+        if name.split('/').any(is_never_published) {
+            return Err(refuse("state and the data of the tools are never published"));
+        }
+        if self.is_ignored(&name, full.is_dir()) {
+            let hint = format!("add `!{name}` to the end of that file");
+            return Err(refuse("`.terraformignore` names it").hint(hint));
+        }
+
+        self.included.push(name);
+        Ok(())
+    }
+
+    /// Writes the archive into the directory `scratch`. Says first what it leaves out, and what is
+    /// not committed.
+    pub(super) async fn pack(
+        mut self,
+        context: &RunContext<'_>,
+        scratch: RootedPath,
+    ) -> Result<LocalFiles, Diagnostic> {
+        if let Some(checkout) = Checkout::find(context, &self.root) {
+            self.read_checkout(&checkout).await?;
+        }
+
+        let (selected, selection) = run_blocking(move || (self.select(), self)).await;
+        let (files, left_out) = selected?;
+        report_left_out(context, &left_out);
+        selection.check_files(&files)?;
+
+        let packed = move || LocalFiles::from_module(&files, &selection.subdir, &scratch);
+        Ok(LocalFiles { left_out, ..run_cpu_bound(packed).await? })
+    }
+
+    async fn read_checkout(&mut self, checkout: &Checkout) -> Result<(), Diagnostic> {
+        let is_ignored = |path: &Path, is_dir| {
+            let name = to_name(path);
+            self.is_ignored(&name, is_dir) || name.split('/').any(is_never_published)
+        };
+        let tracked = checkout.tracked_files(&self.root, &is_ignored).await?;
+
+        let changed: Vec<String> = tracked.changed.iter().map(|path| to_name(path)).collect();
+        if !changed.is_empty() {
+            tracing::warn!("the package has uncommitted changes: {}", name_list(&changed));
+        }
+
+        let paths = tracked.files.iter().flat_map(|file| file.ancestors());
+        self.tracked = Some(paths.map(to_name).collect());
+        Ok(())
+    }
+
+    /// The files of the package, and those that are left out. Blocks.
+    fn select(&self) -> Result<(PackedFiles, BTreeMap<String, LeftOut>), Diagnostic> {
+        let left_out = RefCell::new(BTreeMap::new());
+        let is_published = |path: &Path, is_dir| match self.decide(path, is_dir) {
+            Decision::Publish => true,
+            Decision::Skip => false,
+            Decision::LeaveOut(reason) => {
+                let name = to_name(path) + if is_dir { "/" } else { "" };
+                left_out.borrow_mut().insert(name, reason);
+                false
             }
-        }
+        };
 
-        Ok(tracked)
+        let files = PackedFiles::select(&self.root, ModuleLimits::default(), Some(&is_published))?;
+        Ok((files, left_out.into_inner()))
     }
 
-    /// Writes the archive into the directory `scratch`. Blocks.
-    pub(super) fn pack(&self, scratch: &RootedPath) -> Result<LocalFiles, Diagnostic> {
-        let includes = |path: &Path, is_dir| self.includes(path, is_dir);
-        let files = PackedFiles::select(&self.root, ModuleLimits::default(), Some(&includes))?;
-
+    fn check_files(&self, files: &PackedFiles) -> Result<(), Diagnostic> {
         if let Some(link) = files.unresolved_links().first() {
             return Err(invalid(format!("the symlink `{link}` leads to no file of the package"))
                 .hint(PARENT_HINT)
@@ -136,18 +192,14 @@ impl ModuleSelection {
 
         self.check_top_level(&names)?;
         for name in names.iter().filter(|name| name.split('/').any(may_have_secrets)) {
-            tracing::warn!(
-                "including `{name}`, which git tracks; if it has secrets, add it to `.terraformignore`"
-            );
+            if !self.included.contains(name) {
+                tracing::warn!(
+                    "including `{name}`, which git tracks; if it has secrets, add it to `.terraformignore`"
+                );
+            }
         }
 
-        let archive = scratch.join("module.zip");
-        files.write(archive.create_new()?)?;
-
-        let archive = archive.unchecked().to_owned();
-        let manifest =
-            ModuleManifest { sha256: sha256_file(&archive)?, subdir: self.subdir.to_string() };
-        Ok(LocalFiles { manifest: Manifest::Module(manifest), archives: vec![archive], names })
+        Ok(())
     }
 
     /// Checks a directory that has only submodules. It may be a valid package, but also the root of a
@@ -179,44 +231,40 @@ impl ModuleSelection {
         Ok(())
     }
 
-    fn includes(&self, path: &Path, is_dir: bool) -> bool {
+    fn decide(&self, path: &Path, is_dir: bool) -> Decision {
         let name = to_name(path);
         let is_mirror = self.mirror.as_ref().is_some_and(|dir| *dir == self.root.join(path));
-        if is_mirror || self.is_ignored(&name, is_dir) {
-            return false;
+        if is_mirror || name.split('/').any(|part| is_never_published(part) || is_temp_name(part)) {
+            return Decision::Skip;
+        }
+        if self.is_ignored(&name, is_dir) {
+            return Decision::LeaveOut(LeftOut::Ignored);
         }
 
-        let Some(tracked) = &self.tracked else {
-            return !name.split('/').any(|part| may_have_secrets(part) || is_temp_name(part));
-        };
-
-        let is_tracked = tracked.contains(&name);
-        if !is_tracked && is_configuration_file(&name) {
-            tracing::warn!("leaving out `{name}`, which git does not track");
+        let is_tracked = self.tracked.as_ref().is_some_and(|tracked| tracked.contains(&name));
+        let mut included = self.included.iter();
+        if is_tracked || included.clone().any(|included| Path::new(included).starts_with(&name)) {
+            return Decision::Publish;
         }
-        is_tracked
+
+        if name.split('/').any(may_have_secrets) {
+            Decision::LeaveOut(LeftOut::MayHaveSecrets)
+        } else if self.tracked.is_none() || included.any(|dir| Path::new(&name).starts_with(dir)) {
+            Decision::Publish
+        } else {
+            Decision::LeaveOut(LeftOut::Untracked)
+        }
     }
 
+    /// Whether a `.terraformignore` matches.
     fn is_ignored(&self, name: &str, is_dir: bool) -> bool {
-        let is_excluded = self.ignore_files.iter().any(|(prefix, rules)| {
+        self.ignore_files.iter().any(|(prefix, rules)| {
             name.strip_prefix(prefix.as_str()).is_some_and(|rest| rules.excludes(rest, is_dir))
-        });
-
-        is_excluded || name.split('/').any(is_never_published)
+        })
     }
 }
 
-fn require_checkout(submodule: &Path) -> Result<(), Diagnostic> {
-    if submodule.join(".git").exists() {
-        return Ok(());
-    }
-
-    Err(ExitCode::Local
-        .error(format!("the git submodule `{}` is not checked out", submodule.user_display()))
-        .hint("run `git submodule update --init`, or name it at the end of `.terraformignore`"))
-}
-
-/// Whether a file with this name is published only if git tracks it (promise 5).
+/// Whether a file with this name is published only if git tracks it, or the user names it (promise 5).
 fn may_have_secrets(name: &str) -> bool {
     let name = normalize_file_name(name);
     name.starts_with(".env") || [".tfvars", ".tfvars.json"].iter().any(|end| name.ends_with(end))

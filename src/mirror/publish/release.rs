@@ -1,17 +1,21 @@
 //! A release before and after its checks.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
+use provender_foundation::address::PackageDir;
+use provender_foundation::archive::PackedFiles;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::{TempDir, run_cpu_bound};
+use provender_foundation::fs::{RootedPath, TempDir, run_cpu_bound, sha256_file};
 use provender_protocols::signature::Signer;
 
 use crate::Entry;
 use crate::catalog::PinnedKey;
 use crate::publish::ReleaseId;
 use crate::publish::error::invalid;
+use crate::publish::left_out::LeftOut;
 use crate::publish::module_check::{ModuleManifest, check_module};
 use crate::publish::provider_check::{ProviderManifest, check_provider};
 
@@ -29,6 +33,29 @@ pub(super) struct LocalFiles {
     pub(super) archives: Vec<PathBuf>,
     /// The names of the files that went into the manifest and the archives.
     pub(super) names: Vec<String>,
+    pub(super) left_out: BTreeMap<String, LeftOut>,
+}
+
+impl LocalFiles {
+    /// Packs a module, which is in `subdir` of `files`, into the directory `scratch`. Blocks.
+    pub(super) fn from_module(
+        files: &PackedFiles,
+        subdir: &PackageDir,
+        scratch: &RootedPath,
+    ) -> Result<Self, Diagnostic> {
+        let archive = scratch.join("module.zip");
+        files.write(archive.create_new()?)?;
+
+        let archive = archive.unchecked().to_owned();
+        let manifest =
+            ModuleManifest { sha256: sha256_file(&archive)?, subdir: subdir.to_string() };
+        Ok(Self {
+            manifest: Manifest::Module(manifest),
+            archives: vec![archive],
+            names: files.names(),
+            left_out: BTreeMap::new(),
+        })
+    }
 }
 
 /// Untrusted files on this machine's disk.

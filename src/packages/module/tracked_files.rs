@@ -63,7 +63,7 @@ impl<'g> TrackedFiles<'g> {
     }
 
     async fn list(&self, work_tree: &Path) -> Option<TrackedPaths> {
-        let files = Box::pin(self.git.tracked_files(work_tree, work_tree)).await;
+        let files = Box::pin(self.git.tracked_files(work_tree)).await;
         let files =
             files.inspect_err(|error| tracing::info!("cannot list tracked files: {error}")).ok()?;
 

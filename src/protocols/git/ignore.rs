@@ -1,23 +1,16 @@
 //! Which files of a checkout git ignores, and which it tracks.
-//!
-//! The settings of the checkout's repository can be commands (promise 1). Git therefore works in an
-//! empty private repository, and reads only the checkout's index and ignore rules.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, RootedPath, to_slash_string};
+use provender_foundation::fs::to_slash_string;
 
 use crate::git::client::GitClient;
-use crate::git::command::{CommandKind, GitInput};
+use crate::git::command::GitInput;
 use crate::git::error::GitError;
-use crate::git::git_dir::is_file;
-use crate::git::local_repository::{read_path_file, write_view_config};
+use crate::git::work_tree::WorkTree;
 
 const GITIGNORE: &str = ".gitignore";
-const EXCLUDE_FILE: &str = "info/exclude";
-const MAX_EXCLUDE_BYTES: u64 = 1 << 20;
 
 /// A file that `git add` skips. Both paths are absolute.
 #[derive(Debug)]
@@ -42,7 +35,8 @@ impl GitClient {
         let input = GitInput::from_text(paths.map(|path| pathspec(path) + "\0").collect());
 
         let arguments = ["check-ignore", "--stdin", "-z", "--verbose"];
-        let output = self.read_checkout(work_tree, work_tree, &arguments, input).await?;
+        let checkout = WorkTree::new(self.create_empty_workspace().await?, work_tree)?;
+        let output = checkout.git(work_tree, &arguments, input).await?;
         let sources = parse_matches(&String::from_utf8_lossy(&output));
 
         let mut ignored = Vec::new();
@@ -61,56 +55,13 @@ impl GitClient {
         Ok(ignored)
     }
 
-    /// The tracked files and submodules below `dir`, relative to it. Both arguments are absolute.
-    pub async fn tracked_files(
-        &self,
-        work_tree: &Path,
-        dir: &Path,
-    ) -> Result<Vec<PathBuf>, GitError> {
-        let output =
-            self.read_checkout(work_tree, dir, &["ls-files", "-z"], GitInput::Nothing).await?;
-
-        // Git lists `./` if `dir` itself is a submodule that is not checked out.
-        let names = String::from_utf8_lossy(&output);
-        Ok(names.split_terminator('\0').filter(|name| *name != "./").map(PathBuf::from).collect())
+    /// The tracked files and submodules of the checkout at the absolute path `work_tree`, relative
+    /// to it.
+    pub async fn tracked_files(&self, work_tree: &Path) -> Result<Vec<PathBuf>, GitError> {
+        let checkout = WorkTree::new(self.create_empty_workspace().await?, work_tree)?;
+        let files = checkout.tracked_files(work_tree).await?;
+        Ok(files.into_iter().map(|file| file.path).collect())
     }
-
-    /// Runs git in `dir`, with the index of the checkout in `work_tree`.
-    async fn read_checkout(
-        &self,
-        work_tree: &Path,
-        dir: &Path,
-        arguments: &[&str],
-        input: GitInput,
-    ) -> Result<Vec<u8>, GitError> {
-        let git_dir = work_tree.join(".git");
-        let git_dir = read_path_file(&git_dir, "gitdir: ").unwrap_or(git_dir);
-        let workspace = self.create_empty_workspace().await?;
-        create_empty_view(&git_dir, &workspace.git_dir())?;
-
-        let mut command = workspace.command(arguments);
-        command.current_dir(dir);
-        command.env("GIT_WORK_TREE", work_tree).env("GIT_INDEX_FILE", git_dir.join("index"));
-        workspace.capture_output(&mut command, CommandKind::Local, input).await
-    }
-}
-
-/// Creates a repository without objects that has the ignore rules of `git_dir`.
-fn create_empty_view(git_dir: &Path, view: &RootedPath) -> Result<(), DiskError> {
-    for dir in ["objects", "refs", "info"] {
-        fs::create_dir_all(&view.join(dir))?;
-    }
-    fs::write_atomically(&view.join("HEAD"), b"ref: refs/heads/main\n")?;
-
-    let common_dir = read_path_file(&git_dir.join("commondir"), "");
-    let common_dir = common_dir.as_deref().unwrap_or(git_dir);
-    let exclude = common_dir.join(EXCLUDE_FILE);
-    if is_file(&exclude) {
-        let rules = fs::read_capped(&exclude, MAX_EXCLUDE_BYTES)?;
-        fs::write_atomically(&view.join(EXCLUDE_FILE), &rules)?;
-    }
-
-    write_view_config(common_dir, view)
 }
 
 /// With `./`, a name that starts with a colon has no special meaning.

@@ -38,9 +38,11 @@ const CD_TO_CLONE: &str = r#"cd "$GIT_DIR/.." && export GIT_WORK_TREE="$PWD" || 
 
 const MAX_ATTRIBUTES_LEN: u64 = 1 << 20;
 
-/// A pointer is at most this long, and has this first line (the specification of git-lfs).
+/// A pointer is at most this long (the specification of git-lfs).
 const MAX_POINTER_LEN: u64 = 1024;
-const POINTER_VERSION: &[u8] = b"version https://git-lfs.github.com/spec/v1";
+
+/// The first line of a file that git-lfs would replace with its content.
+pub const LFS_POINTER_START: &[u8] = b"version https://git-lfs.github.com/spec/v1";
 
 impl GitClient {
     /// Enables git-lfs for the checkout of `commit`, if the user has set it up.
@@ -153,5 +155,5 @@ async fn find_pointer(workspace: &GitWorkspace, dir: &Path) -> Result<Option<Str
 /// A file that was committed before its attribute was set has its real content.
 fn is_pointer(dir: &Path, name: &str) -> bool {
     let content = ReadRoot::new(dir).read_capped(&dir.join(name), MAX_POINTER_LEN);
-    content.is_ok_and(|content| content.starts_with(POINTER_VERSION))
+    content.is_ok_and(|content| content.starts_with(LFS_POINTER_START))
 }

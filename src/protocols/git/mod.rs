@@ -13,7 +13,7 @@
 //! - `access` decides which credentials and settings git gets, and follows redirects.
 //! - `client` prepares a private workspace, and `command` runs git in it.
 //! - `upload_pack` serves a private repository to a git client.
-//! - `ignore` finds the files of a checkout that git ignores or tracks.
+//! - `work_tree` reads the state of a checkout, and `ignore` finds the files that git ignores there.
 //! - `error` maps git's messages to exit codes and hints.
 
 mod access;
@@ -39,6 +39,7 @@ mod stderr;
 mod submodules;
 mod upload_pack;
 mod user_config;
+mod work_tree;
 
 pub use checkout::GitCheckout;
 pub use checkout_job::CheckoutJob;
@@ -47,9 +48,11 @@ pub use command::GitWorkspace;
 pub use error::GitError;
 pub use head::checked_out_commit;
 pub use ignore::IgnoredFile;
+pub use lfs::LFS_POINTER_START;
 pub use prompt::PromptTerminal;
 pub use refs::{BRANCH_PREFIX, Head, Refs, TAG_PREFIX};
 pub use repository::{CommitLookup, GitRepository, no_such_ref_error};
 pub use source::{CommitScope, GitSource, LockedCommit, parse_pinned_commit};
 pub use upload_pack::WireProtocol;
 pub use user_config::secrets_in_address;
+pub use work_tree::{TrackedFile, WorkTree};

@@ -1,0 +1,113 @@
+//! What git says about the directory that is published.
+
+use std::path::{Path, PathBuf};
+
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt as _, UserDisplay as _};
+use provender_foundation::settings::{find_repository_root, home_dir};
+use provender_packages::context::RunContext;
+use provender_protocols::git::{GitClient, TrackedFile, WorkTree};
+
+use crate::publish::error::invalid;
+
+/// The repository that contains the published directory.
+pub(super) struct Checkout {
+    git: GitClient,
+    pub(super) root: PathBuf,
+}
+
+/// The files of a directory that git knows, relative to it.
+#[derive(Default)]
+pub(super) struct TrackedFiles {
+    pub(super) files: Vec<PathBuf>,
+    /// Those that differ from the commit, also by being deleted.
+    pub(super) changed: Vec<PathBuf>,
+}
+
+impl Checkout {
+    /// `None` if the canonical path `dir` is outside a repository.
+    pub(super) fn find(context: &RunContext<'_>, dir: &Path) -> Option<Self> {
+        let root = find_repository_root(dir, home_dir(context.environment).as_deref())?;
+        Some(Self { git: context.local_git(), root })
+    }
+
+    /// Lists the files below `dir`, also those of git submodules, unless `is_ignored` accepts them.
+    /// It gets a relative path, and whether that is a directory.
+    ///
+    /// Fails if the checkout lacks a file's real content.
+    pub(super) async fn tracked_files(
+        &self,
+        dir: &Path,
+        is_ignored: &dyn Fn(&Path, bool) -> bool,
+    ) -> Result<TrackedFiles, Diagnostic> {
+        let mut tracked = TrackedFiles::default();
+        let mut pending = vec![(self.root.clone(), PathBuf::new())];
+
+        while let Some((root, prefix)) = pending.pop() {
+            let work_tree = self.open(&root).await?;
+            let listed = dir.join(&prefix);
+
+            let files = work_tree.tracked_files(&listed).await;
+            for file in files.context("cannot list the files that git tracks")? {
+                let relative = prefix.join(&file.path);
+                let path = dir.join(&relative);
+                let is_submodule = path.is_dir() && !path.is_symlink();
+                if is_ignored(&relative, is_submodule) {
+                    continue;
+                }
+
+                if is_submodule {
+                    require_submodule(&path)?;
+                    pending.push((path, relative.clone()));
+                } else {
+                    require_content(&file, &path)?;
+                }
+                tracked.files.push(relative);
+            }
+
+            let changed = changed_files(&work_tree, &listed).await;
+            let changed = changed.iter().filter_map(|path| path.strip_prefix(dir).ok());
+            tracked.changed.extend(changed.filter(|path| !is_ignored(path, false)).map(Into::into));
+        }
+
+        Ok(tracked)
+    }
+
+    async fn open(&self, root: &Path) -> Result<WorkTree, Diagnostic> {
+        let work_tree = self.git.open_work_tree(root).await;
+        work_tree.with_context(|| format!("cannot read the repository `{}`", root.user_display()))
+    }
+}
+
+/// A repository that cannot be compared, such as one with missing objects, can still be published.
+async fn changed_files(work_tree: &WorkTree, dir: &Path) -> Vec<PathBuf> {
+    work_tree.changed_files(dir).await.unwrap_or_else(|error| {
+        tracing::warn!("cannot look for uncommitted changes: {error}");
+        Vec::new()
+    })
+}
+
+fn require_submodule(path: &Path) -> Result<(), Diagnostic> {
+    if path.join(".git").exists() {
+        return Ok(());
+    }
+
+    Err(ExitCode::Local
+        .error(format!("the git submodule `{}` is not checked out", path.user_display()))
+        .hint("run `git submodule update --init`, or name it at the end of `.terraformignore`"))
+}
+
+/// Fails if the way in which git has checked out a file would change the package.
+fn require_content(file: &TrackedFile, path: &Path) -> Result<(), Diagnostic> {
+    let name = path.user_display();
+
+    if file.is_skipped && !path.exists() && !path.is_symlink() {
+        return Err(invalid(format!("a sparse checkout has left out `{name}`"))
+            .hint("run `git sparse-checkout disable`, or add the file to `.terraformignore`"));
+    }
+    if file.is_symlink && path.is_file() && !path.is_symlink() {
+        return Err(invalid(format!("git has written the symlink `{name}` as a text file"))
+            .hint("clone the repository with `-c core.symlinks=true`"));
+    }
+
+    Ok(())
+}

@@ -1,0 +1,52 @@
+//! The files below a module's directory that its package does not have.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+
+use provender_packages::context::RunContext;
+
+/// How many names a message has. JSON output has all of them.
+const MAX_NAMES: usize = 40;
+
+/// Why a file is not in a package. State and the data of the tools need no reason.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum LeftOut {
+    /// Git does not track it.
+    Untracked,
+    /// Its name is that of a file with secrets (promise 5).
+    MayHaveSecrets,
+    /// `.terraformignore` matches it.
+    Ignored,
+}
+
+/// Names the files before anything is stored. The name of a directory ends with `/`.
+pub(super) fn report_left_out(context: &RunContext<'_>, files: &BTreeMap<String, LeftOut>) {
+    let mut by_reason: BTreeMap<LeftOut, Vec<&str>> = BTreeMap::new();
+    for (name, reason) in files {
+        by_reason.entry(*reason).or_default().push(name);
+    }
+
+    for (reason, names) in by_reason {
+        let names = name_list(&names);
+        match reason {
+            LeftOut::Untracked => tracing::warn!(
+                "leaving out what git does not track: {names}; to publish one, add `--include PATH`"
+            ),
+            LeftOut::MayHaveSecrets => tracing::warn!("leaving out what may have secrets: {names}"),
+            LeftOut::Ignored => {
+                context.note(&format!("leaving out what `.terraformignore` names: {names}"));
+            }
+        }
+    }
+}
+
+/// Quotes and joins `names`, and counts those that are too many to read.
+pub(super) fn name_list(names: &[impl AsRef<str>]) -> String {
+    let quote = |name: &str| format!("`{}`", name.escape_debug());
+    let (shown, rest) = names.split_at(names.len().min(MAX_NAMES));
+
+    let shown = shown.iter().map(|name| quote(name.as_ref())).collect::<Vec<_>>().join(", ");
+    if rest.is_empty() { shown } else { format!("{shown} and {} more", rest.len()) }
+}

@@ -1,0 +1,183 @@
+//! [`WorkTree`]: reads the index, the commit and the origin of a checkout.
+//!
+//! The settings of the checkout's repository can be commands (promise 1). Git therefore works in an
+//! empty private repository, and reads only the checkout's index, objects and ignore rules.
+
+use std::path::{Path, PathBuf};
+
+use provender_foundation::fs;
+use provender_foundation::fs::{DiskError, RootedPath};
+use provender_foundation::hash::CommitId;
+use provender_foundation::secret::Secret;
+
+use crate::git::client::GitClient;
+use crate::git::command::{CommandKind, GitInput, GitWorkspace};
+use crate::git::error::GitError;
+use crate::git::git_dir::{is_dir, is_file};
+use crate::git::local_repository::{read_path_file, write_view_config};
+use crate::git::refs::{BRANCH_PREFIX, Head, parse_head};
+use crate::git::user_config::{ConfigEntry, parse_config_list};
+
+const MAX_FILE_BYTES: u64 = 256 << 20;
+
+/// The settings of the checkout that decide whether a file has changed. None of them is a command.
+const COMPARISON_KEYS: [&str; 4] = ["core.filemode", "core.autocrlf", "core.eol", "core.symlinks"];
+
+/// A checkout that is open for reading.
+#[derive(Debug)]
+pub struct WorkTree {
+    workspace: GitWorkspace,
+    root: PathBuf,
+    git_dir: PathBuf,
+    /// Has the objects, refs and settings. It differs from `git_dir` in a linked worktree.
+    common_dir: PathBuf,
+}
+
+/// A file or a submodule that git tracks.
+#[derive(Debug, PartialEq, Eq)]
+pub struct TrackedFile {
+    /// Relative to the listed directory.
+    pub path: PathBuf,
+    pub is_symlink: bool,
+    /// Whether a sparse checkout leaves it out.
+    pub is_skipped: bool,
+}
+
+impl GitClient {
+    /// Opens the checkout at the absolute path `root`.
+    pub async fn open_work_tree(&self, root: &Path) -> Result<WorkTree, GitError> {
+        WorkTree::new(self.create_workspace(None).await?, root)
+    }
+}
+
+impl WorkTree {
+    pub(super) fn new(workspace: GitWorkspace, root: &Path) -> Result<Self, GitError> {
+        let git_dir = root.join(".git");
+        let git_dir = read_path_file(&git_dir, "gitdir: ").unwrap_or(git_dir);
+        let common_dir = read_path_file(&git_dir.join("commondir"), "").unwrap_or(git_dir.clone());
+
+        let view = workspace.git_dir();
+        for dir in ["objects", "refs", "info"] {
+            fs::create_dir_all(&view.join(dir))?;
+        }
+        fs::write_atomically(&view.join("HEAD"), b"ref: refs/heads/main\n")?;
+        copy_if_present(&common_dir.join("info/exclude"), &view.join("info/exclude"))?;
+        write_view_config(&common_dir, &view)?;
+
+        Ok(Self { workspace, root: root.to_owned(), git_dir, common_dir })
+    }
+
+    /// The tracked files and submodules below the absolute path `dir`.
+    pub async fn tracked_files(&self, dir: &Path) -> Result<Vec<TrackedFile>, GitError> {
+        let output = self.git(dir, &["ls-files", "-z", "-t", "--stage"], GitInput::Nothing).await?;
+
+        let records = String::from_utf8_lossy(&output);
+        Ok(records.split_terminator('\0').filter_map(parse_tracked_file).collect())
+    }
+
+    /// The checked-out commit; `None` before the first one.
+    pub async fn commit(&self) -> Result<Option<CommitId>, GitError> {
+        self.copy_head()?;
+
+        let arguments = ["rev-parse", "--revs-only", "HEAD"];
+        let output = self.git(&self.root, &arguments, GitInput::Nothing).await?;
+        Ok(String::from_utf8_lossy(&output).trim().parse().ok())
+    }
+
+    /// The tracked files below the absolute path `dir` that differ from the checked-out commit. The
+    /// paths are absolute.
+    pub async fn changed_files(&self, dir: &Path) -> Result<Vec<PathBuf>, GitError> {
+        self.copy_head()?;
+
+        let mut settings = self.workspace.disabled_filters.clone();
+        for (key, value) in self.config().await? {
+            if COMPARISON_KEYS.contains(&key.as_str()) {
+                settings.push(format!("{key}={}", value.expose()));
+            }
+        }
+
+        let mut arguments: Vec<&str> = settings.iter().flat_map(|line| ["-c", line]).collect();
+        arguments.extend(["status", "--porcelain", "-z", "--no-renames", "--untracked-files=no"]);
+        // Git would otherwise run in each submodule, with the settings of that repository.
+        arguments.extend(["--ignore-submodules=dirty", "--", "."]);
+        let output = self.git(dir, &arguments, GitInput::Nothing).await?;
+
+        // A record is `XY PATH` (git-status(1)).
+        let records = String::from_utf8_lossy(&output);
+        let names = records.split_terminator('\0').filter_map(|record| record.get(3..));
+        Ok(names.map(|name| self.root.join(name)).collect())
+    }
+
+    /// The URL of the remote `origin`, as it is written. It may contain a password.
+    pub async fn origin(&self) -> Result<Option<Secret>, GitError> {
+        let mut entries = self.config().await?.into_iter();
+        Ok(entries.find(|(key, _)| key == "remote.origin.url").map(|(_, url)| url))
+    }
+
+    /// Runs git in `dir`. It writes nothing to the checkout.
+    pub(super) async fn git(
+        &self,
+        dir: &Path,
+        arguments: &[&str],
+        input: GitInput,
+    ) -> Result<Vec<u8>, GitError> {
+        let mut command = self.workspace.command(arguments);
+        command.current_dir(dir).env("GIT_WORK_TREE", &self.root);
+        command.env("GIT_INDEX_FILE", self.git_dir.join("index")).env("GIT_OPTIONAL_LOCKS", "0");
+
+        let objects = self.common_dir.join("objects");
+        if is_dir(&objects) {
+            command.env("GIT_OBJECT_DIRECTORY", objects);
+        }
+
+        self.workspace.capture_output(&mut command, CommandKind::Local, input).await
+    }
+
+    /// The checkout's own settings, read as data.
+    async fn config(&self) -> Result<Vec<ConfigEntry>, GitError> {
+        let file = self.common_dir.join("config");
+        if !is_file(&file) {
+            return Ok(Vec::new());
+        }
+
+        let file = format!("--file={}", file.display());
+        let arguments = ["config", &file, "--no-includes", "--null", "--list"];
+        Ok(parse_config_list(&self.git(&self.root, &arguments, GitInput::Nothing).await?))
+    }
+
+    /// Makes `HEAD` of the private repository name the checked-out commit.
+    fn copy_head(&self) -> Result<(), DiskError> {
+        let mut head = self.git_dir.join("HEAD");
+        let text = fs::read_capped(&head, MAX_FILE_BYTES)?;
+
+        if let Some(Head::Branch(name)) = parse_head(&String::from_utf8_lossy(&text)) {
+            let loose = self.common_dir.join(format!("{BRANCH_PREFIX}{name}"));
+            if is_file(&loose) {
+                head = loose;
+            }
+        }
+
+        let view = self.workspace.git_dir();
+        copy_if_present(&head, &view.join("HEAD"))?;
+        copy_if_present(&self.common_dir.join("packed-refs"), &view.join("packed-refs"))
+    }
+}
+
+fn copy_if_present(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
+    if !is_file(from) {
+        return Ok(());
+    }
+
+    fs::write_atomically(to, &fs::read_capped(from, MAX_FILE_BYTES)?)
+}
+
+/// Parses `TAG MODE OBJECT STAGE<tab>PATH` (git-ls-files(1)).
+fn parse_tracked_file(record: &str) -> Option<TrackedFile> {
+    let (fields, path) = record.split_once('\t')?;
+    let mut fields = fields.split(' ');
+    let is_skipped = fields.next()? == "S";
+    let is_symlink = fields.next()? == "120000";
+
+    // Git lists `./` if the directory itself is a submodule that is not checked out.
+    (path != "./").then(|| TrackedFile { path: path.into(), is_symlink, is_skipped })
+}
