@@ -13,6 +13,7 @@ use provender_packages::context::MirrorAccess;
 use provender_packages::report::{Action, ModuleOutcome, PackageOutcome, Summary};
 use provender_protocols::signature::Verdict;
 
+use crate::catalog::Provenance;
 use crate::{
     Catalog, CatalogId, Contents, Entry, EntryOrigin, Mirror, MirrorContext, Status,
     existing_mirror,
@@ -38,6 +39,9 @@ pub struct ListedEntry {
     /// Whether it came from `publish`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) published: bool,
+    /// Who has published it, and from what.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub provenance: Option<Provenance>,
     /// Whether another program has added it, and no run has requested it since.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub adopted: bool,
@@ -140,6 +144,7 @@ impl ListedEntry {
             version: entry.id().version(),
             status: entry.status.clone(),
             published: entry.is_published(),
+            provenance: entry.provenance.as_deref().cloned(),
             adopted: entry.origin == EntryOrigin::Adopted,
             size: files.iter().map(|file| file.size).fold(0, u64::saturating_add),
             platforms: platforms.into_iter().collect(),

@@ -38,7 +38,7 @@ impl Catalog {
         };
 
         let has_changed = self.merge_entry(Entry::new(unchanged), Overwrite::Refuse)?;
-        self.mark_published(&entry.id());
+        self.mark_published(&entry.id(), None);
         Ok(has_changed)
     }
 

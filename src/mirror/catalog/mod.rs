@@ -10,6 +10,7 @@ mod id;
 mod merge;
 mod module;
 mod origin;
+mod provenance;
 mod provider;
 mod published;
 mod status;
@@ -30,6 +31,7 @@ pub use id::{CatalogId, EntryId};
 pub(crate) use module::Bundle;
 pub use module::{Archive, KEPT_TAG_PREFIX, ModulePackage, ModuleRelease, Repository};
 pub use origin::EntryOrigin;
+pub use provenance::{Provenance, ReleaseSource};
 pub(crate) use provider::base64_bytes;
 pub use provider::{Checksums, PinnedKey, ProviderPackage, ProviderRelease};
 pub use status::Status;
@@ -89,6 +91,9 @@ pub struct Entry {
     pub used: Option<Timestamp>,
     #[serde(default, skip_serializing_if = "EntryOrigin::is_added")]
     pub origin: EntryOrigin,
+    /// Only for an own release.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub provenance: Option<Box<Provenance>>,
     #[serde(default, skip_serializing_if = "UpstreamChanges::is_empty")]
     pub upstream: UpstreamChanges,
     /// Must be of the same kind as the catalog.
@@ -228,7 +233,8 @@ impl Catalog {
             .hint("prune mirrored versions, or publish under another name"))
     }
 
-    /// The form that clients may read: without the days of requests and the names of root modules.
+    /// The form that clients may read: without the days of requests, the names of root modules, and
+    /// who has published what.
     pub fn render_public(&self) -> Vec<u8> {
         #[derive(Serialize)]
         struct Public<'e> {
@@ -246,6 +252,7 @@ impl Catalog {
                 required_by: _,
                 used: _,
                 origin: _,
+                provenance: _,
                 upstream: _,
             } = entry;
             Public { status, contents }
@@ -411,6 +418,7 @@ impl Entry {
             required_by: BTreeSet::new(),
             used: None,
             origin: EntryOrigin::Added,
+            provenance: None,
             upstream: UpstreamChanges::default(),
             contents,
         }
@@ -426,6 +434,7 @@ impl Entry {
             required_by: _,
             used: _,
             origin: _,
+            provenance: _,
             upstream: _,
         } = self;
         Self::new(contents.clone())

@@ -6,7 +6,7 @@
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 
 use crate::catalog::{
-    Catalog, Contents, Entry, EntryId, ProviderRelease, Reservation, ReservationState,
+    Catalog, Contents, Entry, EntryId, Provenance, ProviderRelease, Reservation, ReservationState,
     UpstreamChanges,
 };
 use crate::{EntryOrigin, Overwrite};
@@ -55,7 +55,7 @@ impl Catalog {
     pub(crate) fn reserve(&mut self, entry: &Entry) {
         if self.immutable_entry(&entry.id()).is_none() {
             let state = ReservationState::Pending;
-            self.reserved.insert(entry.id(), Reservation { state, entry: entry.clone() });
+            self.reserved.insert(entry.id(), Reservation { state, entry: entry.to_record() });
         }
     }
 
@@ -88,13 +88,17 @@ impl Catalog {
             ExitCode::Verification.error(error.to_string()).hint("publish a new version")
         })?;
 
-        self.mark_published(&entry.id());
+        self.mark_published(&entry.id(), entry.provenance.as_deref());
         Ok(())
     }
 
-    pub(crate) fn mark_published(&mut self, id: &EntryId) {
+    /// An entry keeps its first `provenance`.
+    pub(crate) fn mark_published(&mut self, id: &EntryId, provenance: Option<&Provenance>) {
         let Some(entry) = self.get_mut(id) else { return };
 
+        if entry.provenance.is_none() {
+            entry.provenance = provenance.cloned().map(Box::new);
+        }
         entry.origin = EntryOrigin::Published;
         entry.upstream = UpstreamChanges::default();
         self.reserved.remove(id);

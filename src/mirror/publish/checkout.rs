@@ -2,17 +2,20 @@
 
 use std::path::{Path, PathBuf};
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt as _, UserDisplay as _};
+use provender_foundation::diagnostic::{
+    Diagnostic, ExitCode, ResultExt as _, UserDisplay as _, with_causes,
+};
 use provender_foundation::settings::{find_repository_root, home_dir};
 use provender_packages::context::RunContext;
 use provender_protocols::git::{GitClient, TrackedFile, WorkTree};
 
+use crate::catalog::ReleaseSource;
 use crate::publish::error::invalid;
 
 /// The repository that contains the published directory.
 pub(super) struct Checkout {
     git: GitClient,
-    pub(super) root: PathBuf,
+    root: PathBuf,
 }
 
 /// The files of a directory that git knows, relative to it.
@@ -70,6 +73,31 @@ impl Checkout {
         }
 
         Ok(tracked)
+    }
+
+    /// The repository and the commit, as far as git can tell. `has_changes` is about the files of
+    /// a package; with `None`, all files count.
+    pub(super) async fn source(&self, has_changes: Option<bool>) -> ReleaseSource {
+        self.read_source(has_changes).await.unwrap_or_else(|error| {
+            tracing::warn!("cannot record the commit: {}", with_causes(&error));
+            ReleaseSource::default()
+        })
+    }
+
+    async fn read_source(&self, has_changes: Option<bool>) -> Result<ReleaseSource, Diagnostic> {
+        let work_tree = self.open(&self.root).await?;
+        let origin = work_tree.origin().await?;
+        let has_changes = match has_changes {
+            Some(has_changes) => has_changes,
+            None => !changed_files(&work_tree, &self.root).await.is_empty(),
+        };
+
+        Ok(ReleaseSource {
+            repository: origin.and_then(|url| ReleaseSource::repository_name(url.expose())),
+            commit: work_tree.commit().await?,
+            has_changes,
+            moved_from: None,
+        })
     }
 
     async fn open(&self, root: &Path) -> Result<WorkTree, Diagnostic> {

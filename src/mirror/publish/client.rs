@@ -89,7 +89,11 @@ fn upload_url(services: &Services, id: &ReleaseId) -> Result<Url, Diagnostic> {
 }
 
 fn request_body(release: &CheckedRelease, sent: Arc<AtomicU64>) -> RequestBody {
-    let header = UploadHeader { manifest: release.files.manifest.clone(), sizes: release.sizes() };
+    let header = UploadHeader {
+        manifest: release.files.manifest.clone(),
+        source: release.files.source.clone(),
+        sizes: release.sizes(),
+    };
     let line = serde_json::to_string(&header).expect("texts and numbers make JSON") + "\n";
     let files = release.files.archives.iter().cloned().zip(header.sizes).collect();
 

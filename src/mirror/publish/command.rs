@@ -6,10 +6,11 @@ use std::path::{Path, PathBuf};
 use serde::Serialize;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt as _};
-use provender_foundation::fs::{RootedPath, TempDir, run_blocking};
+use provender_foundation::fs::{RootedPath, TempDir, canonicalize, run_blocking};
 use provender_packages::context::{MirrorLocation, RunContext};
 use provender_packages::report::WriteMode;
 
+use crate::publish::checkout::Checkout;
 use crate::publish::client::upload;
 use crate::publish::dist::Dist;
 use crate::publish::id::ADDRESS_HINT;
@@ -68,8 +69,9 @@ async fn publish_release(
 
     let scratch = TempDir::create_scratch_in(&context.temp_dir())?;
     let collected = collect(context, request, id, location.as_ref(), scratch.path().clone());
-    let LocalFiles { manifest, archives, names, left_out } = collected.await?;
-    let release = Release { id: id.clone(), manifest, archives, scratch }.check().await?;
+    let LocalFiles { manifest, archives, names, left_out, source } = collected.await?;
+    let release = Release { id: id.clone(), manifest, archives, source, token: None, scratch };
+    let release = release.check().await?;
 
     let action = match (request.mode, &location) {
         (WriteMode::DryRun, _) => PublishAction::WouldPublish,
@@ -115,7 +117,16 @@ async fn collect(
         if let Some(key) = &dist.key {
             check_links(context, key)?;
         }
-        return run_blocking(move || dist.read()).await;
+
+        let checkout = canonicalize(&dist.dir).ok().and_then(|dir| Checkout::find(context, &dir));
+        let mut files = run_blocking(move || dist.read()).await?;
+        if let Some(checkout) = checkout {
+            files.source = Box::pin(checkout.source(None)).await;
+        }
+        if files.source.has_changes {
+            tracing::warn!("the repository has uncommitted changes");
+        }
+        return Ok(files);
     }
 
     if request.key.is_some() {

@@ -12,6 +12,7 @@ use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::Version;
 use provender_protocols::signature::Shasums;
 
+use crate::catalog::ReleaseSource;
 use crate::publish::error::invalid;
 use crate::publish::id::ADDRESS_HINT;
 use crate::publish::provider_check::{
@@ -60,7 +61,13 @@ impl Dist {
 
         let protocols = self.protocols(&shasums)?;
         let manifest = Manifest::Provider(ProviderManifest { shasums, signature, key, protocols });
-        Ok(LocalFiles { manifest, archives, names, left_out: BTreeMap::new() })
+        Ok(LocalFiles {
+            manifest,
+            archives,
+            names,
+            left_out: BTreeMap::new(),
+            source: ReleaseSource::default(),
+        })
     }
 
     fn prefix(&self) -> String {

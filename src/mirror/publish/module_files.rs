@@ -15,6 +15,7 @@ use provender_foundation::fs::{
 };
 use provender_packages::context::{RunContext, not_a_directory};
 
+use crate::catalog::ReleaseSource;
 use crate::publish::checkout::Checkout;
 use crate::publish::error::invalid;
 use crate::publish::ignore_file::IgnoreFile;
@@ -131,9 +132,10 @@ impl ModuleSelection {
         context: &RunContext<'_>,
         scratch: RootedPath,
     ) -> Result<LocalFiles, Diagnostic> {
-        if let Some(checkout) = Checkout::find(context, &self.root) {
-            self.read_checkout(&checkout).await?;
-        }
+        let source = match Checkout::find(context, &self.root) {
+            Some(checkout) => self.read_checkout(&checkout).await?,
+            None => ReleaseSource::default(),
+        };
 
         let (selected, selection) = run_blocking(move || (self.select(), self)).await;
         let (files, left_out) = selected?;
@@ -141,10 +143,10 @@ impl ModuleSelection {
         selection.check_files(&files)?;
 
         let packed = move || LocalFiles::from_module(&files, &selection.subdir, &scratch);
-        Ok(LocalFiles { left_out, ..run_cpu_bound(packed).await? })
+        Ok(LocalFiles { left_out, source, ..run_cpu_bound(packed).await? })
     }
 
-    async fn read_checkout(&mut self, checkout: &Checkout) -> Result<(), Diagnostic> {
+    async fn read_checkout(&mut self, checkout: &Checkout) -> Result<ReleaseSource, Diagnostic> {
         let is_ignored = |path: &Path, is_dir| {
             let name = to_name(path);
             self.is_ignored(&name, is_dir) || name.split('/').any(is_never_published)
@@ -158,7 +160,7 @@ impl ModuleSelection {
 
         let paths = tracked.files.iter().flat_map(|file| file.ancestors());
         self.tracked = Some(paths.map(to_name).collect());
-        Ok(())
+        Ok(checkout.source(Some(!changed.is_empty())).await)
     }
 
     /// The files of the package, and those that are left out. Blocks.

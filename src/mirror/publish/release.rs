@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::address::PackageDir;
@@ -12,7 +13,7 @@ use provender_foundation::fs::{RootedPath, TempDir, run_cpu_bound, sha256_file};
 use provender_protocols::signature::Signer;
 
 use crate::Entry;
-use crate::catalog::PinnedKey;
+use crate::catalog::{PinnedKey, Provenance, ReleaseSource};
 use crate::publish::ReleaseId;
 use crate::publish::error::invalid;
 use crate::publish::left_out::LeftOut;
@@ -34,6 +35,7 @@ pub(super) struct LocalFiles {
     /// The names of the files that went into the manifest and the archives.
     pub(super) names: Vec<String>,
     pub(super) left_out: BTreeMap<String, LeftOut>,
+    pub(super) source: ReleaseSource,
 }
 
 impl LocalFiles {
@@ -54,6 +56,7 @@ impl LocalFiles {
             archives: vec![archive],
             names: files.names(),
             left_out: BTreeMap::new(),
+            source: ReleaseSource::default(),
         })
     }
 }
@@ -64,6 +67,9 @@ pub struct Release {
     pub manifest: Manifest,
     /// A module has one archive. A provider's archives are sorted by platform.
     pub archives: Vec<PathBuf>,
+    pub source: ReleaseSource,
+    /// The name of the token that has uploaded it; `None` without a server.
+    pub token: Option<String>,
     /// A private directory for the checks, which may also hold the archives.
     pub scratch: TempDir,
 }
@@ -96,7 +102,11 @@ impl Release {
         };
 
         contents.validate(&self.id.catalog()).map_err(invalid)?;
-        Ok(CheckedRelease { files: self, entry: Entry::new(contents), signer })
+
+        let source = self.source.clone().sanitized();
+        let provenance = Provenance { date: Timestamp::now(), token: self.token.clone(), source };
+        let entry = Entry { provenance: Some(Box::new(provenance)), ..Entry::new(contents) };
+        Ok(CheckedRelease { files: self, entry, signer })
     }
 }
 

@@ -6,6 +6,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::catalog::ReleaseSource;
 use crate::publish::PublishAction;
 use crate::publish::release::Manifest;
 
@@ -23,6 +24,8 @@ pub struct UploadLimits {
 #[derive(Debug, Serialize, Deserialize)]
 pub struct UploadHeader {
     pub manifest: Manifest,
+    #[serde(default)]
+    pub source: ReleaseSource,
     /// The sizes of the archives that follow, in bytes.
     pub sizes: Vec<u64>,
 }

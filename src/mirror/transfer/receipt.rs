@@ -185,6 +185,7 @@ impl Inventory {
                 // No export depends on these.
                 required_by: _,
                 used: _,
+                provenance: _,
                 upstream: _,
             } = entry;
 

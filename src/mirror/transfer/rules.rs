@@ -58,6 +58,7 @@ fn outgoing_entry(catalog: &CatalogId, entry: &Entry, now: Timestamp) -> Option<
         required_by: _,
         used: _,
         origin: _,
+        provenance: _,
         upstream: _,
     } = entry;
     let contents = match (status, contents) {
@@ -132,6 +133,7 @@ fn add_packages(
         requested,
         required_by,
         origin,
+        provenance,
         // See `add_status`.
         status: _,
         denial_imported: _,
@@ -150,7 +152,7 @@ fn add_packages(
     }
 
     if entry.is_own_release(&catalog.id) {
-        catalog.mark_published(&id);
+        catalog.mark_published(&id, provenance.as_deref());
     }
     catalog.host_has_other_services |= from.host_has_other_services;
 

@@ -6,11 +6,12 @@ use std::sync::Arc;
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
+use jiff::Timestamp;
 use maud::{Markup, html};
 
 use provender_foundation::address::Platform;
 use provender_foundation::settings::{Rule, RuleAction, format_utc_minute};
-use provender_mirror::catalog::{Archive, ModuleRelease, ProviderRelease};
+use provender_mirror::catalog::{Archive, ModuleRelease, Provenance, ProviderRelease};
 use provender_mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
 use provender_packages::report::format_bytes;
 
@@ -243,7 +244,7 @@ impl<'a> PackagePage<'a> {
 
     fn version_row(&self, entry: &Entry, page: usize) -> Markup {
         let id = entry.id();
-        let released = self.policy.released(self.catalog, &id);
+        let released = self.released(entry);
         let size = widgets::total_size(self.catalog, entry);
         let reason = match &entry.status {
             Status::Denied { reason } => reason.clone(),
@@ -272,6 +273,14 @@ impl<'a> PackagePage<'a> {
         };
 
         self.row(&id.version().unwrap_or_default(), page, &cells)
+    }
+
+    /// The day of a move says nothing about the age of a release.
+    fn released(&self, entry: &Entry) -> Option<Timestamp> {
+        match &entry.provenance {
+            Some(provenance) if provenance.source.moved_from.is_none() => Some(provenance.date),
+            Some(_) | None => self.policy.released(self.catalog, &entry.id()),
+        }
     }
 
     fn tag_table(&self) -> Markup {
@@ -311,7 +320,7 @@ impl<'a> PackagePage<'a> {
     }
 
     fn details(&self, host: &str) -> Markup {
-        let released = self.policy.released(self.catalog, &self.entry.id());
+        let released = self.released(self.entry);
 
         html! {
             section {
@@ -319,6 +328,7 @@ impl<'a> PackagePage<'a> {
                 dl {
                     dt { "Origin" } dd { bdi { (host) } }
                     @if let Some(time) = released { dt { "Released" } dd { (widgets::age(time)) } }
+                    @if let Some(provenance) = &self.entry.provenance { (provenance_rows(provenance)) }
                     @if let Some(size) = widgets::total_size(self.catalog, self.entry) {
                         dt { "Size in this mirror" } dd { (size) }
                     }
@@ -359,6 +369,20 @@ impl<'a> PackagePage<'a> {
                     }
                 }
             }
+        }
+    }
+}
+
+fn provenance_rows(Provenance { date, token, source }: &Provenance) -> Markup {
+    html! {
+        @if let Some(address) = &source.moved_from {
+            dt { "Moved in" } dd { (widgets::age(*date)) " from " code { bdi { (address) } } }
+        }
+        @if let Some(token) = token { dt { "Published by" } dd { code { bdi { (token) } } } }
+        @if let Some(name) = &source.repository { dt { "Repository" } dd { code { bdi { (name) } } } }
+        @if let Some(commit) = &source.commit {
+            dt { "Commit" }
+            dd { code { (commit) } @if source.has_changes { " with uncommitted changes" } }
         }
     }
 }

@@ -74,7 +74,7 @@ pub(super) async fn respond(
         return Ok(Reply::Metadata(to_json(&limits)).into_response());
     }
 
-    let release = match receive(id, body, &state.publishing).await?.check().await {
+    let release = match receive(id, &publisher, body, &state.publishing).await?.check().await {
         Ok(release) => release,
         Err(error) if error.exit_code() == ExitCode::Verification => {
             return Ok(reject(StatusCode::UNPROCESSABLE_ENTITY, id, &error));

@@ -30,12 +30,13 @@ struct BodyReader {
 /// broken. The files are deleted after a failure, or else with the release.
 pub(super) async fn receive(
     id: &ReleaseId,
+    token: &str,
     body: Body,
     options: &PublishingOptions,
 ) -> Result<Release, RequestError> {
     let mut body = BodyReader { chunks: body.into_data_stream(), unread: Bytes::new() };
     let line = body.read_line().await?;
-    let UploadHeader { manifest, sizes } = serde_json::from_slice(&line)
+    let UploadHeader { manifest, source, sizes } = serde_json::from_slice(&line)
         .map_err(|_| broken("its first line is invalid; use `provender publish`"))?;
 
     let size = sizes.iter().copied().fold(line.len() as u64, u64::saturating_add);
@@ -60,7 +61,8 @@ pub(super) async fn receive(
         return Err(broken("it is longer than announced"));
     }
 
-    Ok(Release { id: id.clone(), manifest, archives, scratch })
+    let token = Some(token.to_owned());
+    Ok(Release { id: id.clone(), manifest, archives, source, token, scratch })
 }
 
 impl BodyReader {

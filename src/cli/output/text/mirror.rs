@@ -7,6 +7,7 @@ use provender_foundation::address::short_source;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::run_blocking;
 use provender_foundation::hash::Sha256Digest;
+use provender_mirror::catalog::{Provenance, ReleaseSource};
 use provender_mirror::list::{ListedEntry, Listing};
 use provender_mirror::{
     AdoptedProvider, ExportReport, PruneReport, ReceiptReport, Status, UpdateReport,
@@ -199,11 +200,54 @@ fn adopted_lines(verb: &str, providers: &[AdoptedProvider]) -> Lines {
     lines
 }
 
-/// One line for each entry that clients see, then a sentence for each of the others.
+/// A table of the mirrored entries that clients see, and one of the own releases. Then a sentence
+/// for each entry that clients do not see.
 fn mirror_lines(entries: &[ListedEntry]) -> Lines {
-    let (listed, unlisted): (Vec<_>, Vec<_>) =
-        entries.iter().partition(|entry| entry.status.is_listed());
+    let (own, mirrored): (Vec<_>, Vec<_>) =
+        entries.iter().partition(|entry| entry.provenance.is_some());
+    let listed: Vec<_> = mirrored.into_iter().filter(|entry| entry.status.is_listed()).collect();
 
+    let mut lines = Lines::default();
+    if own.is_empty() || !listed.is_empty() {
+        lines.extend(mirrored_table(&listed));
+    }
+    if !own.is_empty() {
+        if !listed.is_empty() {
+            lines.push("");
+        }
+        lines.extend(own_table(&own));
+    }
+
+    let sentences = entries.iter().filter(|entry| !entry.status.is_listed()).map(status_sentence);
+    lines.extend(sentences.flat_map(|sentence| message_lines("", &sentence, stdout_width())));
+    lines
+}
+
+fn own_table(entries: &[&ListedEntry]) -> Lines {
+    let headers = ["address", "version", "platforms", "size", "published", "by", "from"];
+    let mut table = Table::new(&headers);
+    for entry in entries {
+        let Some(Provenance { date, token, source }) = &entry.provenance else { continue };
+
+        let date = Offset::UTC.to_datetime(*date).date().to_string();
+        let provenance = [date, or_dash(token.as_ref()), source_cell(source)];
+        table.add_row([&content_cells(entry)[..], &provenance].concat());
+    }
+
+    table.render()
+}
+
+fn source_cell(source: &ReleaseSource) -> String {
+    const COMMIT_LEN: usize = 12;
+
+    let mut words = Vec::from_iter(source.moved_from.clone().or(source.repository.clone()));
+    words.extend(source.commit.as_ref().map(|commit| commit.to_string()[..COMMIT_LEN].to_owned()));
+    words.extend(source.has_changes.then(|| "(changed)".to_owned()));
+
+    or_dash((!words.is_empty()).then(|| words.join(" ")))
+}
+
+fn mirrored_table(listed: &[&ListedEntry]) -> Lines {
     let headers =
         ["address", "version", "platforms", "size", "verified as", "signed", "requested", "by"];
     let mut table = Table::new(&headers);
@@ -214,10 +258,7 @@ fn mirror_lines(entries: &[ListedEntry]) -> Lines {
         table.add_row([&content_cells(entry)[..], &signature, &request_cells(entry)].concat());
     }
 
-    let mut lines = table.render();
-    let sentences = unlisted.into_iter().map(status_sentence);
-    lines.extend(sentences.flat_map(|sentence| message_lines("", &sentence, stdout_width())));
-    lines
+    table.render()
 }
 
 /// One line for each entry that `prune` removes from the index files, or whose files it deletes.

@@ -1,0 +1,98 @@
+//! Who has published an own release, and from what.
+//!
+//! All of it is only for display. It is no part of the release's identity, and clients of the
+//! registry protocols never get it.
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+use url::Url;
+
+use provender_foundation::address::short_repository;
+use provender_foundation::hash::CommitId;
+
+const MAX_NAME_LEN: usize = 300;
+
+/// Describes the first successful `publish` of a version.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Provenance {
+    /// By the clock of the server, or of the machine that wrote to the mirror.
+    pub date: Timestamp,
+    /// The name of the token in the server's token file; `None` without a server.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub token: Option<String>,
+    #[serde(default)]
+    pub source: ReleaseSource,
+}
+
+/// Where the files came from, according to the publisher. Nothing verifies it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ReleaseSource {
+    /// `HOST[:PORT]/PATH`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub repository: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub commit: Option<CommitId>,
+    /// Whether tracked files differed from that commit.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_changes: bool,
+    /// The address under which another registry had the release.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub moved_from: Option<String>,
+}
+
+impl ReleaseSource {
+    /// The name of the repository at a URL of git, without its credentials (promise 5). `None` for a
+    /// path on this machine.
+    pub(crate) fn repository_name(url: &str) -> Option<String> {
+        // The other form is `[USER@]HOST:PATH`. One letter is a drive.
+        let url = match url.split_once(':')? {
+            (_, rest) if rest.starts_with("//") => Url::parse(url).ok()?,
+            (host, _) if host.len() == 1 || host.contains('/') => return None,
+            (host, path) => {
+                Url::parse(&format!("ssh://{host}/{}", path.trim_start_matches('/'))).ok()?
+            }
+        };
+
+        let name = short_repository(url.as_str());
+        (url.has_host() && is_plain(&name)).then_some(name)
+    }
+
+    /// Drops what a client should not have sent.
+    pub(crate) fn sanitized(self) -> Self {
+        let repository = self.repository.map(|name| format!("https://{name}"));
+
+        Self {
+            repository: repository.as_deref().and_then(Self::repository_name),
+            moved_from: self.moved_from.filter(|name| is_plain(name)),
+            ..self
+        }
+    }
+}
+
+fn is_plain(name: &str) -> bool {
+    name.len() <= MAX_NAME_LEN
+        && name.chars().all(|c| c.is_alphanumeric() || "-._~/:%+".contains(c))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn repository_name_has_no_credentials_and_no_local_path() {
+        for (url, expected) in [
+            ("https://ci:hunter2@git.test/acme/vpc.git", Some("git.test/acme/vpc")),
+            ("https://hunter2@git.test:8443/acme/vpc?token=a#b", Some("git.test:8443/acme/vpc")),
+            ("git@git.test:acme/vpc.git", Some("git.test/acme/vpc")),
+            ("ssh://git@git.test/acme/vpc", Some("git.test/acme/vpc")),
+            ("ci:hunter2@git.test:acme/vpc", None),
+            ("ext::ssh -i key git.test", None),
+            ("/home/ada/vpc", None),
+            ("file:///home/ada/vpc", None),
+            ("C:/Users/ada/vpc", None),
+        ] {
+            assert_eq!(ReleaseSource::repository_name(url).as_deref(), expected, "{url}");
+        }
+    }
+}
