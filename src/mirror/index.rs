@@ -11,8 +11,8 @@ use url::Url;
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::hash::PackageHash;
 use provender_protocols::registry::{
-    ArchiveEntry, GpgPublicKey, ListedPlatform, ListedVersion, MirrorIndex, PackageResponse,
-    SigningKeys, VersionDocument, VersionsResponse,
+    ArchiveEntry, Deprecation, GpgPublicKey, ListedPlatform, ListedVersion, MirrorIndex,
+    PackageResponse, SigningKeys, VersionDocument, VersionsResponse,
 };
 
 use crate::catalog::{
@@ -122,7 +122,9 @@ pub fn mirror_index(catalog: &Catalog) -> Option<Vec<u8>> {
 pub fn version_list(catalog: &Catalog) -> Option<Vec<u8>> {
     match catalog.id {
         CatalogId::Provider(_) => {
-            let versions: Vec<_> = listed_releases(catalog).filter_map(listed_version).collect();
+            let releases = listed_releases(catalog);
+            let versions: Vec<_> =
+                releases.filter_map(|release| listed_version(catalog, release)).collect();
             let warnings = status_warnings(catalog);
             if versions.is_empty() && warnings.is_empty() {
                 return None;
@@ -134,8 +136,10 @@ pub fn version_list(catalog: &Catalog) -> Option<Vec<u8>> {
             let is_offered =
                 |entry: &&Entry| entry.status.is_listed() && !entry.files(&catalog.id).is_empty();
             let versions = catalog.entries().filter(is_offered);
-            let versions: Vec<_> =
-                versions.map(|entry| json!({ "version": entry.id().version() })).collect();
+            let listed = |entry: &Entry| {
+                Some(listed_module_version(&entry.id().version()?, entry.deprecation.as_deref()))
+            };
+            let versions: Vec<_> = versions.filter_map(listed).collect();
             if versions.is_empty() {
                 return None;
             }
@@ -146,39 +150,52 @@ pub fn version_list(catalog: &Catalog) -> Option<Vec<u8>> {
     }
 }
 
+/// A version in a module's `versions`.
+pub fn listed_module_version(version: &str, deprecation: Option<&str>) -> serde_json::Value {
+    match deprecation {
+        Some(reason) => json!({ "version": version, "deprecation": Deprecation::new(reason) }),
+        None => json!({ "version": version }),
+    }
+}
+
 fn to_json(response: &impl serde::Serialize) -> Vec<u8> {
     serde_json::to_vec(response).expect("texts make JSON")
 }
 
 /// A version in `versions`; `None` if the registry protocol can serve none of its packages.
-pub fn listed_version(release: &ProviderRelease) -> Option<ListedVersion> {
+pub fn listed_version(catalog: &Catalog, release: &ProviderRelease) -> Option<ListedVersion> {
     let platforms: Vec<ListedPlatform> =
         release.checksummed().map(|(platform, _)| platform.into()).collect();
     if platforms.is_empty() {
         return None;
     }
 
+    let entry = catalog.get(&EntryId::Provider(release.version.clone()));
     Some(ListedVersion {
         version: release.version.to_string(),
         protocols: release.protocols.clone(),
         platforms,
         discovered: None,
+        deprecation: entry.and_then(|entry| entry.deprecation.as_deref()).map(Deprecation::new),
     })
 }
 
-/// One sentence for each reason for which versions are denied or held back. `init` prints them
-/// (facts/serving 1.3).
+/// One sentence for each reason for which versions are denied, held back or deprecated. `init`
+/// prints them (facts/serving 1.3).
 pub fn status_warnings(catalog: &Catalog) -> Vec<String> {
     const MAX_NAMES: usize = 10;
 
-    let mut by_status: BTreeMap<&Status, Vec<String>> = BTreeMap::new();
+    let mut by_status: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for entry in catalog.entries().rev() {
-        if matches!(entry.status, Status::Denied { .. } | Status::HeldBack { .. }) {
-            by_status.entry(&entry.status).or_default().extend(entry.id().version());
-        }
+        let status = match (&entry.status, entry.deprecation_reason()) {
+            (Status::Denied { .. } | Status::HeldBack { .. }, _) => entry.status.to_string(),
+            (Status::Listed, Some(reason)) => format!("deprecated: {reason}"),
+            (Status::Listed, None) | (Status::Pruned { .. }, _) => continue,
+        };
+        by_status.entry(status).or_default().extend(entry.id().version());
     }
 
-    let sentence = |(status, versions): (&Status, Vec<String>)| {
+    let sentence = |(status, versions): (String, Vec<String>)| {
         let (names, more) = versions.split_at(versions.len().min(MAX_NAMES));
         let more =
             if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };

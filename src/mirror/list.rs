@@ -36,6 +36,9 @@ pub struct ListedEntry {
     pub name: String,
     pub version: Option<String>,
     pub status: Status,
+    /// The reason, if it is deprecated.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub deprecation: Option<String>,
     /// Whether it came from `publish`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) published: bool,
@@ -143,6 +146,7 @@ impl ListedEntry {
             name: catalog.name(),
             version: entry.id().version(),
             status: entry.status.clone(),
+            deprecation: entry.deprecation_reason(),
             published: entry.is_published(),
             provenance: entry.provenance.as_deref().cloned(),
             adopted: entry.origin == EntryOrigin::Adopted,

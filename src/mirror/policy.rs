@@ -64,7 +64,9 @@ impl PolicyRun {
     /// failures to `summary`.
     pub(crate) async fn finish(mut self, summary: &mut Summary) {
         let added = summary.count(Action::WouldFetch) + summary.count_modules(Action::WouldFetch);
-        if self.is_postponed {
+
+        // The run may have added a deprecated version.
+        if self.is_postponed || self.policy.rules.can_deprecate() {
             match self.apply_rules(added > 0).await {
                 Ok(true) => {}
                 Ok(false) => return summary.failures.push(self.all_denied_error()),
@@ -97,10 +99,11 @@ impl PolicyRun {
             is_any_left |= lists_a_version(&after);
 
             // An interrupted run may have changed the catalog, but not the index files.
-            if catalog
-                .entries()
-                .any(|entry| find_rule(&catalog, &entry.id(), &policy.rules).is_some())
-            {
+            let has_rule = |id: EntryId| {
+                find_rule(&catalog, &id, &policy.rules).is_some()
+                    || find_deprecation(&catalog.id, &id, &policy.rules).is_some()
+            };
+            if catalog.entries().map(Entry::id).any(has_rule) {
                 affected.push(after.id);
             }
         }
@@ -252,8 +255,8 @@ pub(crate) async fn warn_about_typos(
     Ok(())
 }
 
-/// The last rule that matches an entry. A repository or an archive has to be in `catalog`, since
-/// only its entry has its name.
+/// The last `allow` or `deny` block that matches an entry. A repository or an archive has to be in
+/// `catalog`, since only its entry has its name.
 pub fn find_rule<'r>(catalog: &Catalog, id: &EntryId, rules: &'r ReleaseRules) -> Option<&'r Rule> {
     if let (CatalogId::Provider(addr), EntryId::Provider(version)) = (&catalog.id, id) {
         rules.provider_rule(addr, version)
@@ -261,6 +264,21 @@ pub fn find_rule<'r>(catalog: &Catalog, id: &EntryId, rules: &'r ReleaseRules) -
         rules.module_rule(addr, version)
     } else {
         catalog.get(id).and_then(|_| rules.source_rule(&catalog.name()))
+    }
+}
+
+/// The reason of the last `deprecate` block that matches a version.
+pub fn find_deprecation<'r>(
+    catalog: &CatalogId,
+    id: &EntryId,
+    rules: &'r ReleaseRules,
+) -> Option<&'r str> {
+    if let (CatalogId::Provider(addr), EntryId::Provider(version)) = (catalog, id) {
+        rules.provider_deprecation(addr, version)
+    } else if let (CatalogId::Module(addr), EntryId::Module(version)) = (catalog, id) {
+        rules.module_deprecation(addr, version)
+    } else {
+        None
     }
 }
 
@@ -283,7 +301,8 @@ pub(super) fn apply_rules(catalog: &mut Catalog, rules: &ReleaseRules) -> Vec<Po
             (RuleAction::Deny, _) => Status::Denied { reason: rule.reason.clone() },
             (RuleAction::Allow, Status::HeldBack { .. }) if !rule.allows_any_age() => return None,
             (RuleAction::Allow, Status::Denied { .. } | Status::HeldBack { .. }) => Status::Listed,
-            (RuleAction::Allow, Status::Listed | Status::Pruned { .. }) => return None,
+            (RuleAction::Allow, Status::Listed | Status::Pruned { .. })
+            | (RuleAction::Deprecate, _) => return None,
         };
 
         let is_changed = status != entry.status || entry.denial_imported.is_some();
@@ -291,7 +310,7 @@ pub(super) fn apply_rules(catalog: &mut Catalog, rules: &ReleaseRules) -> Vec<Po
     };
 
     let changed: Vec<Entry> = catalog.entries().filter_map(change).collect();
-    let outcomes = changed.iter().map(|entry| outcome(catalog, entry)).collect();
+    let mut outcomes: Vec<_> = changed.iter().map(|entry| outcome(catalog, entry)).collect();
 
     for entry in changed {
         if entry.status.is_listed() && entry.files(&catalog.id).is_empty() && !entry.has_external()
@@ -302,6 +321,29 @@ pub(super) fn apply_rules(catalog: &mut Catalog, rules: &ReleaseRules) -> Vec<Po
         }
     }
 
+    outcomes.extend(apply_deprecations(catalog, rules));
+    outcomes
+}
+
+/// Stores the reasons of `deprecate` blocks. An `allow` block for its address removes a stored one.
+fn apply_deprecations(catalog: &mut Catalog, rules: &ReleaseRules) -> Vec<PolicyOutcome> {
+    let change = |entry: &Entry| {
+        let id = entry.id();
+        let deprecation = find_deprecation(&catalog.id, &id, rules).map(str::to_owned);
+        let is_decided = deprecation.is_some()
+            || find_rule(catalog, &id, rules).is_some_and(Rule::allows_any_age);
+
+        (is_decided && deprecation != entry.deprecation)
+            .then(|| Entry { deprecation, ..entry.clone() })
+    };
+
+    let changed: Vec<Entry> = catalog.entries().filter_map(change).collect();
+    let listed = changed.iter().filter(|entry| entry.status.is_listed());
+    let outcomes = listed.map(|entry| outcome(catalog, entry)).collect();
+
+    for entry in changed {
+        catalog.insert(entry);
+    }
     outcomes
 }
 
@@ -372,7 +414,10 @@ pub(super) fn outcome(catalog: &Catalog, entry: &Entry) -> PolicyOutcome {
     let (decision, description) = match &entry.status {
         status @ Status::Denied { .. } => (PolicyDecision::Denied, status.to_string()),
         status @ Status::HeldBack { .. } => (PolicyDecision::HeldBack, status.to_string()),
-        Status::Listed | Status::Pruned { .. } => (PolicyDecision::Allowed, "allowed".to_owned()),
+        Status::Listed | Status::Pruned { .. } => match entry.deprecation_reason() {
+            Some(reason) => (PolicyDecision::Deprecated, format!("deprecated: {reason}")),
+            None => (PolicyDecision::Allowed, "allowed".to_owned()),
+        },
     };
 
     let version = entry.id().version().unwrap_or_default();

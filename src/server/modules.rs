@@ -10,11 +10,11 @@ use serde_json::json;
 
 use provender_foundation::address::ModuleAddr;
 use provender_foundation::version::ModuleVersion;
+use provender_mirror::index::listed_module_version;
 use provender_mirror::layout::module_archive;
 use provender_mirror::modules::stored_package;
 use provender_mirror::{Catalog, CatalogId, Contents, EntryId, Status};
 
-use crate::attention::Attention;
 use crate::catalogs::DocumentKey;
 use crate::error::RequestError;
 use crate::files::{listed_entry, send_listed};
@@ -46,7 +46,7 @@ pub(super) async fn get(
 
     match route {
         ModuleRoute::Versions => {
-            let render = |catalog: &Catalog| stored_versions(catalog, None, &state.attention);
+            let render = |catalog: &Catalog| stored_versions(catalog, None, state);
             let body = stored.document(Some(DocumentKey::ModuleList), render)?;
             Ok(Reply::List(body))
         }
@@ -80,10 +80,9 @@ pub(super) async fn send_version(
 pub(super) fn stored_versions(
     catalog: &Catalog,
     warning: Option<&str>,
-    attention: &Attention,
+    state: &ServerState,
 ) -> Result<Bytes, RequestError> {
-    module_versions(catalog, BTreeMap::new(), warning, attention)
-        .ok_or_else(RequestError::not_found)
+    module_versions(catalog, BTreeMap::new(), warning, state).ok_or_else(RequestError::not_found)
 }
 
 /// Renders a module's `versions` document from its catalog and the `upstream` versions.
@@ -95,7 +94,7 @@ pub(super) fn module_versions(
     catalog: &Catalog,
     upstream: BTreeMap<&ModuleVersion, Status>,
     warning: Option<&str>,
-    attention: &Attention,
+    state: &ServerState,
 ) -> Option<Bytes> {
     let stored = catalog.entries().filter_map(|entry| {
         let Contents::Module(release) = &entry.contents else { return None };
@@ -107,7 +106,8 @@ pub(super) fn module_versions(
     all.extend(upstream);
 
     let blocked = all.iter().rev().filter(|(_, status)| !status.is_listed());
-    attention.log_blocked(catalog, blocked.map(|(version, status)| (version.to_string(), status)));
+    let blocked = blocked.map(|(version, status)| (version.to_string(), status));
+    state.attention.log_blocked(catalog, blocked);
 
     let listed =
         all.iter().filter(|(version, status)| status.is_listed() && !version.is_prerelease());
@@ -120,7 +120,12 @@ pub(super) fn module_versions(
         Status::Pruned { .. } => false,
     });
 
-    let versions: Vec<_> = offered.map(|(version, _)| json!({ "version": version })).collect();
+    let rules = state.policy.current();
+    let describe = |version: &ModuleVersion| {
+        let deprecation = rules.deprecation(catalog, &EntryId::Module(version.clone()));
+        listed_module_version(&version.to_string(), deprecation.as_deref())
+    };
+    let versions: Vec<_> = offered.map(|(version, _)| describe(version)).collect();
     if versions.is_empty() {
         return None;
     }

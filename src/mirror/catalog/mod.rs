@@ -41,6 +41,7 @@ pub use upstream::UpstreamChanges;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json::JsonError;
+use provender_foundation::secret::sanitize_server_text;
 
 use crate::catalog::unknown::{StrictStatus, UnknownPart};
 
@@ -80,6 +81,9 @@ pub struct Entry {
     /// When the denial was imported from another mirror. `None` if this mirror's project file denies it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub denial_imported: Option<Timestamp>,
+    /// Why clients should not choose it. It stays until a project file allows the version.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub deprecation: Option<String>,
     /// The day of the last request, in UTC.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requested: Option<Date>,
@@ -240,12 +244,15 @@ impl Catalog {
         struct Public<'e> {
             #[serde(skip_serializing_if = "Status::is_listed")]
             status: &'e Status,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            deprecation: Option<&'e str>,
             contents: &'e Contents,
         }
 
         let entries = self.entries().map(|entry| {
             let Entry {
                 status,
+                deprecation,
                 contents,
                 denial_imported: _,
                 requested: _,
@@ -255,7 +262,7 @@ impl Catalog {
                 provenance: _,
                 upstream: _,
             } = entry;
-            Public { status, contents }
+            Public { status, deprecation: deprecation.as_deref(), contents }
         });
         self.render_entries(entries.collect::<Vec<_>>(), Vec::new(), Vec::new())
     }
@@ -382,6 +389,7 @@ impl Catalog {
             earlier.entries.get(id).is_none_or(|old| {
                 !Arc::ptr_eq(old, entry)
                     && (old.status != entry.status
+                        || old.deprecation != entry.deprecation
                         || old.is_published() != entry.is_published()
                         || old.contents != entry.contents)
             })
@@ -414,6 +422,7 @@ impl Entry {
         Self {
             status: Status::Listed,
             denial_imported: None,
+            deprecation: None,
             requested: None,
             required_by: BTreeSet::new(),
             used: None,
@@ -429,6 +438,7 @@ impl Entry {
         let Self {
             contents,
             status: _,
+            deprecation: _,
             denial_imported: _,
             requested: _,
             required_by: _,
@@ -438,6 +448,11 @@ impl Entry {
             upstream: _,
         } = self;
         Self::new(contents.clone())
+    }
+
+    /// The reason of its deprecation, safe to print.
+    pub fn deprecation_reason(&self) -> Option<String> {
+        self.deprecation.as_deref().map(sanitize_server_text)
     }
 
     pub fn is_published(&self) -> bool {

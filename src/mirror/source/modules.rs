@@ -115,6 +115,27 @@ impl ModuleMirror for MirrorModules {
         })
     }
 
+    fn deprecations<'a>(
+        &'a self,
+        addr: &'a ModuleAddr,
+    ) -> BoxFuture<'a, Result<BTreeMap<ModuleVersion, String>, Diagnostic>> {
+        Box::pin(async move {
+            let catalog = self.reader.catalog(&CatalogId::Module(addr.clone())).await?;
+            let pullable =
+                self.reader.pullable_versions(&catalog.id, AvailableModuleVersions::parse);
+            let mut deprecations = pullable.await?.flatten().unwrap_or_default().deprecations;
+
+            for entry in catalog.entries() {
+                if let (EntryId::Module(version), Some(reason)) =
+                    (entry.id(), entry.deprecation_reason())
+                {
+                    deprecations.insert(version, reason);
+                }
+            }
+            Ok(deprecations)
+        })
+    }
+
     fn refs<'a>(
         &'a self,
         source: &'a GitSource,

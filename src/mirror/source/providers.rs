@@ -186,13 +186,16 @@ fn available_versions(catalog: &Catalog, others: &AvailableVersions) -> Availabl
     available.versions.sort_by(|a, b| a.version.cmp(&b.version));
     available.versions.dedup_by(|a, b| a.version == b.version);
 
-    available.versions.retain_mut(|AvailableVersion { version, protocols, .. }| {
-        let entry = catalog.get(&EntryId::Provider(version.clone()));
-        protocols.extend(
-            entry.and_then(release).into_iter().flat_map(|release| release.protocols.clone()),
-        );
-        entry.is_none_or(|entry| entry.status.is_listed())
-    });
+    available.versions.retain_mut(
+        |AvailableVersion { version, protocols, deprecation, .. }| {
+            let entry = catalog.get(&EntryId::Provider(version.clone()));
+            *deprecation = entry.and_then(Entry::deprecation_reason);
+            protocols.extend(
+                entry.and_then(release).into_iter().flat_map(|release| release.protocols.clone()),
+            );
+            entry.is_none_or(|entry| entry.status.is_listed())
+        },
+    );
 
     let unlisted = releases().filter(|(status, _)| !status.is_listed());
     available

@@ -58,6 +58,8 @@ struct StoredEntry {
     published: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     adopted: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    deprecated: bool,
     requested: Option<Date>,
     /// See [`metadata_digest`]. `None` if index files are missing, which any import writes.
     metadata: Option<Sha256Digest>,
@@ -178,6 +180,7 @@ impl Inventory {
             let Entry {
                 requested,
                 origin,
+                deprecation,
                 contents,
                 // `StatusKind` has these.
                 status: _,
@@ -195,6 +198,7 @@ impl Inventory {
                 reserved: None,
                 published: *origin == EntryOrigin::Published,
                 adopted: *origin == EntryOrigin::Adopted,
+                deprecated: deprecation.is_some(),
                 requested: *requested,
                 metadata: is_published.then(|| metadata_digest(contents)),
                 packages: files.map(|file| (file.platform, file.sha256)).collect(),
@@ -259,6 +263,9 @@ impl Inventory {
             }
             (Listed, Pruned) if !is_requested && !is_adopted_since => Difference::None,
             (Denied, _) | (Listed, Pruned | HeldBack | ImportedDenial) => Difference::News,
+            (Listed, Listed) if entry.deprecation.is_some() && !stored.deprecated => {
+                Difference::News
+            }
             (Listed, Listed) => {
                 let is_overdue = (entry.requested.zip(stored.requested))
                     .is_some_and(|(new, old)| new.duration_since(old) >= MAX_REQUEST_DELAY);

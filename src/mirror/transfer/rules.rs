@@ -59,6 +59,7 @@ fn outgoing_entry(catalog: &CatalogId, entry: &Entry, now: Timestamp) -> Option<
         used: _,
         origin: _,
         provenance: _,
+        deprecation: _,
         upstream: _,
     } = entry;
     let contents = match (status, contents) {
@@ -134,6 +135,7 @@ fn add_packages(
         required_by,
         origin,
         provenance,
+        deprecation,
         // See `add_status`.
         status: _,
         denial_imported: _,
@@ -153,6 +155,11 @@ fn add_packages(
 
     if entry.is_own_release(&catalog.id) {
         catalog.mark_published(&id, provenance.as_deref());
+    }
+    if deprecation.is_some()
+        && let Some(added) = catalog.get_mut(&id)
+    {
+        added.deprecation.clone_from(deprecation);
     }
     catalog.host_has_other_services |= from.host_has_other_services;
 

@@ -1,5 +1,6 @@
 //! The hook through which a mirror replaces the registries and servers of modules.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use futures_util::future::BoxFuture;
@@ -33,6 +34,12 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
         &'a self,
         addr: &'a ModuleAddr,
     ) -> BoxFuture<'a, Result<Vec<OfferedVersion>, Diagnostic>>;
+
+    /// Why the mirror advises against versions of a registry module, by their normal form.
+    fn deprecations<'a>(
+        &'a self,
+        addr: &'a ModuleAddr,
+    ) -> BoxFuture<'a, Result<BTreeMap<ModuleVersion, String>, Diagnostic>>;
 
     /// The branches and tags of a repository. Annotated tags are peeled only if `source` is pinned
     /// to a commit, because that takes a copy of the repository.

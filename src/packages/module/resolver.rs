@@ -302,6 +302,20 @@ impl ModuleResolver {
         self.version_cache.get_or_try_init(addr.clone(), load).await
     }
 
+    /// Why the mirror or the registry advises against versions, by their normal form.
+    pub async fn deprecations(
+        &self,
+        addr: &ModuleAddr,
+    ) -> Result<BTreeMap<ModuleVersion, String>, Diagnostic> {
+        match (&self.mirror, &self.registry) {
+            (Some(mirror), _) => mirror.deprecations(addr).await,
+            (None, Some(registry)) => {
+                Ok(registry.available_versions(addr).await?.deprecations.clone())
+            }
+            (None, None) => Ok(BTreeMap::new()),
+        }
+    }
+
     /// The newest versions in `available` that constraints and rules allow. `locked` is the version
     /// that a lock file has, to which the minimum age does not apply.
     pub async fn select_latest(

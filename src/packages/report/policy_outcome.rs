@@ -1,6 +1,7 @@
 //! What the rules of a project file did to the versions in a mirror.
 
-/// A version that a mirror denies, holds back, allows again or reserves. None of these is a failure.
+/// A version that a mirror denies, holds back, deprecates, allows again or reserves. None of these
+/// is a failure.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PolicyOutcome {
     /// The address of a provider or a registry module.
@@ -16,7 +17,8 @@ pub struct PolicyOutcome {
 pub enum PolicyDecision {
     Denied,
     HeldBack,
-    /// It was denied before.
+    Deprecated,
+    /// It was denied or deprecated before.
     Allowed,
     /// Another mirror has used its number for an own release.
     Reserved,
@@ -28,6 +30,7 @@ impl PolicyDecision {
         match self {
             Self::Denied => "denied",
             Self::HeldBack => "held_back",
+            Self::Deprecated => "deprecated",
             Self::Allowed => "allowed",
             Self::Reserved => "reserved",
         }

@@ -19,6 +19,8 @@ struct CandidatesRow<'c> {
     root: Option<&'c str>,
     constraints: &'c str,
     current: Option<&'c Release>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    deprecation: Option<&'c str>,
     locked: Option<&'c Release>,
     allowed: Option<&'c Release>,
     compatible: Option<&'c Release>,
@@ -42,6 +44,7 @@ impl Serialize for Candidates {
             root: self.root.as_deref(),
             constraints: &self.constraints,
             current: self.current.as_ref(),
+            deprecation: self.deprecation.as_deref(),
             locked: self.locked.as_ref(),
             allowed: self.allowed.as_ref(),
             compatible: self.compatible.as_ref(),

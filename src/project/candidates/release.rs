@@ -61,6 +61,8 @@ pub struct Release {
     pub version: ModuleVersion,
     /// Whether the project file denies it.
     pub(super) is_denied: bool,
+    /// Why the project file or its source advises against it.
+    pub deprecation: Option<String>,
     pub(super) kind: ReleaseKind,
 }
 
@@ -85,7 +87,7 @@ pub(super) enum ReleaseKind {
 impl Release {
     fn new(name: String, version: Option<ModuleVersion>, kind: ReleaseKind) -> Self {
         let version = version.unwrap_or_else(|| ModuleVersion::from_numbers([0; 3]));
-        Self { name, version, is_denied: false, kind }
+        Self { name, version, is_denied: false, deprecation: None, kind }
     }
 
     pub(crate) fn from_provider(version: &Version) -> Self {

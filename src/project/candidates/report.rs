@@ -24,6 +24,8 @@ pub struct Candidates {
     pub(crate) locked: Option<Release>,
     /// The locked version, or else the installed one, or else the one that `lock` would select.
     pub current: Option<Release>,
+    /// Why `current` is deprecated.
+    pub deprecation: Option<String>,
     /// The newest version that the constraints allow.
     pub allowed: Option<Release>,
     /// What `upgrade` selects; `None` if nothing is possible, or if it is no longer needed then.
@@ -100,6 +102,11 @@ impl RootPlan<'_> {
             Goal::Exactly(_) => None,
         };
 
+        let listed = dependency
+            .releases
+            .iter()
+            .find(|release| Some(*release) == dependency.current.as_ref());
+
         Candidates {
             package: dependency.package.clone(),
             id: dependency.id.clone(),
@@ -107,6 +114,7 @@ impl RootPlan<'_> {
             constraints,
             locked: dependency.locked.clone(),
             current: dependency.current.clone(),
+            deprecation: listed.and_then(|release| release.deprecation.clone()),
             allowed: newest.allowed,
             compatible: choice.and_then(|choice| choice.release.clone()),
             newest: newest.stable,

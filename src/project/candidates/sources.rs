@@ -9,6 +9,7 @@ use tracing::Instrument;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::secret::sanitize_server_text;
 use provender_foundation::settings::BlockedRelease;
 use provender_foundation::version::LatestVersions;
 use provender_packages::module::{ModuleFetchError, OfflineVersions, module_versions_error};
@@ -65,7 +66,8 @@ async fn list_releases(root: &RootContext<'_>, package: &Package) -> ReleaseList
             report_registry_warnings(addr, &listed);
 
             for entry in listed.versions.iter().rev() {
-                releases.push(Release::with_platforms(&entry.version, entry.platforms.clone()));
+                let release = Release::with_platforms(&entry.version, entry.platforms.clone());
+                releases.push(Release { deprecation: entry.deprecation.clone(), ..release });
             }
         }
         Package::Module(addr) => {
@@ -76,15 +78,40 @@ async fn list_releases(root: &RootContext<'_>, package: &Package) -> ReleaseList
 
             let listed = resolver.available_versions(addr, OfflineVersions::Cache(None)).await;
             let listed = listed.map_err(|error| module_versions_error(addr, error))?;
-            releases.extend(listed.iter().map(Release::from_module));
+            let deprecations = resolver.deprecations(addr).await?;
+
+            for version in listed.iter() {
+                let deprecation = deprecations.get(&version.normalized()).cloned();
+                releases.push(Release { deprecation, ..Release::from_module(version) });
+            }
         }
         Package::Remote(_) => {}
     }
 
     for release in &mut releases {
         release.is_denied = denial(root, package, release).is_some();
+        if let Some(reason) = deprecation(root, package, release) {
+            release.deprecation = Some(sanitize_server_text(reason));
+        }
     }
     Ok(releases.into())
+}
+
+/// The reason of the `deprecate` block that matches `release`, if any.
+fn deprecation<'r>(
+    root: &'r RootContext<'_>,
+    package: &Package,
+    release: &Release,
+) -> Option<&'r str> {
+    match package {
+        Package::Provider(addr) => {
+            root.source.policy().rules.provider_deprecation(addr, release.provider_version()?)
+        }
+        Package::Module(addr) => {
+            root.module_resolver.policy.rules.module_deprecation(addr, &release.version)
+        }
+        Package::Remote(_) => None,
+    }
 }
 
 /// The `deny` block that matches `release`, if any.
@@ -141,12 +168,19 @@ impl<'p> PackagePolicy<'p> {
         }
     }
 
+    /// A deprecated release counts only if it is the current one, or if no other one matches.
     async fn newest(
         &self,
         releases: &[Release],
         matches: &dyn Fn(&Release) -> bool,
     ) -> Result<VersionSelection<Release>, Diagnostic> {
-        let matching = releases.iter().filter(|release| matches(release));
+        let is_advised =
+            |release: &Release| release.deprecation.is_none() || self.current == Some(release);
+
+        let mut matching: Vec<_> = releases.iter().filter(|release| matches(release)).collect();
+        if matching.iter().any(|release| is_advised(release) && !release.is_denied) {
+            matching.retain(|release| is_advised(release));
+        }
         select_latest(matching, LatestVersions::ONE, async |release| self.check(release).await)
             .await
     }

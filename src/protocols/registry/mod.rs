@@ -9,6 +9,7 @@
 //! OCI registries are in the `oci` module.
 
 mod api_client;
+mod deprecation;
 mod discovery;
 mod modules;
 mod network_mirror;
@@ -16,6 +17,7 @@ mod providers;
 mod published_at;
 mod specified_module;
 
+pub use deprecation::Deprecation;
 pub use discovery::{
     DiscoveryClient, Grant, LoginService, LoginServiceError, ServiceId, ServiceUrlError, Services,
 };

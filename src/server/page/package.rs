@@ -183,6 +183,9 @@ impl<'a> PackagePage<'a> {
 
         html! {
             @if status.is_listed() {
+                @if let Some(reason) = &self.entry.deprecation {
+                    section.notice.warn { h2 { "This version is deprecated" } p { (reason) } }
+                }
                 section {
                     h2 { "Use it" }
                     (widgets::code_block("main.tf", &self.usage_block()))
@@ -252,12 +255,14 @@ impl<'a> PackagePage<'a> {
                 Some(format!("too new until {}", format_utc_minute(*until)))
             }
             Status::HeldBack { until: None } => Some("too new".to_owned()),
-            Status::Listed | Status::Pruned { .. } => None,
+            Status::Listed => entry.deprecation.clone(),
+            Status::Pruned { .. } => None,
         };
 
         let cells = html! {
             td {
                 (widgets::status_badge(&entry.status))
+                @if entry.deprecation.is_some() { " " span.badge.warn { "deprecated" } }
                 @if entry.upstream.withdrawn.is_some() { " " span.badge.warn { "withdrawn" } }
                 @if entry.upstream.replaced { " " span.badge.warn { "changed upstream" } }
                 @if let Some(reason) = reason { p.reason { (reason) } }
@@ -361,6 +366,7 @@ impl<'a> PackagePage<'a> {
                             @match rule.action {
                                 RuleAction::Allow => span.badge.good { "allow" },
                                 RuleAction::Deny => span.badge.bad { "deny" },
+                                RuleAction::Deprecate => span.badge.warn { "deprecate" },
                             }
                             @let versions = rule.versions();
                             " " code { (versions.unwrap_or("all versions")) }

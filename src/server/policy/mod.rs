@@ -1,6 +1,6 @@
 //! [`LivePolicy`]: the status that a version has now, under rules that can change at any time.
 //!
-//! The rules can only block versions, and are never written to the mirror. So a denial that is
+//! The rules can only block or deprecate versions, and are never written to the mirror. So a denial that is
 //! stored in the mirror stays, while a denial in the project file ends when its block is removed.
 //!
 //! - `files` reads the rules, and `rules` applies them to one version.
@@ -102,10 +102,15 @@ impl LivePolicy {
 
         for entry in stored.entries() {
             let id = entry.id();
+            let deprecation = rules.deprecation(stored, &id);
             match rules.status(stored, &id, self.released(stored, &id), now) {
-                Some(status) if status == entry.status => {}
+                Some(status) if status == entry.status && deprecation == entry.deprecation => {}
                 Some(status) => {
-                    Arc::make_mut(&mut catalog).insert(Entry { status, ..entry.clone() });
+                    Arc::make_mut(&mut catalog).insert(Entry {
+                        status,
+                        deprecation,
+                        ..entry.clone()
+                    });
                 }
                 None => Arc::make_mut(&mut catalog).remove(&id),
             }

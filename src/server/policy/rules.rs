@@ -4,7 +4,7 @@ use jiff::Timestamp;
 
 use provender_foundation::settings::{ReleaseRules, RuleAction};
 use provender_mirror::catalog::ProviderRelease;
-use provender_mirror::policy::{age_limit, find_rule, is_old_enough};
+use provender_mirror::policy::{age_limit, find_deprecation, find_rule, is_old_enough};
 use provender_mirror::trust::TrustPolicy;
 use provender_mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
 
@@ -53,6 +53,12 @@ impl Rules {
             Some(Status::HeldBack { until: reason.until() })
         };
         stored.and_then(|entry| self.untrusted(catalog, entry)).or_else(held_back).or(status)
+    }
+
+    /// Why a version, which need not be in `catalog`, is deprecated.
+    pub(crate) fn deprecation(&self, catalog: &Catalog, id: &EntryId) -> Option<String> {
+        let stored = || catalog.get(id)?.deprecation.as_deref();
+        find_deprecation(&catalog.id, id, &self.releases).or_else(stored).map(str::to_owned)
     }
 
     /// The status of a stored version whose signer the lists of keys do not accept (promise 3).

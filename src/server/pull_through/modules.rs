@@ -171,7 +171,7 @@ impl<'m> UpstreamModule<'m> {
         let deadline = Instant::now() + LIST_TIMEOUT;
         let versions = match self.versions(None).await {
             Err(_) if !self.catalog.is_empty() => {
-                return stored_versions(&self.catalog, Some(OUTAGE_WARNING), &self.state.attention);
+                return stored_versions(&self.catalog, Some(OUTAGE_WARNING), self.state);
             }
             versions => versions?,
         };
@@ -193,7 +193,7 @@ impl<'m> UpstreamModule<'m> {
             }
         });
 
-        module_versions(catalog, offered.collect(), None, &self.state.attention)
+        module_versions(catalog, offered.collect(), None, self.state)
             .ok_or_else(RequestError::not_found)
     }
 

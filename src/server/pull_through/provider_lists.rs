@@ -13,7 +13,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::catalog::ProviderRelease;
 use provender_mirror::{Catalog, Contents, Entry, EntryId, Status, index};
 use provender_protocols::registry::{
-    AvailableVersion, AvailableVersions, ListedVersion, MirrorIndex, VersionsResponse,
+    AvailableVersion, AvailableVersions, Deprecation, ListedVersion, MirrorIndex, VersionsResponse,
 };
 
 use crate::error::RequestError;
@@ -163,7 +163,8 @@ fn supported_versions(upstream: &AvailableVersions) -> impl Iterator<Item = &Ava
     upstream.versions.iter().filter(|offered| !offered.is_unsupported())
 }
 
-/// Returns the allowed versions, and a copy of the catalog with an entry for each blocked version.
+/// Returns the allowed versions, and a copy of the catalog with an entry for each blocked or
+/// deprecated version.
 fn apply_rules<'v>(
     provider: &Provider<'_>,
     upstream: &'v AvailableVersions,
@@ -171,14 +172,26 @@ fn apply_rules<'v>(
     let mut allowed = Vec::new();
     let mut catalog = Catalog::clone(&provider.catalog);
 
+    let policy = &provider.state.policy;
+    let rules = policy.current();
+
     for offered in supported_versions(upstream) {
         let id = EntryId::Provider(offered.version.clone());
-        match provider.state.policy.status(&provider.catalog, &id, None) {
+        let placeholder =
+            || Entry::new(Contents::Provider(ProviderRelease::new(offered.version.clone())));
+
+        match policy.status(&provider.catalog, &id, None) {
             Status::Listed | Status::Pruned { .. } => allowed.push(offered),
             status @ (Status::Denied { .. } | Status::HeldBack { .. }) => {
-                let contents = Contents::Provider(ProviderRelease::new(offered.version.clone()));
-                catalog.insert(Entry { status, ..Entry::new(contents) });
+                catalog.insert(Entry { status, ..placeholder() });
             }
+        }
+
+        let deprecation = rules.deprecation(&catalog, &id).or(offered.deprecation.clone());
+        if deprecation.is_some() {
+            let entry =
+                catalog.get(&id).filter(|entry| !matches!(entry.status, Status::Pruned { .. }));
+            catalog.insert(Entry { deprecation, ..entry.cloned().unwrap_or_else(placeholder) });
         }
     }
 
@@ -196,15 +209,17 @@ fn mirror_index(allowed: &[&AvailableVersion], catalog: &Catalog) -> MirrorIndex
 fn listed_versions(allowed: &[&AvailableVersion], catalog: &Catalog) -> Vec<ListedVersion> {
     let stored = index::listed_releases(catalog);
     let mut versions: BTreeMap<_, _> = stored
-        .filter_map(|release| Some((&release.version, index::listed_version(release)?)))
+        .filter_map(|release| Some((&release.version, index::listed_version(catalog, release)?)))
         .collect();
 
     for offered in allowed {
+        let entry = catalog.get(&EntryId::Provider(offered.version.clone()));
         let listed = ListedVersion {
             version: offered.version.to_string(),
             protocols: offered.protocols.clone(),
             platforms: offered.platforms.iter().map(Into::into).collect(),
             discovered: offered.discovered,
+            deprecation: entry.and_then(|entry| entry.deprecation.as_deref()).map(Deprecation::new),
         };
         versions.insert(&offered.version, listed);
     }

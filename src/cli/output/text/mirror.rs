@@ -201,7 +201,7 @@ fn adopted_lines(verb: &str, providers: &[AdoptedProvider]) -> Lines {
 }
 
 /// A table of the mirrored entries that clients see, and one of the own releases. Then a sentence
-/// for each entry that clients do not see.
+/// for each entry that is deprecated, or that clients do not see.
 fn mirror_lines(entries: &[ListedEntry]) -> Lines {
     let (own, mirrored): (Vec<_>, Vec<_>) =
         entries.iter().partition(|entry| entry.provenance.is_some());
@@ -218,7 +218,7 @@ fn mirror_lines(entries: &[ListedEntry]) -> Lines {
         lines.extend(own_table(&own));
     }
 
-    let sentences = entries.iter().filter(|entry| !entry.status.is_listed()).map(status_sentence);
+    let sentences = entries.iter().filter_map(status_sentence);
     lines.extend(sentences.flat_map(|sentence| message_lines("", &sentence, stdout_width())));
     lines
 }
@@ -285,16 +285,15 @@ fn request_cells(entry: &ListedEntry) -> [String; 2] {
     [or_dash(entry.requested), by]
 }
 
-fn status_sentence(entry: &ListedEntry) -> String {
+fn status_sentence(entry: &ListedEntry) -> Option<String> {
     let version = entry.version.as_ref().map(|version| format!(" {version}")).unwrap_or_default();
     let status = match &entry.status {
         Status::Pruned { at } => format!("pruned since {}", Offset::UTC.to_datetime(*at).date()),
-        status @ (Status::Listed | Status::Denied { .. } | Status::HeldBack { .. }) => {
-            status.to_string()
-        }
+        Status::Listed => format!("deprecated: {}", entry.deprecation.as_ref()?),
+        status @ (Status::Denied { .. } | Status::HeldBack { .. }) => status.to_string(),
     };
 
-    format!("`{}`{version} is {status}", short_source(&entry.name))
+    Some(format!("`{}`{version} is {status}", short_source(&entry.name)))
 }
 
 fn or_dash(value: Option<impl ToString>) -> String {

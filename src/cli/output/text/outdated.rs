@@ -48,7 +48,8 @@ impl OutdatedTable {
         let visible: Vec<_> = report.rows.iter().filter(|row| self.shows(row)).collect();
         let mut text = if visible.is_empty() { Lines::default() } else { self.table(&visible) };
 
-        let mut sentences = held_back_lines(&report.rows);
+        let mut sentences = deprecation_lines(&report.rows);
+        sentences.extend(held_back_lines(&report.rows));
         sentences.push(summary_line(&report.rows));
         sentences.extend(unchecked_lines(&report.rows, report.unknown_sources));
         for sentence in sentences {
@@ -67,6 +68,7 @@ impl OutdatedTable {
             || row.is_behind
             || row.has_new_major()
             || row.held_back.is_some()
+            || row.deprecation.is_some()
             || (is_prerelease && row.newer_prerelease > row.current)
     }
 
@@ -120,6 +122,16 @@ fn calls_cell(rows: &[&Candidates]) -> String {
 fn roots_cell(rows: &[&Candidates]) -> String {
     let roots: BTreeSet<String> = rows.iter().filter_map(|row| row.root.clone()).collect();
     if is_verbose() { format_roots(&Vec::from_iter(roots)) } else { roots.len().to_string() }
+}
+
+/// A sentence for each current release that is deprecated.
+fn deprecation_lines(rows: &[Candidates]) -> Vec<String> {
+    let sentence = |row: &Candidates| {
+        let (current, reason) = row.current.as_ref().zip(row.deprecation.as_ref())?;
+        Some(format!("`{}` {current} is deprecated: {reason}", row.package))
+    };
+
+    Vec::from_iter(rows.iter().filter_map(sentence).collect::<BTreeSet<_>>())
 }
 
 /// A sentence for each release that is held back, and each reason. Releases that are too new are

@@ -32,7 +32,7 @@ const MAX_EXCLUSIONS: usize = 1000;
 
 const ARGUMENTS: [&str; 7] =
     ["tool", "platforms", "recursive", "exclude", "mirror", "min_age", "not_after"];
-const BLOCKS: [&str; 4] = ["provider", "module", "allow", "deny"];
+const BLOCKS: [&str; 5] = ["provider", "module", "allow", "deny", "deprecate"];
 const PACKAGE_ARGUMENTS: [&str; 4] = ["versions", "latest", "per", "min_age"];
 
 const WILDCARD_MESSAGE: &str =
@@ -140,6 +140,7 @@ impl Reader<'_> {
             }
             "allow" => self.read_rule(block, RuleAction::Allow),
             "deny" => self.read_rule(block, RuleAction::Deny),
+            "deprecate" => self.read_rule(block, RuleAction::Deprecate),
             kind => self.problems.add(block.offset, unknown_name_message("block", kind, &BLOCKS)),
         }
     }
@@ -217,7 +218,7 @@ impl Reader<'_> {
         arguments
     }
 
-    /// Reads an `allow` or `deny` block.
+    /// Reads an `allow`, `deny` or `deprecate` block.
     fn read_rule(&mut self, block: &Block<'_>, action: RuleAction) {
         self.reject_nested_blocks(block);
 
@@ -232,6 +233,12 @@ impl Reader<'_> {
         }
 
         if let Some(releases) = self.label(block, read_releases) {
+            if action == RuleAction::Deprecate
+                && let Some(problem) = deprecation_problem(&releases, reason.as_deref())
+            {
+                self.problems.add(block.offset, problem);
+            }
+
             let text = block.labels.first().map(ToString::to_string).unwrap_or_default();
             let line = self.problems.line(block.offset);
             self.rules.rules.push(Rule { action, releases, reason, label: text, line });
@@ -287,6 +294,16 @@ fn read_releases(text: &str) -> Result<ReleasePattern, HclMessage> {
 }
 
 /// The length is limited, because each denied version gets a copy of the reason.
+fn deprecation_problem(releases: &ReleasePattern, reason: Option<&str>) -> Option<&'static str> {
+    if matches!(releases, ReleasePattern::Path(_)) {
+        Some("`deprecate` needs the address of a provider or a registry module, not a path")
+    } else if reason.is_none_or(|reason| reason.trim().is_empty()) {
+        Some("a `deprecate` block needs a `reason`, which tells users what to do")
+    } else {
+        None
+    }
+}
+
 fn read_reason(text: &str) -> Result<String, HclMessage> {
     const MAX_LEN: usize = 1000;
 

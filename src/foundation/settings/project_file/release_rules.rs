@@ -1,4 +1,4 @@
-//! The `allow` and `deny` rules of a project file, and their precedence over its age rules.
+//! The `allow`, `deny` and `deprecate` rules of a project file, and their precedence over its age rules.
 
 use std::iter;
 
@@ -17,7 +17,7 @@ const MAX_RULES_CHECKED_FOR_TYPOS: usize = 1000;
 pub struct ReleaseRules {
     /// The path of the project file, for messages.
     pub(super) file: String,
-    /// The `allow` and `deny` blocks, in the order of the file. The last match wins.
+    /// The blocks, in the order of the file. The last match wins.
     pub(super) rules: Vec<Rule>,
     pub(crate) age: AgeRules,
     /// Whether the blocks of this file leave the status of versions in a mirror alone.
@@ -28,7 +28,7 @@ pub struct ReleaseRules {
     pub(super) backend_host: Option<Hostname>,
 }
 
-/// An `allow` or `deny` block.
+/// An `allow`, `deny` or `deprecate` block.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Rule {
     pub action: RuleAction,
@@ -40,12 +40,14 @@ pub struct Rule {
     pub(crate) line: usize,
 }
 
-/// Whether a rule allows or denies the releases that it matches.
+/// What a rule does to the releases that it matches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RuleAction {
     /// Overrides the earlier `deny` blocks of its own file. See also [`Rule::allows_any_age`].
     Allow,
     Deny,
+    /// Advises against them. It has no effect on whether they are allowed.
+    Deprecate,
 }
 
 impl Rule {
@@ -86,7 +88,7 @@ impl ReleaseRules {
         self.rules.is_empty() && self.age == AgeRules::none()
     }
 
-    /// The `allow` and `deny` blocks of all files.
+    /// The blocks of all files.
     pub fn blocks(&self) -> impl Iterator<Item = &Rule> {
         self.files().flat_map(|file| &file.rules)
     }
@@ -106,7 +108,12 @@ impl ReleaseRules {
         self.blocks().any(|rule| rule.action == RuleAction::Deny)
     }
 
-    /// Only the `allow` and `deny` blocks.
+    /// Whether any file has a `deprecate` block.
+    pub fn can_deprecate(&self) -> bool {
+        self.blocks().any(|rule| rule.action == RuleAction::Deprecate)
+    }
+
+    /// Only the blocks.
     #[must_use]
     pub fn without_age_limits(&self) -> Self {
         let nested = self.nested.iter().map(Self::without_age_limits).collect();
@@ -198,6 +205,16 @@ impl ReleaseRules {
         self.mirror_rule(|releases| releases.names_source(package))
     }
 
+    /// The reason of the last `deprecate` block for a provider's version.
+    pub fn provider_deprecation(&self, addr: &ProviderAddr, version: &Version) -> Option<&str> {
+        self.deprecation(self.provider_matcher(addr, version))
+    }
+
+    /// The reason of the last `deprecate` block for a module's version.
+    pub fn module_deprecation(&self, addr: &ModuleAddr, version: &ModuleVersion) -> Option<&str> {
+        self.deprecation(self.module_matcher(addr, version))
+    }
+
     /// The limit for the age of a provider's version; `None` if it may have any age.
     pub fn provider_age_limit(&self, addr: &ProviderAddr, version: &Version) -> Option<AgeLimit> {
         self.age_limit(self.provider_matcher(addr, version))
@@ -245,6 +262,11 @@ impl ReleaseRules {
         })
     }
 
+    fn deprecation(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<&str> {
+        let rules = self.blocks().filter(|rule| rule.action == RuleAction::Deprecate);
+        rules.filter(|rule| is_match(&rule.releases)).last()?.reason.as_deref()
+    }
+
     fn age_limit(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<AgeLimit> {
         let limits = self.files().filter_map(|rules| match rules.find_rule(&is_match) {
             Some(rule) if rule.allows_any_age() => None,
@@ -272,7 +294,10 @@ impl ReleaseRules {
         self.find_rule(is_match).filter(|rule| rule.action == RuleAction::Deny)
     }
 
+    /// The last `allow` or `deny` block that matches.
     fn find_rule(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<&Rule> {
-        self.rules.iter().rfind(|rule| is_match(&rule.releases))
+        self.rules
+            .iter()
+            .rfind(|rule| rule.action != RuleAction::Deprecate && is_match(&rule.releases))
     }
 }

@@ -43,6 +43,7 @@ impl NetworkMirrorSource {
             protocols: Vec::new(),
             platforms: Vec::new(),
             discovered: None,
+            deprecation: None,
         };
 
         Ok(Arc::new(AvailableVersions {

@@ -65,6 +65,7 @@ impl OciMirrorSource {
             protocols: Vec::new(),
             platforms: Vec::new(),
             discovered: None,
+            deprecation: None,
         };
         Ok(AvailableVersions {
             versions: versions.into_iter().map(entry).collect(),

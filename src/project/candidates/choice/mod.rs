@@ -101,6 +101,16 @@ impl Choice {
             rejections.rest = Some(Obstacle::Other(reason.clone()));
         }
 
+        // A user who names a version gets it.
+        if !matches!(dependency.goal, Goal::Exactly(_)) {
+            for release in dependency.releases.iter() {
+                if let Some(reason) = &release.deprecation {
+                    let obstacle = Obstacle::Other(format!("it is deprecated: {reason}"));
+                    rejections.releases.insert(release.clone(), obstacle);
+                }
+            }
+        }
+
         let unshared = constraints.clone();
         Self { dependency, rejections, unshared, constraints, release: None, edits: Edits::new() }
     }

@@ -5,6 +5,8 @@
 //! types. Versions that cannot be parsed are skipped and reported. A location is only text here,
 //! and the client decides whether to use it.
 
+use std::collections::BTreeMap;
+
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -13,6 +15,8 @@ use provender_foundation::json;
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::sanitize_server_text;
 use provender_foundation::version::ModuleVersion;
+
+use crate::registry::deprecation::Deprecation;
 
 /// The maximum number of invalid versions, and of warnings, that are reported.
 const MAX_REPORTED: usize = 5;
@@ -46,6 +50,8 @@ pub(crate) struct ListedModuleVersion {
     /// When OpenTofu's registry found the release. The tools do not read it.
     #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
     pub(crate) discovered: Option<Timestamp>,
+    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    pub(crate) deprecation: Option<Deprecation>,
 }
 
 /// The versions of a module that a registry or mirror offers.
@@ -56,6 +62,8 @@ pub struct AvailableModuleVersions {
     pub versions: Vec<ModuleVersion>,
     /// When OpenTofu's registry found the releases (facts/serving 5.2).
     pub(crate) discovered: Vec<(ModuleVersion, Timestamp)>,
+    /// Why the registry advises against a version, by its normal form. Safe to print.
+    pub deprecations: BTreeMap<ModuleVersion, String>,
     /// The first few versions that cannot be parsed, as received.
     pub(crate) unparsable: Vec<String>,
     /// The first few warnings, as received.
@@ -76,10 +84,13 @@ impl AvailableModuleVersions {
 
         let warnings = warnings.into_iter().flatten().take(MAX_REPORTED).collect();
         let mut available = Self { warnings, ..Self::default() };
-        for ListedModuleVersion { version: text, discovered } in module.versions {
+        for ListedModuleVersion { version: text, discovered, deprecation } in module.versions {
             match text.parse::<ModuleVersion>() {
                 Ok(version) => {
                     available.discovered.extend(discovered.map(|time| (version.clone(), time)));
+                    if let Some(reason) = deprecation.and_then(Deprecation::into_reason) {
+                        available.deprecations.insert(version.normalized(), reason);
+                    }
                     available.versions.push(version);
                 }
                 Err(_) if available.unparsable.len() < MAX_REPORTED => {

@@ -18,6 +18,7 @@ use provender_foundation::json;
 use provender_foundation::json::JsonError;
 use provender_foundation::version::Version;
 
+use crate::registry::deprecation::Deprecation;
 use crate::registry::providers::plugin_protocol::is_supported;
 use crate::signature::SigningKey;
 
@@ -48,6 +49,8 @@ pub struct ListedVersion {
     /// When OpenTofu's registry found the release. The tools do not read it.
     #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
     pub discovered: Option<Timestamp>,
+    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    pub deprecation: Option<Deprecation>,
 }
 
 /// A platform of a [`ListedVersion`].
@@ -77,6 +80,8 @@ pub struct AvailableVersion {
     pub platforms: Vec<Platform>,
     /// When OpenTofu's registry found the release (facts/serving 5.2).
     pub discovered: Option<Timestamp>,
+    /// Why the source advises against it. Safe to print.
+    pub deprecation: Option<String>,
 }
 
 impl AvailableVersion {
@@ -123,6 +128,7 @@ impl FromIterator<(Version, Platform)> for AvailableVersions {
             platforms,
             protocols: Vec::new(),
             discovered: None,
+            deprecation: None,
         };
         Self { versions: versions.into_iter().map(entry).collect(), ..Self::default() }
     }
@@ -141,7 +147,7 @@ impl AvailableVersions {
         warnings.shrink_to_fit();
 
         let mut available = Self { warnings, warning_count, ..Self::default() };
-        for ListedVersion { version, protocols, platforms, discovered } in versions {
+        for ListedVersion { version, protocols, platforms, discovered, deprecation } in versions {
             match version.parse() {
                 Ok(version) => {
                     let platforms = valid_platforms(&platforms);
@@ -150,6 +156,7 @@ impl AvailableVersions {
                         protocols,
                         platforms,
                         discovered,
+                        deprecation: deprecation.and_then(Deprecation::into_reason),
                     });
                 }
                 Err(_) => available.record_unparsable(version),
