@@ -7,7 +7,7 @@ use provender_foundation::fs::{LocalCopy, run_blocking, run_cpu_bound, sha256_fi
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json::JsonError;
 
-use crate::backend::{HttpBackend, MirrorRead, PullClient, Revision};
+use crate::backend::{HttpBackend, MirrorRead, MirrorWrite, PullClient, Revision};
 use crate::catalog::{Catalog, CatalogId, UPGRADE_HINT};
 use crate::layout::PackageFile;
 
@@ -25,16 +25,18 @@ pub struct ReadOnlyMirror {
     backend: Arc<dyn MirrorRead>,
     /// The same backend, if it is a web server.
     server: Option<Arc<HttpBackend>>,
+    /// The same backend, unless it is a web server, which cannot be listed.
+    storage: Option<Arc<dyn MirrorWrite>>,
 }
 
 impl ReadOnlyMirror {
-    pub(super) fn new(backend: Arc<dyn MirrorRead>) -> Self {
-        Self { backend, server: None }
+    pub(super) fn new(storage: Arc<dyn MirrorWrite>) -> Self {
+        Self { storage: Some(Arc::clone(&storage)), backend: storage, server: None }
     }
 
     pub(crate) fn from_server(server: HttpBackend) -> Self {
         let server = Arc::new(server);
-        Self { server: Some(Arc::clone(&server)), backend: server }
+        Self { server: Some(Arc::clone(&server)), backend: server, storage: None }
     }
 
     pub(crate) fn backend(&self) -> &dyn MirrorRead {
@@ -78,6 +80,40 @@ impl ReadOnlyMirror {
             }
             Err(error) => Err(self.damaged_error(id).caused_by(&error)),
         }
+    }
+
+    /// The catalogs whose names differ from `id` only in case. `provender serve` finds them by
+    /// itself, so this is empty for a web server.
+    pub(crate) async fn other_spellings(
+        &self,
+        id: &CatalogId,
+    ) -> Result<Vec<CatalogId>, Diagnostic> {
+        let Some(storage) = &self.storage else { return Ok(Vec::new()) };
+
+        let name = id.folded_name();
+        let mut ids = storage.catalog_ids().await?;
+        ids.retain(|other| other != id && other.folded_name() == name);
+        Ok(ids)
+    }
+
+    /// Like [`Self::read`], but finds an own module in any case of letters.
+    pub(crate) async fn find(&self, id: &CatalogId) -> Result<Snapshot, Diagnostic> {
+        // Where the file system ignores case, the first attempt fails.
+        let exact = self.read(id).await;
+        let exists = exact.as_ref().is_ok_and(|snapshot| snapshot.revision.is_some());
+        if exists || !matches!(id, CatalogId::Module(_)) || !id.may_have_own_releases() {
+            return exact;
+        }
+
+        // A reader may lack the right to list a bucket.
+        for other in self.other_spellings(id).await.unwrap_or_default() {
+            let snapshot = self.read(&other).await?;
+            if snapshot.catalog.has_own_releases() {
+                return Ok(snapshot);
+            }
+        }
+
+        exact
     }
 
     fn damaged_error(&self, id: &CatalogId) -> Diagnostic {

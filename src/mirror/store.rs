@@ -56,7 +56,7 @@ impl Deref for Mirror {
 
 impl Mirror {
     pub(crate) fn new(backend: Arc<dyn MirrorWrite>) -> Self {
-        let read_only = ReadOnlyMirror::new(backend.clone());
+        let read_only = ReadOnlyMirror::new(Arc::clone(&backend));
         Self { backend, read_only, quota: None }
     }
 

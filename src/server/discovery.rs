@@ -5,7 +5,7 @@
 //! server's own name comes only from there (promise 9), and any other from a public registry.
 //! A server that accepts or has own releases does the latter only with `--public-fallback`.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -18,6 +18,7 @@ use tokio::sync::Mutex;
 use provender_foundation::address::{Hostname, Tool};
 use provender_mirror::CatalogId;
 
+use crate::catalogs::CachedCatalog;
 use crate::error::RequestError;
 use crate::reply::{Reply, to_json};
 use crate::request::requested_origin;
@@ -152,25 +153,54 @@ pub(super) async fn is_publishing(state: &ServerState) -> Result<bool, RequestEr
     Ok(!list.published.is_empty() || !list.unreadable.is_empty())
 }
 
+/// The catalog for a request: that of `id`, or else that of an own module whose address differs
+/// only in case. Empty if the mirror has neither.
+pub(super) async fn find_catalog(
+    state: &ServerState,
+    id: &CatalogId,
+) -> Result<Arc<CachedCatalog>, RequestError> {
+    // Where the file system ignores case, the first attempt fails.
+    let exact = state.catalogs.get_or_empty(id).await;
+    let exists = exact.as_ref().is_ok_and(|stored| !stored.catalog.is_empty());
+    if exists || !matches!(id, CatalogId::Module(_)) || !id.may_have_own_releases() {
+        return exact;
+    }
+
+    let list = Box::pin(state.namespaces.current(state)).await?;
+    let Some(other) = list.modules.get(&id.folded_name()) else { return exact };
+    let stored = state.catalogs.get_or_empty(other).await?;
+
+    if stored.catalog.has_own_releases() { Ok(stored) } else { exact }
+}
+
 /// The namespaces of a mirror's providers and modules. Listing a bucket is too slow for each request.
 #[derive(Debug, Default)]
 pub(super) struct Namespaces(Mutex<Option<Arc<NamespaceList>>>);
 
 /// One listing of the namespaces. Names are in lower case, since registries ignore case.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct NamespaceList {
     names: HashSet<(Hostname, String)>,
+    /// The modules that may have own releases, by [`CatalogId::folded_name`].
+    modules: HashMap<String, CatalogId>,
     /// The namespaces with own releases. A namespace is never removed from this set.
     published: HashSet<String>,
     /// The namespaces with an unreadable catalog, which may contain own releases.
     unreadable: HashSet<String>,
-    listed: Instant,
+    expires: Instant,
 }
 
 impl Namespaces {
+    /// Makes the next request list the mirror again.
+    pub(super) async fn expire(&self) {
+        if let Some(list) = &mut *self.0.lock().await {
+            Arc::make_mut(list).expires = Instant::now();
+        }
+    }
+
     async fn current(&self, state: &ServerState) -> Result<Arc<NamespaceList>, RequestError> {
         let mut cached = self.0.lock().await;
-        if let Some(list) = cached.as_ref().filter(|list| list.listed.elapsed() <= NAMESPACES_TTL) {
+        if let Some(list) = cached.as_ref().filter(|list| Instant::now() < list.expires) {
             return Ok(Arc::clone(list));
         }
 
@@ -181,6 +211,9 @@ impl Namespaces {
         let mut unreadable = HashSet::new();
 
         ids.retain(CatalogId::may_have_own_releases);
+        let modules = ids.iter().filter(|id| matches!(id, CatalogId::Module(_)));
+        let modules = modules.map(|id| (id.folded_name(), id.clone())).collect();
+
         for batch in ids.chunks(MAX_CONCURRENT_READS) {
             let reads: Vec<_> =
                 batch.iter().map(|id| new_own_namespace(state, id, &published)).collect();
@@ -194,7 +227,13 @@ impl Namespaces {
             }
         }
 
-        let list = NamespaceList { names, published, unreadable, listed: Instant::now() };
+        let list = NamespaceList {
+            names,
+            modules,
+            published,
+            unreadable,
+            expires: Instant::now() + NAMESPACES_TTL,
+        };
         Ok(Arc::clone(cached.insert(Arc::new(list))))
     }
 }

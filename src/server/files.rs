@@ -10,6 +10,7 @@ use provender_mirror::layout::provider_archive;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, MirrorPath, PackageFile};
 
 use crate::catalogs::DocumentKey;
+use crate::discovery::find_catalog;
 use crate::download::send_package;
 use crate::error::RequestError;
 use crate::reply::Reply;
@@ -20,14 +21,19 @@ pub(super) async fn get_catalog(
     state: &ServerState,
     id: &CatalogId,
 ) -> Result<Response, RequestError> {
-    let stored = state.catalogs.get_or_empty(id).await?;
+    let stored = find_catalog(state, id).await?;
     state.activity.record_list(&stored);
 
-    let body = stored.document(Some(DocumentKey::Catalog), |catalog| {
+    // A client refuses a catalog that has another name than the one that it has asked for.
+    let key = (stored.catalog.id == *id).then_some(DocumentKey::Catalog);
+    let body = stored.document(key, |catalog| {
         if catalog.is_empty() {
             return Err(RequestError::not_found());
         }
-        Ok(catalog.with_standard_names().render_public().into())
+
+        let mut public = catalog.with_standard_names();
+        public.id = id.clone();
+        Ok(public.render_public().into())
     });
     let reply = body.map(Reply::List);
 

@@ -16,6 +16,7 @@ use provender_mirror::modules::stored_package;
 use provender_mirror::{Catalog, CatalogId, Contents, EntryId, Status};
 
 use crate::catalogs::DocumentKey;
+use crate::discovery::find_catalog;
 use crate::error::RequestError;
 use crate::files::{listed_entry, send_listed};
 use crate::pull_through::modules::UpstreamModule;
@@ -32,8 +33,9 @@ pub(super) async fn get(
     urls: &Urls<'_>,
     request: &Parts,
 ) -> Result<Reply, RequestError> {
-    let stored = state.catalogs.get_or_empty(&CatalogId::Module(addr.clone())).await?;
+    let stored = find_catalog(state, &CatalogId::Module(addr.clone())).await?;
     let catalog = &stored.catalog;
+    let addr = if let CatalogId::Module(spelled) = &catalog.id { spelled } else { addr };
     if matches!(route, ModuleRoute::Versions) {
         state.activity.record_list(&stored);
     }

@@ -49,6 +49,12 @@ impl CatalogId {
 
         !Tool::ALL.map(Tool::default_host).contains(&host.for_comparison())
     }
+
+    /// The name that all spellings of a module's address share. Registries ignore case, and so do
+    /// some file systems.
+    pub fn folded_name(&self) -> String {
+        self.to_string().to_ascii_lowercase()
+    }
 }
 
 impl fmt::Display for CatalogId {

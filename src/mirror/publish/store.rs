@@ -104,20 +104,15 @@ impl CheckedRelease {
         Ok(changed)
     }
 
-    /// Other registries ignore the case of a module's address, and so do some file systems.
+    /// An own module is found in any case of letters, so it can have only one spelling.
     async fn check_spelling(&self, mirror: &Mirror) -> Result<(), StoreError> {
-        let new = self.files.id.catalog();
-        let name = new.to_string();
+        let Some(known) = mirror.other_spellings(&self.files.id.catalog()).await?.pop() else {
+            return Ok(());
+        };
 
-        for known in mirror.backend().catalog_ids().await? {
-            if known != new && known.to_string().eq_ignore_ascii_case(&name) {
-                let known = Catalog::new(known).name();
-                let error = invalid(format!("the address differs from `{known}` only in case"));
-                return Err(StoreError::Conflict(error.hint("use that spelling")));
-            }
-        }
-
-        Ok(())
+        let known = Catalog::new(known).name();
+        let error = invalid(format!("the address differs from `{known}` only in case"));
+        Err(StoreError::Conflict(error.hint("use that spelling")))
     }
 
     /// Copies the archives of the planned `entry` that the mirror lacks, or has with other bytes.

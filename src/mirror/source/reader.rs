@@ -97,7 +97,7 @@ impl MirrorReader {
 
     /// Empty if the mirror has no such catalog.
     pub(super) async fn catalog(&self, id: &CatalogId) -> Result<Arc<Catalog>, Diagnostic> {
-        let read = async || Ok::<_, Diagnostic>(self.mirror().await?.read(id).await?.catalog);
+        let read = async || Ok::<_, Diagnostic>(self.mirror().await?.find(id).await?.catalog);
         Ok(Arc::clone(&*self.catalogs.get_or_try_init(id.clone(), read).await?))
     }
 }

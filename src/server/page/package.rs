@@ -15,6 +15,7 @@ use provender_mirror::catalog::{Archive, ModuleRelease, Provenance, ProviderRele
 use provender_mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
 use provender_packages::report::format_bytes;
 
+use crate::discovery::find_catalog;
 use crate::error::RequestError;
 use crate::page::directory::Kind;
 use crate::page::query::{parameter, query_link};
@@ -43,11 +44,7 @@ pub(super) async fn get(
     id: &CatalogId,
     request: &Parts,
 ) -> Result<Response, RequestError> {
-    let catalog = match state.catalogs.get(id).await {
-        Ok(cached) => with_blocked_versions(&cached.catalog, &state.policy),
-        Err(error) if error.is_unknown_path() => return Ok(not_found(request)),
-        Err(error) => return Err(error),
-    };
+    let catalog = with_blocked_versions(&find_catalog(state, id).await?.catalog, &state.policy);
 
     let entries = widgets::newest_first(&catalog);
     let Some(page) = PackagePage::new(request, &state.policy, &catalog, &entries) else {

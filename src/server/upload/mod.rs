@@ -126,6 +126,7 @@ async fn store(
 ) -> Result<Response, RequestError> {
     let stored = release.store(&state.mirror, &state.policy.current().trust).await;
     state.capacity.record_upload(id.catalog());
+    state.namespaces.expire().await;
 
     let action = match stored {
         Ok(action) => action,
