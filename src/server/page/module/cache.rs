@@ -29,6 +29,8 @@ type Outcome = Result<Arc<Documentation>, Unavailable>;
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct Key {
     package: Sha256Digest,
+    /// The links of a README have it.
+    version: String,
     subdir: String,
     submodule: String,
 }
@@ -81,8 +83,12 @@ pub(super) async fn get(
         return Err(Unavailable::TooLarge);
     }
 
-    let key =
-        Key { package: file.sha256, subdir: subdir.to_owned(), submodule: submodule.to_owned() };
+    let key = Key {
+        package: file.sha256,
+        version: file.entry.version().unwrap_or_default(),
+        subdir: subdir.to_owned(),
+        submodule: submodule.to_owned(),
+    };
     if let Some(documentation) = state.documentation.get(&key) {
         return Ok(documentation);
     }
@@ -115,7 +121,8 @@ async fn read(
     let archive = state.mirror.fetch_verified(file).await?;
 
     run_blocking(move || {
-        ModuleContents::read(&archive, &key.subdir, &key.submodule).map(Documentation::new)
+        let contents = ModuleContents::read(&archive, &key.subdir, &key.submodule)?;
+        Ok(Documentation::new(contents, &key.version, &key.submodule))
     })
     .await
 }

@@ -15,7 +15,7 @@ const MAX_CONFIGURATION_BYTES: u64 = 4 << 20;
 const MAX_SUBMODULES: usize = 500;
 
 /// In order of preference. Case does not matter.
-const README_NAMES: [&str; 3] = ["README.md", "README.markdown", "README"];
+pub(super) const README_NAMES: [&str; 3] = ["README.md", "README.markdown", "README"];
 
 /// The files below a directory, by their path in it.
 type Files<'a> = BTreeMap<&'a str, &'a ZipEntry>;
@@ -24,7 +24,7 @@ pub(super) struct ModuleContents {
     pub(super) readme: Readme,
     /// `None` if the configuration is too large.
     pub(super) interface: Option<ModuleInterface>,
-    /// Paths such as `modules/endpoints`.
+    /// Those of the whole module, as paths such as `modules/endpoints`.
     pub(super) submodules: BTreeSet<String>,
 }
 
@@ -44,7 +44,8 @@ impl ModuleContents {
             return Err(ExitCode::Verification.error("the module's directory has no files"));
         }
 
-        let submodules: BTreeSet<_> = files.keys().copied().filter_map(parent_submodule).collect();
+        let all_files = files_below(&archive, subdir, "");
+        let submodules: BTreeSet<_> = all_files.into_keys().filter_map(parent_submodule).collect();
 
         Ok(Self {
             readme: read_readme(&archive, &files)?,

@@ -1,13 +1,15 @@
 //! Converts an untrusted README to HTML that runs nothing and loads nothing.
 //!
-//! Raw HTML is dropped. Links lead only to http, https and fragments; others become their text.
-//! An image becomes a link to it.
+//! Of raw HTML, only text and links remain. Links lead only to the web, to fragments and to the
+//! module's own pages; others become their text. An image becomes a link to it.
 
 use std::collections::HashMap;
 
 use maud::{Markup, PreEscaped};
 use pulldown_cmark::{CodeBlockKind, CowStr, Event, LinkType, Options, Parser, Tag, TagEnd};
-use url::Url;
+
+use crate::page::module::links::ReadmeLinks;
+use crate::page::module::raw_html::{self, Part};
 
 /// The parser fills short rows with empty cells, so a few kilobytes can take many megabytes. Its
 /// own limit applies to each table, not to their sum.
@@ -17,20 +19,22 @@ const MAX_TABLE_CELLS: usize = 200_000;
 const MAX_EVENTS: usize = 300_000;
 
 /// Renders `markdown`. Returns `None` if the document has too many elements.
-pub(super) fn to_html(markdown: &str) -> Option<Markup> {
+pub(super) fn to_html(markdown: &str, links: &ReadmeLinks<'_>) -> Option<Markup> {
     let mut options = Options::ENABLE_STRIKETHROUGH
         | Options::ENABLE_TASKLISTS
         | Options::ENABLE_FOOTNOTES
         | Options::ENABLE_GFM;
     options.set(Options::ENABLE_TABLES, max_table_cells(markdown) <= MAX_TABLE_CELLS);
 
-    let mut sanitizer = Sanitizer::default();
-    let events = Parser::new_ext(markdown, options).filter_map(|event| sanitizer.filter(event));
-    let mut events: Vec<_> = events.take(MAX_EVENTS + 1).collect();
-    if events.len() > MAX_EVENTS {
-        return None;
+    let mut sanitizer = Sanitizer::new(links);
+    for event in Parser::new_ext(markdown, options) {
+        sanitizer.push(event);
+        if sanitizer.events.len() > MAX_EVENTS {
+            return None;
+        }
     }
 
+    let mut events = sanitizer.events;
     add_heading_ids(&mut events);
 
     let mut html = String::new();
@@ -53,36 +57,62 @@ fn max_table_cells(markdown: &str) -> usize {
     cells
 }
 
-/// Removes the events that are not safe.
-#[derive(Default)]
-struct Sanitizer {
-    /// How many links and images are open.
+/// Collects the events that are safe.
+struct Sanitizer<'a> {
+    links: &'a ReadmeLinks<'a>,
+    events: Vec<Event<'a>>,
+    /// How many links and images of Markdown are open.
     depth: usize,
-    /// The depth of the open link that is kept in the output. HTML allows no nested links.
-    kept_depth: Option<usize>,
+    /// The link that is open in the output. HTML allows no nested links.
+    open_link: Option<OpenLink>,
+    /// The lines of the current block of HTML.
+    html: String,
 }
 
-impl Sanitizer {
-    fn filter<'a>(&mut self, event: Event<'a>) -> Option<Event<'a>> {
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum OpenLink {
+    Markdown { depth: usize },
+    Html,
+}
+
+impl<'a> Sanitizer<'a> {
+    fn new(links: &'a ReadmeLinks<'a>) -> Self {
+        Self { links, events: Vec::new(), depth: 0, open_link: None, html: String::new() }
+    }
+
+    fn push(&mut self, event: Event<'a>) {
         match event {
-            // Generated tables put `<br>` between words, which must not run together.
-            Event::InlineHtml(tag) if matches!(&*tag, "<br>" | "<br/>" | "<br />") => {
-                Some(Event::SoftBreak)
-            }
-            Event::Html(_) | Event::InlineHtml(_) => None,
+            Event::Start(Tag::HtmlBlock) => self.html.clear(),
+            Event::Html(line) => self.html.push_str(&line),
+            Event::End(TagEnd::HtmlBlock) => self.push_html_block(),
+            Event::InlineHtml(tag) => self.push_html(raw_html::parse(&tag)),
 
             Event::Start(
                 Tag::Link { dest_url, title, .. } | Tag::Image { dest_url, title, .. },
-            ) => self.start_link(&dest_url, title),
-            Event::End(TagEnd::Link | TagEnd::Image) => self.end_link(),
+            ) => {
+                self.depth += 1;
+                self.start_link(OpenLink::Markdown { depth: self.depth }, &dest_url, title);
+            }
+            Event::End(TagEnd::Link | TagEnd::Image) => {
+                self.end_link(OpenLink::Markdown { depth: self.depth });
+                self.depth = self.depth.saturating_sub(1);
+            }
 
             // The language becomes a `class` attribute, which could select the page's own styles.
             Event::Start(Tag::CodeBlock(_)) => {
-                Some(Event::Start(Tag::CodeBlock(CodeBlockKind::Indented)))
+                self.events.push(Event::Start(Tag::CodeBlock(CodeBlockKind::Indented)));
             }
 
             // Alignments become `style` attributes, which the content security policy forbids.
-            Event::Start(Tag::Table(_)) => Some(Event::Start(Tag::Table(Vec::new()))),
+            Event::Start(Tag::Table(_)) => self.events.push(Event::Start(Tag::Table(Vec::new()))),
+
+            // An `<a>` that is never closed would otherwise take in the rest of the page.
+            Event::End(
+                TagEnd::Paragraph | TagEnd::Heading(_) | TagEnd::Item | TagEnd::TableCell,
+            ) => {
+                self.end_link(OpenLink::Html);
+                self.events.push(event);
+            }
 
             Event::Start(_)
             | Event::End(_)
@@ -94,39 +124,57 @@ impl Sanitizer {
             | Event::SoftBreak
             | Event::HardBreak
             | Event::Rule
-            | Event::TaskListMarker(_) => Some(event),
+            | Event::TaskListMarker(_) => self.events.push(event),
         }
     }
 
-    fn start_link<'a>(&mut self, destination: &str, title: CowStr<'a>) -> Option<Event<'a>> {
-        self.depth += 1;
-        if self.kept_depth.is_some() {
-            return None;
+    /// Makes a paragraph of each line that has text.
+    fn push_html_block(&mut self) {
+        let mut parts = raw_html::parse(&self.html).into_iter().peekable();
+
+        while parts.peek().is_some() {
+            let line: Vec<Part> =
+                parts.by_ref().take_while(|part| *part != Part::LineBreak).collect();
+            if line.iter().any(|part| matches!(part, Part::Text(text) if !text.trim().is_empty())) {
+                self.events.push(Event::Start(Tag::Paragraph));
+                self.push_html(line);
+                self.push(Event::End(TagEnd::Paragraph));
+            }
         }
-
-        let dest_url = CowStr::from(allowed_url(destination)?);
-        self.kept_depth = Some(self.depth);
-
-        let id = CowStr::from("");
-        Some(Event::Start(Tag::Link { link_type: LinkType::Inline, dest_url, title, id }))
     }
 
-    fn end_link<'a>(&mut self) -> Option<Event<'a>> {
-        let depth = self.depth;
-        self.depth = depth.saturating_sub(1);
-
-        self.kept_depth.take_if(|kept| *kept == depth).map(|_| Event::End(TagEnd::Link))
-    }
-}
-
-/// Returns the normalized URL, because a browser would take `https:path` for a relative one.
-fn allowed_url(destination: &str) -> Option<String> {
-    if destination.starts_with('#') {
-        return Some(destination.to_owned());
+    fn push_html(&mut self, parts: Vec<Part>) {
+        for part in parts {
+            match part {
+                Part::Text(text) => self.events.push(Event::Text(text.into())),
+                Part::LinkStart(url) => self.start_link(OpenLink::Html, &url, "".into()),
+                Part::LinkEnd => self.end_link(OpenLink::Html),
+                // Generated tables put `<br>` between words, which must not run together.
+                Part::LineBreak => self.events.push(Event::SoftBreak),
+            }
+        }
     }
 
-    let url = Url::parse(destination).ok()?;
-    matches!(url.scheme(), "http" | "https").then(|| url.to_string())
+    fn start_link(&mut self, link: OpenLink, destination: &str, title: CowStr<'a>) {
+        if self.open_link.is_none()
+            && let Some(url) = self.links.resolve(destination)
+        {
+            self.open_link = Some(link);
+            let tag = Tag::Link {
+                link_type: LinkType::Inline,
+                dest_url: url.into(),
+                title,
+                id: "".into(),
+            };
+            self.events.push(Event::Start(tag));
+        }
+    }
+
+    fn end_link(&mut self, link: OpenLink) {
+        if self.open_link.take_if(|open| *open == link).is_some() {
+            self.events.push(Event::End(TagEnd::Link));
+        }
+    }
 }
 
 /// Gives headings the ids that GitHub would, so that a table of contents works.
@@ -167,7 +215,24 @@ mod tests {
     use super::*;
 
     fn html(markdown: &str) -> String {
-        to_html(markdown).unwrap().into_string().trim_end().to_owned()
+        let submodules = ["modules/a".to_owned()].into();
+        let links = ReadmeLinks { version: "1.0.0", directory: "", submodules: &submodules };
+        to_html(markdown, &links).unwrap().into_string().trim_end().to_owned()
+    }
+
+    #[test]
+    fn html_keeps_its_text_and_its_links() {
+        let link = r#"<a href="?version=1.0.0&amp;submodule=modules%2Fa">"#;
+
+        for (markdown, expected) in [
+            ("<details><summary>a</summary>b &lt;i&gt;</details>", "<p>a</p>\n<p>b &lt;i&gt;</p>"),
+            ("<table><tr><td>a</td><td>b</td></tr></table>", "<p>a b </p>"),
+            ("<div><!-- a --><style>b</style><img src=c alt=d></div>", "<p>d</p>"),
+            ("<p><a href=modules/a onclick=b>c</a></p>", &format!("<p>{link}c</a></p>")),
+            ("a <a href=modules/a>b\n\nc", &format!("<p>a {link}b</a></p>\n<p>c</p>")),
+        ] {
+            assert_eq!(html(markdown), expected, "{markdown}");
+        }
     }
 
     #[test]
@@ -175,7 +240,7 @@ mod tests {
         for markdown in [
             "<script>alert(1)</script>\n\na",
             "<b onclick=alert(1)>a</b>",
-            "a<br onclick=alert(1)>",
+            "<a href=javascript:alert(1)>a</a>",
             "[a](javascript:alert(1))",
             "[a](JaVa&#9;Script&colon;alert(1))",
             "[a]\n\n[a]: data:text/html,b",
@@ -220,7 +285,7 @@ mod tests {
     fn generated_table_keeps_its_lines() {
         let page = html("| a |\n|:-:|\n| <a name=\"b\"></a><pre>[<br/>  1<br/>]</pre> |");
 
-        assert!(page.contains("<td>[\n  1\n]</td>"), "{page}");
+        assert!(page.contains("<td>\n[\n  1\n]\n</td>"), "{page}");
     }
 
     #[test]

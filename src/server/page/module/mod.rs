@@ -1,12 +1,14 @@
 //! The documentation of a registry module, from its stored package.
 //!
 //! - `contents` reads the README and the configuration from the archive, within limits.
-//! - `markdown` converts the README, and `sections` renders everything.
+//! - `markdown` converts the README, with its `raw_html` and its `links`. `sections` renders everything.
 //! - `cache` runs these steps once for all requests, and keeps the result.
 
 mod cache;
 mod contents;
+mod links;
 mod markdown;
+mod raw_html;
 mod sections;
 
 use std::sync::Arc;
@@ -61,7 +63,7 @@ pub(super) async fn render(
 
     let version = id.version().unwrap_or_default();
     Some(match selected {
-        Ok(documentation) => documentation.render(&version, &root.submodules),
+        Ok(documentation) => documentation.render(&version),
         Err(reason) => notice(reason),
     })
 }

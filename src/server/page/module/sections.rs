@@ -9,6 +9,7 @@ use maud::{Markup, html};
 use provender_configuration::{DeclaredValue, ModuleInterface};
 
 use crate::page::module::contents::{ModuleContents, Readme};
+use crate::page::module::links::ReadmeLinks;
 use crate::page::module::markdown;
 use crate::page::query::query_link;
 use crate::page::widgets::prose;
@@ -34,8 +35,10 @@ struct Section {
 }
 
 impl Documentation {
-    pub(super) fn new(contents: ModuleContents) -> Self {
-        let mut sections = vec![readme(&contents.readme)];
+    /// `directory` is a submodule, or empty.
+    pub(super) fn new(contents: ModuleContents, version: &str, directory: &str) -> Self {
+        let links = ReadmeLinks { version, directory, submodules: &contents.submodules };
+        let mut sections = vec![readme(&contents.readme, &links)];
 
         let problem = if let Some(interface) = contents.interface {
             sections.extend([inputs(&interface), outputs(&interface), providers(&interface)]);
@@ -53,8 +56,9 @@ impl Documentation {
         bodies.chain(&self.problem).chain(&self.submodules).map(String::len).sum()
     }
 
-    /// Renders a table of contents and all sections. `submodules` lists the whole package's.
-    pub(super) fn render(&self, version: &str, submodules: &BTreeSet<String>) -> Markup {
+    /// Renders a table of contents and all sections.
+    pub(super) fn render(&self, version: &str) -> Markup {
+        let submodules = &self.submodules;
         let links = (!submodules.is_empty()).then(|| submodule_links(version, submodules));
         let sections: Vec<&Section> = self.sections.iter().chain(&links).collect();
 
@@ -107,12 +111,12 @@ impl Section {
     }
 }
 
-fn readme(readme: &Readme) -> Section {
+fn readme(readme: &Readme, links: &ReadmeLinks<'_>) -> Section {
     let too_large = || remark("The README is too large to show.");
     let body = match readme {
         Readme::Missing => remark("This module has no README."),
         Readme::TooLarge => too_large(),
-        Readme::Markdown(text) => markdown::to_html(text)
+        Readme::Markdown(text) => markdown::to_html(text, links)
             .filter(|content| content.0.len() <= MAX_SECTION_BYTES)
             .map_or_else(too_large, |content| html! { article.card.readme { (content) } }),
     };
