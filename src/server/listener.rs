@@ -86,7 +86,7 @@ impl Server {
         let mut tasks = JoinSet::new();
         tasks.spawn(self.state.activity.clone().keep_writing());
         self.state.policy.watch(&mut tasks);
-        self.state.access.watch(&mut tasks, || ());
+        self.state.access.watch(&mut tasks);
         if let Some(tls) = &self.state.tls {
             tls.watch(&mut tasks, || ());
         }

@@ -7,7 +7,7 @@ use rustls::ServerConfig;
 
 use provender_protocols::git::GitClient;
 
-use crate::access::Access;
+use crate::access::LiveAccess;
 use crate::access_log::LogFormat;
 use crate::activity::Activity;
 use crate::host_check::HostCheck;
@@ -20,7 +20,7 @@ use crate::upload::PublishingOptions;
 /// The configuration of a server.
 #[derive(Debug)]
 pub(crate) struct ServerOptions {
-    pub(crate) access: Reloadable<Access>,
+    pub(crate) access: LiveAccess,
     pub(crate) host_check: HostCheck,
     pub(crate) activity: Activity,
     pub(crate) policy: LivePolicy,

@@ -14,16 +14,31 @@ use provender_foundation::fs::run_blocking;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// A value that is read from files. It stays unchanged while they are invalid. Clones share it.
+/// A value that is read from files. Clones share it.
 pub(crate) struct Reloadable<T>(Arc<Shared<T>>);
 
 struct Shared<T> {
     name: &'static str,
     paths: Vec<PathBuf>,
     read: Box<dyn Fn() -> Result<T, Diagnostic> + Send + Sync>,
+    /// Makes the value while the files are invalid. Without it, the old value stays.
+    fallback: Option<Fallback<T>>,
     value: RwLock<Arc<T>>,
-    /// The state of the files that `value` is from; `None` after a reload has failed.
-    loaded: Mutex<Option<Vec<Option<FileState>>>>,
+    last_read: Mutex<LastRead>,
+}
+
+type Fallback<T> = Box<dyn Fn() -> T + Send + Sync>;
+
+struct LastRead {
+    files: Vec<Option<FileState>>,
+    is_valid: bool,
+}
+
+/// A value whose files are invalid.
+pub(crate) struct Stale {
+    pub(crate) name: &'static str,
+    /// Whether the server still uses the old value.
+    pub(crate) is_kept: bool,
 }
 
 impl<T: Send + Sync + 'static> Reloadable<T> {
@@ -33,19 +48,30 @@ impl<T: Send + Sync + 'static> Reloadable<T> {
         paths: Vec<PathBuf>,
         read: impl Fn() -> Result<T, Diagnostic> + Send + Sync + 'static,
     ) -> Result<Self, Diagnostic> {
-        let loaded = Mutex::new(Some(file_states(&paths)));
+        Self::load_with_fallback(name, paths, read, None)
+    }
+
+    /// Like [`Self::load`], for a value that must not outlive a change of its files, such as a secret.
+    pub(crate) fn load_with_fallback(
+        name: &'static str,
+        paths: Vec<PathBuf>,
+        read: impl Fn() -> Result<T, Diagnostic> + Send + Sync + 'static,
+        fallback: Option<Fallback<T>>,
+    ) -> Result<Self, Diagnostic> {
+        let last_read = Mutex::new(LastRead { files: file_states(&paths), is_valid: true });
         let value = RwLock::new(Arc::new(read()?));
 
-        Ok(Self(Arc::new(Shared { name, paths, read: Box::new(read), value, loaded })))
+        Ok(Self(Arc::new(Shared { name, paths, read: Box::new(read), fallback, value, last_read })))
     }
 
     pub(crate) fn current(&self) -> Arc<T> {
         Arc::clone(&self.0.value.read())
     }
 
-    /// The name of the value, while its files are invalid.
-    pub(super) fn name_if_stale(&self) -> Option<&'static str> {
-        self.0.loaded.lock().is_none().then_some(self.0.name)
+    /// `None` while its files are valid.
+    pub(super) fn stale(&self) -> Option<Stale> {
+        let stale = Stale { name: self.0.name, is_kept: self.0.fallback.is_none() };
+        (!self.0.last_read.lock().is_valid).then_some(stale)
     }
 
     /// Starts a task that reloads the value when a file changes and on SIGHUP, and then calls
@@ -67,34 +93,63 @@ impl<T: Send + Sync + 'static> Reloadable<T> {
 
                 let shared = Arc::clone(&watched.0);
                 let current = run_blocking(move || file_states(&shared.paths)).await;
-                let has_changed = watched.0.loaded.lock().as_ref() != Some(&current);
+                let has_changed =
+                    watched.stale().is_some() || watched.0.last_read.lock().files != current;
                 // A file that is being written may be valid and still incomplete.
                 let is_stable = current == previous;
                 previous.clone_from(&current);
 
-                if (is_requested || (has_changed && is_stable)) && watched.reload(current).await {
-                    on_reload();
-                    tracing::info!("reloaded the {}", watched.0.name);
+                if is_requested || (has_changed && is_stable) {
+                    let shared = Arc::clone(&watched.0);
+                    let result = run_blocking(move || shared.reload(current)).await;
+                    result.report(watched.0.name, &on_reload);
                 }
             }
         });
     }
+}
 
-    /// Reads the files again. Returns whether they were valid.
-    async fn reload(&self, file_states: Vec<Option<FileState>>) -> bool {
-        let shared = Arc::clone(&self.0);
+impl<T> Shared<T> {
+    /// Reads the files again, which have this state. Blocks.
+    fn reload(&self, files: Vec<Option<FileState>>) -> Reload {
+        let result = (self.read)();
+        let is_changed = self.last_read.lock().files != files;
+        *self.last_read.lock() = LastRead { files, is_valid: result.is_ok() };
 
-        match run_blocking(move || (shared.read)()).await {
-            Ok(value) => {
-                *self.0.value.write() = Arc::new(value);
-                *self.0.loaded.lock() = Some(file_states);
-                true
+        let (value, outcome) = match (result, &self.fallback) {
+            (Ok(value), _) => (value, Reload::Replaced),
+            (Err(error), Some(fallback)) if is_changed => (fallback(), Reload::Revoked(error)),
+            (Err(_), Some(_)) => return Reload::StillRevoked,
+            (Err(error), None) => return Reload::Kept(error),
+        };
+
+        *self.value.write() = Arc::new(value);
+        outcome
+    }
+}
+
+/// What has become of the old value.
+enum Reload {
+    Replaced,
+    Revoked(Diagnostic),
+    StillRevoked,
+    Kept(Diagnostic),
+}
+
+impl Reload {
+    /// Calls `on_reload` first, so that a change is in effect when the log has it.
+    fn report(self, name: &str, on_reload: &impl Fn()) {
+        match self {
+            Self::Replaced => {
+                on_reload();
+                tracing::info!("reloaded the {name}");
             }
-            Err(error) => {
-                *self.0.loaded.lock() = None;
-                tracing::warn!("keeping the old {}: {}", self.0.name, with_causes(&error));
-                false
+            Self::Revoked(error) => {
+                on_reload();
+                tracing::warn!("revoked the old {name}: {}", with_causes(&error));
             }
+            Self::StillRevoked => {}
+            Self::Kept(error) => tracing::warn!("keeping the old {name}: {}", with_causes(&error)),
         }
     }
 }

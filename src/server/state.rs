@@ -6,7 +6,7 @@ use rustls::ServerConfig;
 
 use provender_mirror::{Catalog, CatalogId, Mirror};
 
-use crate::access::Access;
+use crate::access::LiveAccess;
 use crate::access_log::LogFormat;
 use crate::activity::Activity;
 use crate::attention::Attention;
@@ -29,7 +29,7 @@ use crate::upload::PublishingOptions;
 /// The mirror, settings and caches of a running server.
 #[derive(Debug)]
 pub(super) struct ServerState {
-    pub(super) access: Reloadable<Access>,
+    pub(super) access: LiveAccess,
     pub(super) tls: Option<Reloadable<ServerConfig>>,
     pub(super) host_check: HostCheck,
     pub(super) readiness: Readiness,

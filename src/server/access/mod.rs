@@ -7,6 +7,7 @@
 
 mod grant;
 mod identity;
+mod live;
 mod scope;
 mod signed_url;
 mod token;
@@ -16,8 +17,9 @@ use axum::http::{Method, StatusCode};
 use jiff::Timestamp;
 
 pub(super) use identity::Identity;
+pub(crate) use live::{AccessSources, LiveAccess};
 pub(super) use signed_url::Signer;
-pub(crate) use token::{Token, parse_token_file};
+pub(crate) use token::{Token, TokenFile, TokenLine};
 
 use provender_foundation::address::Hostname;
 
@@ -31,9 +33,11 @@ use crate::sign_in::{JwtError, Purpose, SignIn, User};
 const EXPIRED_LOGIN: &str =
     "your login has expired; log in again, and download your settings again if they have tokens";
 
-/// Who may use the server. Without tokens and sign-in, everybody may read.
+/// Who may use the server.
 #[derive(Debug)]
 pub(crate) struct Access {
+    /// Follows from the options, so that a token file without tokens opens nothing (promise 9).
+    requires_token: bool,
     pub(super) tokens: Vec<Token>,
     pub(super) sign_in: Option<SignIn>,
     /// Whether the packages of the two public registries need no token.
@@ -42,7 +46,7 @@ pub(crate) struct Access {
 
 impl Access {
     pub(crate) fn requires_token(&self) -> bool {
-        !self.tokens.is_empty() || self.sign_in.is_some()
+        self.requires_token
     }
 
     /// Whether the packages of this registry are exempt from tokens.

@@ -83,11 +83,12 @@ impl<'a> Signer<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::access::parse_token_file;
+    use crate::access::{Token, TokenFile};
 
     #[test]
     fn signature_is_for_one_file_one_token_and_a_limited_time() {
-        let tokens = parse_token_file("0123456789abcdef\nfedcba9876543210", b"").unwrap();
+        let lines = TokenFile::parse("0123456789abcdef\nfedcba9876543210").lines;
+        let tokens: Vec<_> = lines.iter().map(|line| Token::new(line, b"")).collect();
         let path = MirrorPath::new("m/1.0.0+b/module.zip").unwrap();
         let query = Signer::new(&Identity::Token(&tokens[0]), 1000).query(&path);
         let tag = query.strip_prefix("expires=1900&").unwrap();

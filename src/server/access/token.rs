@@ -25,11 +25,24 @@ pub(crate) struct Token {
     pub(super) namespaces: Vec<String>,
 }
 
-/// Why a token file is invalid. The messages never quote the file (promise 5).
+/// A valid line of the token file.
+#[derive(Debug)]
+pub(crate) struct TokenLine {
+    name: String,
+    secret: Secret,
+    namespaces: Vec<String>,
+}
+
+/// The lines of a token file, each like `TOKEN [publish=NAMESPACE,…] [# COMMENT]`.
+pub(crate) struct TokenFile {
+    pub(crate) lines: Vec<TokenLine>,
+    /// The problem of the first line that is left out.
+    pub(crate) error: Option<TokenFileError>,
+}
+
+/// Why a line is invalid. The messages never quote the file (promise 5).
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum TokenFileError {
-    #[error("it has no token")]
-    Empty,
     #[error("line {0} is not a token of {MIN_TOKEN_LEN} or more letters, digits or `-._~+/=`")]
     InvalidLine(usize),
     #[error("in line {0}, only `publish=NAMESPACE,NAMESPACE` and a comment may follow the token")]
@@ -37,22 +50,19 @@ pub(crate) enum TokenFileError {
 }
 
 impl Token {
-    fn parse(text: &str, name: String, signing_secret: &[u8]) -> Option<Self> {
-        let is_plain = |c: char| c.is_ascii_alphanumeric() || "-._~+/=".contains(c);
-        if text.len() < MIN_TOKEN_LEN || !text.chars().all(is_plain) {
-            return None;
-        }
-
+    /// `signing_secret` goes into the key that signs URLs, and may be empty.
+    pub(super) fn new(line: &TokenLine, signing_secret: &[u8]) -> Self {
+        let text = line.secret.expose();
         let signing_key = hmac::Key::new(hmac::HMAC_SHA256, signing_secret);
         let derived = hmac::sign(&signing_key, text.as_ref());
 
-        Some(Self {
-            name,
-            secret: Secret::new(text),
+        Self {
+            name: line.name.clone(),
+            secret: line.secret.clone(),
             digest: Sha256::digest(text).into(),
             url_key: hmac::Key::new(hmac::HMAC_SHA256, derived.as_ref()),
-            namespaces: Vec::new(),
-        })
+            namespaces: line.namespaces.clone(),
+        }
     }
 
     /// The name of the token in the access log.
@@ -80,28 +90,39 @@ impl std::fmt::Debug for Token {
     }
 }
 
-/// Parses lines like `TOKEN [publish=NAMESPACE,…] [# COMMENT]`. `signing_secret` goes into the keys
-/// that sign URLs, and may be empty.
-pub(crate) fn parse_token_file(
-    text: &str,
-    signing_secret: &[u8],
-) -> Result<Vec<Token>, TokenFileError> {
-    let mut tokens = Vec::new();
-    for (line, number) in text.lines().zip(1..) {
-        let (secret, comment) = line.split_once('#').unwrap_or((line, ""));
-        if secret.trim().is_empty() {
-            continue;
+impl TokenFile {
+    pub(crate) fn parse(text: &str) -> Self {
+        let mut file = Self { lines: Vec::new(), error: None };
+        for (line, number) in text.lines().zip(1..) {
+            match parse_line(line, number) {
+                Ok(line) => file.lines.extend(line),
+                Err(error) => file.error = file.error.or(Some(error)),
+            }
         }
 
-        let (secret, grant) = secret.trim().split_once(char::is_whitespace).unwrap_or((secret, ""));
-        let token = Token::parse(secret.trim(), token_name(comment, number), signing_secret);
-        let token = token.ok_or(TokenFileError::InvalidLine(number))?;
+        file
+    }
+}
 
-        let namespaces = parse_grant(grant.trim()).ok_or(TokenFileError::InvalidGrant(number))?;
-        tokens.push(Token { namespaces, ..token });
+/// `None` for a line that is empty or a comment.
+fn parse_line(line: &str, number: usize) -> Result<Option<TokenLine>, TokenFileError> {
+    let (text, comment) = line.split_once('#').unwrap_or((line, ""));
+    let text = text.trim();
+    if text.is_empty() {
+        return Ok(None);
     }
 
-    if tokens.is_empty() { Err(TokenFileError::Empty) } else { Ok(tokens) }
+    let (secret, grant) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-._~+/=".contains(c);
+    if secret.len() < MIN_TOKEN_LEN || !secret.chars().all(is_plain) {
+        return Err(TokenFileError::InvalidLine(number));
+    }
+
+    Ok(Some(TokenLine {
+        name: token_name(comment, number),
+        secret: Secret::new(secret),
+        namespaces: parse_grant(grant.trim()).ok_or(TokenFileError::InvalidGrant(number))?,
+    }))
 }
 
 /// The words of the comment after a token, joined by `-`, or else `line-NUMBER`. A word that may be
@@ -154,14 +175,17 @@ mod tests {
 
     #[test]
     fn file_has_one_long_token_per_line() {
-        for (text, expected) in [
-            ("# ci\r\n0123456789abcdef\r\n\n  0123456789+/abc= # ada", Ok(2)),
-            ("# nobody\n", Err(TokenFileError::Empty)),
-            ("\nshort", Err(TokenFileError::InvalidLine(2))),
-            ("ada 0123456789abcdef", Err(TokenFileError::InvalidLine(1))),
-            ("0123456789abcdef\"", Err(TokenFileError::InvalidLine(1))),
+        for (text, tokens, invalid_line) in [
+            ("# ci\r\n0123456789abcdef\r\n\n  0123456789+/abc= # ada", 2, None),
+            ("# nobody\n", 0, None),
+            ("\nshort\n0123456789abcdef\nshort", 1, Some(2)),
+            ("ada 0123456789abcdef", 0, Some(1)),
+            ("0123456789abcdef\"", 0, Some(1)),
         ] {
-            assert_eq!(parse_token_file(text, b"").map(|tokens| tokens.len()), expected, "{text}");
+            let file = TokenFile::parse(text);
+
+            assert_eq!(file.lines.len(), tokens, "{text}");
+            assert_eq!(file.error, invalid_line.map(TokenFileError::InvalidLine), "{text}");
         }
     }
 }

@@ -16,7 +16,7 @@ use crate::capacity::{Shortage, Usage};
 use crate::page::directory::Named;
 use crate::page::widgets::prose;
 use crate::pull_through::UpstreamState;
-use crate::reload::Reloadable;
+use crate::reload::{Reloadable, Stale};
 use crate::state::ServerState;
 
 /// How many problems show before the rest is collapsed.
@@ -106,15 +106,14 @@ fn server_problems(state: &ServerState, usage: Option<&Usage>) -> Vec<Markup> {
         problems.push(problem(&title, &shortage.to_string(), Shortage::REMEDY));
     }
 
-    let stale = [
-        state.tls.as_ref().and_then(Reloadable::name_if_stale),
-        state.access.name_if_stale(),
-        state.policy.name_if_stale(),
-    ];
-    for name in stale.into_iter().flatten() {
+    let mut stale = state.access.stale();
+    stale.extend(state.tls.as_ref().and_then(Reloadable::stale));
+    stale.extend(state.policy.stale());
+    for Stale { name, is_kept } in stale {
+        let effect = if is_kept { "still uses" } else { "has revoked" };
         problems.push(problem(
             &html! { "Cannot reload the " (name) },
-            &format!("the server still uses the old {name}"),
+            &format!("the server {effect} the old {name}"),
             "repair the file that the server's log names",
         ));
     }

@@ -25,7 +25,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Status};
 
 use crate::policy::rules::provider_release;
-use crate::reload::Reloadable;
+use crate::reload::{Reloadable, Stale};
 
 /// The current rules of a server. Clones share them.
 #[derive(Debug, Clone)]
@@ -68,9 +68,9 @@ impl LivePolicy {
         self.0.rules.watch(tasks, move || policy.expire_views());
     }
 
-    /// See [`Reloadable::name_if_stale`].
-    pub(super) fn name_if_stale(&self) -> Option<&'static str> {
-        self.0.rules.name_if_stale()
+    /// See [`Reloadable::stale`].
+    pub(super) fn stale(&self) -> Option<Stale> {
+        self.0.rules.stale()
     }
 
     /// The status of a version, which need not be in `catalog`. If the caller knows a date, it

@@ -3,6 +3,8 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use ring::rand::SystemRandom;
+
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
 use provender_foundation::fs::read_capped;
 use provender_foundation::secret::Secret;
@@ -12,9 +14,9 @@ use provender_foundation::settings::environment::{
 use provender_packages::context::RunContext;
 use provender_protocols::http::is_https_or_loopback;
 
-use crate::access::{Access, Token, parse_token_file};
+use crate::access::{AccessSources, LiveAccess, TokenFile, TokenLine};
 use crate::reload::Reloadable;
-use crate::sign_in::{Issuer, Keys, SignIn, SignInOptions};
+use crate::sign_in::{Issuer, SignInOptions};
 
 const MAX_FILE_LEN: u64 = 1 << 20;
 /// Every visitor gets a signed `state`, and could guess a short secret offline (RFC 7518, 3.2).
@@ -46,10 +48,7 @@ struct SecretSource {
 pub(super) fn load_access(
     context: &RunContext<'_>,
     request: AccessRequest,
-) -> Result<Reloadable<Access>, Diagnostic> {
-    let files = [&request.token_file, &request.signing_secret_file, &request.client_secret_file];
-    let paths = files.into_iter().flatten().cloned().collect();
-
+) -> Result<LiveAccess, Diagnostic> {
     let source = |file, name| SecretSource {
         file,
         variable: Secret::new(context.environment.get(name).unwrap_or_default()),
@@ -58,28 +57,49 @@ pub(super) fn load_access(
     let client_secret = source(request.client_secret_file, PROVENDER_SERVE_OIDC_CLIENT_SECRET);
     let issuer = request.sign_in.map(|options| issuer(context, options)).transpose()?;
 
-    Reloadable::load("tokens", paths, move || {
-        let secret = signing_secret.read()?;
-        let tokens = request.token_file.as_ref().map(|file| read_tokens(file, &secret));
-        let sign_in = issuer.as_ref().map(|issuer| sign_in(issuer, &secret, &client_secret));
+    let signing_secret = load_signing_secret(signing_secret, issuer.is_some())?;
+    let tokens = request.token_file.map(|path| load_tokens(&path, issuer.is_some())).transpose()?;
+    let sign_in = match issuer {
+        Some(issuer) => Some((issuer, load_client_secret(client_secret)?)),
+        None => None,
+    };
 
-        Ok(Access {
-            tokens: tokens.transpose()?.unwrap_or_default(),
-            sign_in: sign_in.transpose()?,
-            opens_public_packages: request.opens_public_packages,
-        })
-    })
+    let opens_public_packages = request.opens_public_packages;
+    Ok(LiveAccess::new(AccessSources { tokens, signing_secret, sign_in, opens_public_packages }))
 }
 
-fn read_tokens(path: &Path, signing_secret: &[u8]) -> Result<Vec<Token>, Diagnostic> {
-    let text = read_capped(path, MAX_FILE_LEN)?;
+/// After a change, only the valid lines of the file count, so that a typo keeps no revoked token.
+fn load_tokens(path: &Path, has_sign_in: bool) -> Result<Reloadable<Vec<TokenLine>>, Diagnostic> {
+    let read = {
+        let path = path.to_owned();
+        move || match read_token_file(&path)? {
+            TokenFile { lines, error: None } => Ok(lines),
+            TokenFile { error: Some(cause), .. } => Err(token_file_error(&path).caused_by(&cause)),
+        }
+    };
+    let valid_lines = {
+        let path = path.to_owned();
+        move || read_token_file(&path).map(|file| file.lines).unwrap_or_default()
+    };
 
-    parse_token_file(&String::from_utf8_lossy(&text), signing_secret).map_err(|cause| {
-        ExitCode::Usage
-            .error(format!("cannot use the token file `{}`", path.user_display()))
-            .caused_by(&cause)
-            .hint("write one token per line, such as the output of `openssl rand -hex 32`")
-    })
+    let paths = vec![path.to_owned()];
+    let tokens =
+        Reloadable::load_with_fallback("tokens", paths, read, Some(Box::new(valid_lines)))?;
+    if tokens.current().is_empty() && !has_sign_in {
+        return Err(token_file_error(path).caused_by(&ExitCode::Usage.error("it has no token")));
+    }
+
+    Ok(tokens)
+}
+
+fn read_token_file(path: &Path) -> Result<TokenFile, Diagnostic> {
+    Ok(TokenFile::parse(&String::from_utf8_lossy(&read_capped(path, MAX_FILE_LEN)?)))
+}
+
+fn token_file_error(path: &Path) -> Diagnostic {
+    ExitCode::Usage
+        .error(format!("cannot use the token file `{}`", path.user_display()))
+        .hint("write one token per line, such as the output of `openssl rand -hex 32`")
 }
 
 fn issuer(context: &RunContext<'_>, options: SignInOptions) -> Result<Arc<Issuer>, Diagnostic> {
@@ -97,31 +117,42 @@ fn issuer(context: &RunContext<'_>, options: SignInOptions) -> Result<Arc<Issuer
     Ok(Arc::new(Issuer::new(options, context.http_client()?)))
 }
 
-fn sign_in(
-    issuer: &Arc<Issuer>,
-    signing_secret: &[u8],
-    client_secret: &SecretSource,
-) -> Result<SignIn, Diagnostic> {
-    if signing_secret.len() < MIN_SIGNING_SECRET_LEN {
-        let error =
-            format!("sign-in needs a signing secret of {MIN_SIGNING_SECRET_LEN} or more bytes");
-        return Err(ExitCode::Usage.error(error).hint(format!(
-            "put the output of `openssl rand -hex 32` into the file of `--signing-secret-file`, \
-             or into `{PROVENDER_SERVE_SIGNING_SECRET}`"
-        )));
-    }
+/// A random secret replaces one that has become invalid, so that every change ends all logins.
+fn load_signing_secret(
+    source: SecretSource,
+    has_sign_in: bool,
+) -> Result<Reloadable<Vec<u8>>, Diagnostic> {
+    let paths = Vec::from_iter(source.file.clone());
+    let read = move || {
+        let secret = source.read()?;
+        if has_sign_in && secret.len() < MIN_SIGNING_SECRET_LEN {
+            let error =
+                format!("sign-in needs a signing secret of {MIN_SIGNING_SECRET_LEN} or more bytes");
+            return Err(ExitCode::Usage.error(error).hint(format!(
+                "put the output of `openssl rand -hex 32` into the file of `--signing-secret-file`, \
+                 or into `{PROVENDER_SERVE_SIGNING_SECRET}`"
+            )));
+        }
+        Ok(secret)
+    };
 
-    let client_secret = client_secret.read()?;
-    if client_secret.is_empty() {
-        return Err(ExitCode::Usage.error("sign-in needs the client secret").hint(format!(
-            "add `--oidc-client-secret-file FILE`, or set `{PROVENDER_SERVE_OIDC_CLIENT_SECRET}`"
-        )));
-    }
+    Reloadable::load_with_fallback("signing secret", paths, read, Some(Box::new(random_secret)))
+}
 
-    Ok(SignIn {
-        issuer: Arc::clone(issuer),
-        client_secret: Secret::new(String::from_utf8_lossy(&client_secret)),
-        keys: Keys::new(signing_secret),
+fn random_secret() -> Vec<u8> {
+    let random = ring::rand::generate::<[u8; MIN_SIGNING_SECRET_LEN]>(&SystemRandom::new());
+    random.expect("the system has random numbers").expose().into()
+}
+
+fn load_client_secret(source: SecretSource) -> Result<Reloadable<Secret>, Diagnostic> {
+    Reloadable::load("client secret", Vec::from_iter(source.file.clone()), move || {
+        let secret = source.read()?;
+        if secret.is_empty() {
+            return Err(ExitCode::Usage.error("sign-in needs the client secret").hint(format!(
+                "add `--oidc-client-secret-file FILE`, or set `{PROVENDER_SERVE_OIDC_CLIENT_SECRET}`"
+            )));
+        }
+        Ok(Secret::new(String::from_utf8_lossy(&secret)))
     })
 }
 

@@ -1,0 +1,94 @@
+//! [`LiveAccess`]: the access rules that follow from the secret files as they are now.
+//!
+//! Each file is read by itself, so that an invalid one cannot keep another one from revoking.
+
+use std::sync::Arc;
+
+use parking_lot::RwLock;
+use tokio::task::JoinSet;
+
+use provender_foundation::secret::Secret;
+
+use crate::access::{Access, Token, TokenLine};
+use crate::reload::{Reloadable, Stale};
+use crate::sign_in::{Issuer, Keys, SignIn};
+
+/// What an [`Access`] is made from.
+#[derive(Debug)]
+pub(crate) struct AccessSources {
+    /// `None` without a token file.
+    pub(crate) tokens: Option<Reloadable<Vec<TokenLine>>>,
+    /// Empty if the server has none.
+    pub(crate) signing_secret: Reloadable<Vec<u8>>,
+    /// The issuer, and the client secret.
+    pub(crate) sign_in: Option<(Arc<Issuer>, Reloadable<Secret>)>,
+    pub(crate) opens_public_packages: bool,
+}
+
+/// Clones share the rules.
+#[derive(Debug, Clone)]
+pub(crate) struct LiveAccess {
+    sources: Arc<AccessSources>,
+    current: Arc<RwLock<Arc<Access>>>,
+}
+
+impl LiveAccess {
+    pub(crate) fn new(sources: AccessSources) -> Self {
+        let current = Arc::new(RwLock::new(Arc::new(sources.combine())));
+        Self { sources: Arc::new(sources), current }
+    }
+
+    pub(crate) fn current(&self) -> Arc<Access> {
+        Arc::clone(&self.current.read())
+    }
+
+    /// See [`Reloadable::watch`].
+    pub(crate) fn watch(&self, tasks: &mut JoinSet<()>) {
+        let update = || {
+            let access = self.clone();
+            move || access.update()
+        };
+
+        self.sources.signing_secret.watch(tasks, update());
+        if let Some(tokens) = &self.sources.tokens {
+            tokens.watch(tasks, update());
+        }
+        if let Some((_, client_secret)) = &self.sources.sign_in {
+            client_secret.watch(tasks, update());
+        }
+    }
+
+    /// The secrets whose files are invalid.
+    pub(crate) fn stale(&self) -> Vec<Stale> {
+        let AccessSources { tokens, signing_secret, sign_in, .. } = &*self.sources;
+        let tokens = tokens.as_ref().and_then(Reloadable::stale);
+        let client_secret = sign_in.as_ref().and_then(|(_, secret)| secret.stale());
+
+        [tokens, signing_secret.stale(), client_secret].into_iter().flatten().collect()
+    }
+
+    fn update(&self) {
+        // The lock comes first, or a slower task could bring back a revoked token.
+        let mut current = self.current.write();
+        *current = Arc::new(self.sources.combine());
+    }
+}
+
+impl AccessSources {
+    fn combine(&self) -> Access {
+        let secret = self.signing_secret.current();
+        let lines = self.tokens.as_ref().map(Reloadable::current).unwrap_or_default();
+        let sign_in = self.sign_in.as_ref().map(|(issuer, client_secret)| SignIn {
+            issuer: Arc::clone(issuer),
+            client_secret: Secret::clone(&client_secret.current()),
+            keys: Keys::new(&secret),
+        });
+
+        Access {
+            requires_token: self.tokens.is_some() || sign_in.is_some(),
+            tokens: lines.iter().map(|line| Token::new(line, &secret)).collect(),
+            sign_in,
+            opens_public_packages: self.opens_public_packages,
+        }
+    }
+}
