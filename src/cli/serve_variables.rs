@@ -3,6 +3,7 @@
 //! Their names come from the clap definition, so a new option has one, too. They become arguments
 //! before the command line is parsed, so the same checks apply to both.
 
+use std::any::TypeId;
 use std::error::Error as _;
 use std::ffi::OsString;
 
@@ -15,6 +16,7 @@ use provender_foundation::settings::Environment;
 use provender_foundation::settings::environment::{
     PROVENDER_SERVE_OIDC_CLIENT_SECRET, PROVENDER_SERVE_PREFIX, PROVENDER_SERVE_SIGNING_SECRET,
 };
+use provender_server::RequiredClaim;
 
 use crate::definition::Cli;
 
@@ -105,8 +107,14 @@ impl Variable<'_> {
     /// The arguments that mean the same as `value`.
     fn arguments(&self, value: &str) -> Result<Vec<String>, Diagnostic> {
         let action = self.option.get_action();
+        if self.option.get_value_parser().type_id() == TypeId::of::<RequiredClaim>() {
+            return RequiredClaim::split_list(value)
+                .iter()
+                .map(|item| self.argument(item))
+                .collect();
+        }
         if matches!(action, ArgAction::Append) {
-            let items = value.split(',').map(str::trim).filter(|item| !item.is_empty());
+            let items = value.split([',', '\n']).map(str::trim).filter(|item| !item.is_empty());
             return items.map(|item| self.argument(item)).collect();
         }
         if action.takes_values() {

@@ -10,11 +10,46 @@ use provender_foundation::secret::sanitize_server_text;
 /// How far the issuer's clock may be behind ours.
 const CLOCK_SKEW_SECS: u64 = 60;
 
+/// The attributes of distinguished names (RFC 4514, section 3).
+const LDAP_ATTRIBUTES: [&str; 9] = ["c", "cn", "dc", "l", "o", "ou", "st", "street", "uid"];
+
 /// A value of `--oidc-claim`: `NAME=VALUE`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RequiredClaim {
     pub(super) name: String,
     value: String,
+}
+
+impl RequiredClaim {
+    /// Splits a list of claims at line breaks and commas. A comma stays in a value if no `NAME=`
+    /// follows it, or if it is within an LDAP name such as `cn=platform,dc=example`.
+    pub fn split_list(text: &str) -> Vec<String> {
+        let mut claims: Vec<String> = Vec::new();
+        for line in text.lines().map(|line| line.trim().trim_end_matches(',')) {
+            for (index, part) in line.split(',').enumerate() {
+                match claims.last_mut() {
+                    Some(claim) if index > 0 && continues_value(claim, part) => {
+                        claim.extend([",", part]);
+                    }
+                    Some(_) | None => claims.push(part.to_owned()),
+                }
+            }
+        }
+
+        let claims = claims.iter().map(|claim| claim.trim());
+        claims.filter(|claim| !claim.is_empty()).map(str::to_owned).collect()
+    }
+}
+
+/// Whether `part`, which follows a comma, belongs to the value of `claim`.
+fn continues_value(claim: &str, part: &str) -> bool {
+    let starts_with_attribute = |text: &str| {
+        let name = text.split_once('=').map(|(name, _)| name.trim().to_ascii_lowercase());
+        name.is_some_and(|name| LDAP_ATTRIBUTES.contains(&name.as_str()))
+    };
+    let is_ldap_name = claim.split_once('=').is_some_and(|(_, value)| starts_with_attribute(value));
+
+    !part.contains('=') || (is_ldap_name && starts_with_attribute(part))
 }
 
 impl FromStr for RequiredClaim {
@@ -162,6 +197,18 @@ mod tests {
             let account = Account { id_token: Claims(claims.clone()), userinfo: None };
 
             assert_eq!(account.check(&rules).is_ok(), expected, "{required} {claims}");
+        }
+    }
+
+    #[test]
+    fn list_of_claims_keeps_the_commas_of_values() {
+        for (text, expected) in [
+            ("groups=a, groups=b,hd=c,", "groups=a|groups=b|hd=c"),
+            ("groups=Sales, EMEA,ou=b", "groups=Sales, EMEA|ou=b"),
+            ("groups=CN=a, OU=b,groups=cn=c,dc=d,hd=e", "groups=CN=a, OU=b|groups=cn=c,dc=d|hd=e"),
+            ("groups=cn=a,dc=b\n\nou=c\n", "groups=cn=a,dc=b|ou=c"),
+        ] {
+            assert_eq!(RequiredClaim::split_list(text).join("|"), expected);
         }
     }
 }
