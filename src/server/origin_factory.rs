@@ -24,8 +24,23 @@ pub(crate) fn origin_factory(
     let sources = context.package_sources(Purpose::PublishOnRequest)?;
     warn_about_ignored_config(context, &sources, upstreams);
 
+    Ok(build_factory(context, sources, upstreams))
+}
+
+/// The clients for packages that need no token. Anybody can publish such a package, and let it name
+/// any location. So these clients have no login, and know no private upstream (promise 6).
+pub(crate) fn open_origin_factory(context: &RunContext<'_>) -> Result<OriginFactory, Diagnostic> {
+    let sources = context.package_sources(Purpose::PublishOpenly)?;
+    Ok(build_factory(context, sources, &Upstreams::new(&[])))
+}
+
+fn build_factory(
+    context: &RunContext<'_>,
+    sources: PackageSources,
+    trusted: &Upstreams,
+) -> OriginFactory {
     let template = context.module_resolver(&sources, None);
-    template.trust_hosts(upstreams.hosts());
+    template.trust_hosts(trusted.hosts());
     let mut getter = template.getter;
     getter.git.terminal = None;
 
@@ -40,7 +55,7 @@ pub(crate) fn origin_factory(
     let expired_keys = context.expired_keys(context.tool);
     let PackageSources { config, http, credentials, retry, tool, remote, .. } = sources;
 
-    Ok(OriginFactory::new(move || {
+    OriginFactory::new(move || {
         let credentials = Arc::clone(&credentials);
         let hosts = config.hosts.clone();
         let discovery =
@@ -65,7 +80,7 @@ pub(crate) fn origin_factory(
             expired_keys,
             enforcement: policy.enforcement,
         }
-    }))
+    })
 }
 
 /// Warns about settings that apply to the tools on this machine, but not to the server.

@@ -11,7 +11,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::RootedPath;
 use provender_foundation::settings::{CliConfig, environment, home_dir, netrc_passwords};
 use provender_protocols::git::{GitClient, LfsPointers, secrets_in_address};
-use provender_protocols::http::{AccessRules, Client, RetryPolicy};
+use provender_protocols::http::{AccessRules, AllowedHosts, Client, RetryPolicy};
 use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
 
 use crate::cache::PackageCache;
@@ -184,10 +184,14 @@ impl RunContext<'_> {
         let credentials = self.credentials(&config);
         let with_token =
             credentials.hosts().filter(|host| credentials.configured_token(host).is_some());
-        let access =
-            AccessRules::new(purpose.download_purpose(), self.settings.allowed_hosts.clone());
+        let (allowed, logins) = if purpose == Purpose::PublishOpenly {
+            (AllowedHosts::default(), Vec::new())
+        } else {
+            (self.settings.allowed_hosts.clone(), self.netrc_logins())
+        };
+        let access = AccessRules::new(purpose.download_purpose(), allowed);
         let access = access.with_tokens(with_token.map(|host| host.url("/")));
-        let http = self.build_http_client(self.netrc_logins(), access)?;
+        let http = self.build_http_client(logins, access)?;
 
         let keys = if let Purpose::Publish { keys } | Purpose::Repair { keys } = purpose {
             keys

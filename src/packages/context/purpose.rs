@@ -40,6 +40,8 @@ pub enum Purpose<'a> {
     Repair { keys: Option<&'a Path> },
     /// To add them to a mirror for a third party (promise 6).
     PublishOnRequest,
+    /// Like [`Self::PublishOnRequest`], for clients without a token. No host is allowed.
+    PublishOpenly,
 }
 
 /// Where packages come from.
@@ -88,7 +90,9 @@ impl Purpose<'_> {
             Self::InstallFromPluginDirs => SourceKind::InstallationMethods,
             Self::LockLikeTool => mirror_or(SourceKind::Registries)?,
             Self::LockFromOci(template) => SourceKind::OciMirror(template.clone()),
-            Self::VerifyRegistry | Self::PublishOnRequest => SourceKind::Registries,
+            Self::VerifyRegistry | Self::PublishOnRequest | Self::PublishOpenly => {
+                SourceKind::Registries
+            }
             Self::VerifyMirror(MirrorLocation::Http(url)) => SourceKind::NetworkMirror(url.clone()),
             Self::VerifyMirror(mirror) => SourceKind::Mirror(mirror.clone(), AcceptedLayouts::Any),
 
@@ -104,7 +108,7 @@ impl Purpose<'_> {
     /// Whether to ignore client settings that were downloaded from `provender serve`. They may point
     /// to the server of the destination mirror, which has only the packages that are to be replaced.
     pub(super) fn bypasses_servers(self, kind: &SourceKind) -> bool {
-        matches!(self, Self::Repair { .. } | Self::PublishOnRequest)
+        matches!(self, Self::Repair { .. } | Self::PublishOnRequest | Self::PublishOpenly)
             && *kind == SourceKind::Registries
     }
 
@@ -112,7 +116,7 @@ impl Purpose<'_> {
     pub(super) fn download_purpose(self) -> DownloadPurpose {
         match self {
             Self::Publish { .. } | Self::Repair { .. } => DownloadPurpose::Publish,
-            Self::PublishOnRequest => DownloadPurpose::PublishOnRequest,
+            Self::PublishOnRequest | Self::PublishOpenly => DownloadPurpose::PublishOnRequest,
             Self::Install
             | Self::InstallInto(_)
             | Self::InstallFromPluginDirs

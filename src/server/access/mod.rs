@@ -50,7 +50,7 @@ impl Access {
     }
 
     /// Whether the packages of this registry are exempt from tokens.
-    pub(super) fn is_open(&self, registry: &Hostname) -> bool {
+    pub(crate) fn is_open(&self, registry: &Hostname) -> bool {
         self.opens_public_packages && is_public_registry(registry)
     }
 

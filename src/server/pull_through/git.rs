@@ -218,7 +218,7 @@ async fn fetch(
     let origin = Box::pin(list_refs(monitor, source)).await.map_err(report)?;
     progress.send_replace(Some(FetchState::Responding));
 
-    let git = monitor.pull().origins().modules.getter.git;
+    let git = monitor.pull().origins(&monitor.host).modules.getter.git;
     let result = Box::pin(refresh_repository(&git, &pull.mirror(), source, &origin)).await;
     pull.finish(result.as_ref().err()).await?;
 
@@ -227,7 +227,7 @@ async fn fetch(
 
 /// Lists the origin's refs, and records moved tags or a withdrawn repository in the catalog.
 async fn list_refs(monitor: &Monitor, source: &GitSource) -> Result<Refs, Diagnostic> {
-    let git = monitor.pull().origins().modules.getter.git;
+    let git = monitor.pull().origins(&monitor.host).modules.getter.git;
     let request = Box::pin(async {
         match tokio::time::timeout(REFS_TIMEOUT, git.list_refs(source)).await {
             Ok(result) => result.map_err(|error| hide_private(error.into())),

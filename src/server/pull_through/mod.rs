@@ -42,7 +42,7 @@ pub(crate) use origins::{OriginFactory, Origins};
 pub(super) use tasks::SharedTasks;
 pub(crate) use upstreams::Upstreams;
 
-use provender_foundation::address::{ModuleAddr, Tool};
+use provender_foundation::address::{Hostname, ModuleAddr, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
 use provender_mirror::{Catalog, CatalogId};
 use provender_packages::module::ModuleResolver;
@@ -55,6 +55,7 @@ use crate::pull_through::git::GitUpstream;
 use crate::pull_through::health::{Health, RequestKind};
 use crate::pull_through::modules::ModuleUpstream;
 use crate::pull_through::providers::ProviderUpstream;
+use crate::settings::is_public_registry;
 
 /// The settings of pull-through.
 #[derive(Debug)]
@@ -65,6 +66,8 @@ pub(crate) struct PullThroughOptions {
     /// The limit for all packages in the mirror, in bytes.
     pub(crate) max_size: Option<u64>,
     pub(crate) origins: OriginFactory,
+    /// For the two public registries, if their packages need no token.
+    pub(crate) open_origins: Option<OriginFactory>,
 }
 
 /// The state that all requests to a pull-through server share.
@@ -75,6 +78,7 @@ pub(super) struct PullThrough {
     pub(super) checksums: IssuedChecksums,
     pub(super) adoptions: Adoptions,
     origins: OriginFactory,
+    open_origins: Option<OriginFactory>,
     providers: ProviderUpstream,
     modules: ModuleUpstream,
     git: GitUpstream,
@@ -82,10 +86,11 @@ pub(super) struct PullThrough {
 
 impl PullThrough {
     pub(super) fn new(options: PullThroughOptions) -> Self {
-        let PullThroughOptions { upstreams, ttl, origins, .. } = options;
+        let PullThroughOptions { upstreams, ttl, origins, open_origins, .. } = options;
         Self {
             upstreams,
             origins,
+            open_origins,
             health: Health::default(),
             checksums: IssuedChecksums::new(),
             adoptions: Adoptions::new(),
@@ -95,13 +100,21 @@ impl PullThrough {
         }
     }
 
-    /// Creates new upstream clients, which have no cached responses.
-    fn origins(&self) -> Origins {
-        self.origins.create()
+    /// Creates new clients for the packages of `host`, which have no cached responses. Who has
+    /// asked does not matter, since everybody can get an open package once it is stored.
+    fn origins(&self, host: &Hostname) -> Origins {
+        self.origin_factory(host).create()
+    }
+
+    fn origin_factory(&self, host: &Hostname) -> &OriginFactory {
+        match &self.open_origins {
+            Some(open) if is_public_registry(host) => open,
+            Some(_) | None => &self.origins,
+        }
     }
 
     fn module_origins(&self, addr: &ModuleAddr) -> ModuleResolver {
-        let mut origins = self.origins().modules;
+        let mut origins = self.origins(addr.hostname()).modules;
 
         // `terraform` reads a location only from the header (facts/modules 2.3).
         if addr.hostname().for_comparison() == Tool::Tofu.default_host() {

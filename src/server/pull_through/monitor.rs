@@ -29,6 +29,8 @@ const FAILURE_PERIOD: Duration = Duration::from_secs(3600);
 /// How long the page shows a refused package.
 const REFUSAL_PERIOD: Duration = Duration::from_secs(7 * 24 * 3600);
 
+const OPEN_PACKAGE_HINT: &str = "`--allow-host` and `--upstream` do not apply to open packages; add one from a private location with `provender mirror`";
+
 /// Observes the upstream requests for one package. It owns its data, so that a task can keep it
 /// after the client's request has ended.
 #[derive(Clone)]
@@ -110,6 +112,12 @@ impl Monitor {
 
     /// Logs why a version cannot be pulled, and tells the operator what to do.
     pub(super) fn pull_failed(&self, entry: &EntryId, error: &Diagnostic) -> RequestError {
+        let mut error = error.clone();
+        if self.state.access.current().is_open(&self.host) && error.exit_code() != ExitCode::Local {
+            error = error.hint(OPEN_PACKAGE_HINT);
+        }
+
+        let error = &error;
         let response = upstream_error(&self.state.metrics, &subject(&self.catalog, entry), error);
 
         if error.exit_code() == ExitCode::Verification {

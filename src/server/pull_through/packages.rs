@@ -153,7 +153,7 @@ async fn download(
 
     provider.check_version(&id.version).await?;
 
-    let origins = provider.pull.origins();
+    let origins = provider.pull.origins(id.addr.hostname());
     let rules = state.policy.current();
     if find_package(&provider.catalog, id).is_none() {
         // The source caches this metadata, so the run below does not request it again.

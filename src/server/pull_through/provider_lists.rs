@@ -146,7 +146,7 @@ async fn fetch_release_dates(
     upstream: &AvailableVersions,
     deadline: Instant,
 ) {
-    let source = &provider.pull.origins().source;
+    let source = &provider.pull.origins(provider.addr.hostname()).source;
     let date = |id| async move {
         let EntryId::Provider(version) = id else { return Ok(None) };
         source.release_date(provider.addr, &version).await.map_err(Diagnostic::from)

@@ -227,7 +227,7 @@ impl<'a> Provider<'a> {
         required: Option<&Version>,
     ) -> Result<Arc<AvailableVersions>, RequestError> {
         let request = || {
-            let origins = self.pull.origins.clone();
+            let origins = self.pull.origin_factory(self.addr.hostname()).clone();
             let addr = self.addr.clone();
             let request = async move {
                 let versions = origins.create().source.available_versions(&addr).await?;
@@ -274,7 +274,7 @@ impl<'a> Provider<'a> {
     pub(super) async fn check_version(&self, version: &Version) -> Result<(), RequestError> {
         let entry = EntryId::Provider(version.clone());
         let date = async {
-            let origins = self.pull.origins();
+            let origins = self.pull.origins(self.addr.hostname());
             origins.source.release_date(self.addr, version).await.map_err(Diagnostic::from)
         };
 
@@ -417,7 +417,7 @@ async fn fetch_meta(
     kind: RequestKind,
 ) -> Result<PackageMeta, RequestError> {
     let entry = EntryId::Provider(id.version.clone());
-    let origins = monitor.pull().origins();
+    let origins = monitor.pull().origins(id.addr.hostname());
     let request = async { origins.source.package_meta(&id).await.map_err(Diagnostic::from) };
 
     let meta = monitor.watch_package(kind, request).await.map_err(|error| match kind {

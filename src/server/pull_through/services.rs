@@ -19,7 +19,7 @@ impl PullThrough {
     pub(crate) async fn services(&self, host: &Hostname) -> Option<Arc<Services>> {
         let timeout = if self.health.is_down(host) { OUTAGE_TIMEOUT } else { TIMEOUT };
 
-        let registry = self.origins().modules.registry?;
+        let registry = self.origins(host).modules.registry?;
         let response = tokio::time::timeout(timeout, registry.discovery().services(host)).await;
 
         response.ok()?.inspect_err(|error| tracing::info!("{}", with_causes(error))).ok()

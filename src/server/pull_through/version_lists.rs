@@ -164,7 +164,7 @@ async fn request_files(monitor: &Monitor, entry: &Entry) -> Result<(), Diagnosti
         && let Some(platform) = release.packages.keys().next().cloned()
     {
         let id = PackageId { addr: addr.clone(), version: release.version.clone(), platform };
-        monitor.pull().origins().source.package_meta(&id).await?;
+        monitor.pull().origins(addr.hostname()).source.package_meta(&id).await?;
     }
 
     if let (CatalogId::Module(addr), Contents::Module(release)) = source

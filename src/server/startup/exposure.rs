@@ -29,11 +29,8 @@ pub(super) async fn check_exposure(
                 .hint("add `--tls-cert` and `--tls-key`, or name a proxy that has TLS with `--public-url https://HOST`"));
         }
 
-        // `--open-public-packages` needs the checks below, because a public registry can name a
-        // private location for a package.
-        if !request.access.opens_public_packages {
-            return Ok(HostCheck::AnyName);
-        }
+        // Open packages are pulled without private access, see `open_origin_factory`.
+        return Ok(HostCheck::AnyName);
     }
 
     let private_access = if pulls { find_private_access(context, request).await } else { None };
@@ -42,15 +39,9 @@ pub(super) async fn check_exposure(
     };
 
     if !listens_locally || !public_url.is_none_or(is_loopback) {
-        let hint = if request.access.opens_public_packages {
-            "remove `--open-public-packages`, or add private packages with `provender mirror`"
-        } else {
-            "add `--token-file FILE`, or accept only this machine"
-        };
-
         return Err(ExitCode::Usage
             .error(format!("other machines could use {private_access} without a token"))
-            .hint(hint));
+            .hint("add `--token-file FILE`, or accept only this machine"));
     }
 
     // A web page could otherwise read private sources through a server on loopback.

@@ -13,13 +13,13 @@ use provender_protocols::signature::SignerFiles;
 
 use crate::activity::{Activity, ActivityMode};
 use crate::options::ServerOptions;
-use crate::origin_factory::origin_factory;
+use crate::origin_factory::{open_origin_factory, origin_factory};
 use crate::policy::{LivePolicy, PolicyFiles};
 use crate::pull_through::{PullThroughOptions, Upstreams};
 use crate::startup::access::load_access;
 use crate::startup::checks::warn_about_unused_options;
 use crate::startup::exposure::check_exposure;
-use crate::startup::request::{PullThroughRequest, ServeRequest};
+use crate::startup::request::ServeRequest;
 use crate::tls::TlsFiles;
 use crate::upload::PublishingOptions;
 
@@ -86,7 +86,8 @@ async fn open_served_mirror(
     };
 
     let mirror = open_mirror(context, &location).await?;
-    let options = context.is_online().then(|| pull_through_options(context, pull)).transpose()?;
+    let options =
+        context.is_online().then(|| pull_through_options(context, request)).transpose()?;
     Ok((mirror, options))
 }
 
@@ -101,7 +102,7 @@ fn default_mirror(context: &RunContext<'_>) -> Result<MirrorLocation, Diagnostic
 
 fn pull_through_options(
     context: &RunContext<'_>,
-    pull: &PullThroughRequest,
+    ServeRequest { pull, access, .. }: &ServeRequest,
 ) -> Result<PullThroughOptions, Diagnostic> {
     let upstreams = if pull.has_default_upstreams {
         Upstreams::new(&pull.upstreams)
@@ -111,6 +112,10 @@ fn pull_through_options(
 
     Ok(PullThroughOptions {
         origins: origin_factory(context, &upstreams)?,
+        open_origins: access
+            .opens_public_packages
+            .then(|| open_origin_factory(context))
+            .transpose()?,
         upstreams,
         ttl: pull.list_ttl.unwrap_or(DEFAULT_LIST_TTL),
         max_size: pull.max_size,

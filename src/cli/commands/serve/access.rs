@@ -27,6 +27,9 @@ pub(super) struct AccessArgs {
     signing_secret_file: Option<PathBuf>,
 
     /// Require no token for the providers and modules of the two public registries
+    ///
+    /// The server pulls them without its logins, and never from the hosts of `--upstream` on a
+    /// private network.
     #[arg(long, requires = "tokens", help_heading = HEADING)]
     open_public_packages: bool,
 
