@@ -2,12 +2,16 @@
 //!
 //! The results are warnings, since the server can still serve its stored packages.
 
-use provender_foundation::diagnostic::with_causes;
+use std::collections::BTreeSet;
+
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::settings::Environment;
-use provender_mirror::{CatalogId, Mirror};
+use provender_mirror::{CatalogId, Entry, Mirror};
 use provender_packages::context::RunContext;
 use provender_protocols::git::GitClient;
 
+use crate::routes::parse_host;
+use crate::settings::BaseUrl;
 use crate::startup::request::PullThroughRequest;
 
 /// Warns about the options that a server without pull-through ignores.
@@ -57,4 +61,31 @@ pub(super) async fn check_serving(mirror: &Mirror, environment: &Environment) {
         Ok(_) => {}
         Err(error) => tracing::warn!("{}", with_causes(&error)),
     }
+}
+
+/// Warns if own releases are stored under another host name than that of the server at `url`. Clients
+/// that use the server's name do not find them.
+pub(super) async fn check_own_hosts(mirror: &Mirror, url: &BaseUrl) -> Result<(), Diagnostic> {
+    let Some(own) = parse_host(url.as_url().authority()) else { return Ok(()) };
+
+    let mut others = BTreeSet::new();
+    for id in mirror.backend().catalog_ids().await? {
+        let host = match &id {
+            CatalogId::Provider(addr) => addr.hostname(),
+            CatalogId::Module(addr) => addr.hostname(),
+            CatalogId::Repository(_) | CatalogId::Archive(_) => continue,
+        };
+
+        let is_new = id.may_have_own_releases() && *host != own && !others.contains(host);
+        if is_new && mirror.read(&id).await?.catalog.entries().any(Entry::is_published) {
+            others.insert(host.clone());
+        }
+    }
+
+    for host in others {
+        tracing::warn!(
+            "own releases are stored under `{host}`, but this server is `{own}`, so clients find them only with its settings; to serve them as `{host}`, pass `--public-url https://{host}`"
+        );
+    }
+    Ok(())
 }

@@ -17,7 +17,7 @@ use provender_mirror::MirrorContext;
 
 use crate::listener::Server;
 use crate::settings::{BaseUrl, ClientSetup};
-use crate::startup::checks::{check_pulling, check_serving};
+use crate::startup::checks::{check_own_hosts, check_pulling, check_serving};
 use crate::startup::options::resolve_options;
 
 /// Describes a server that has begun to accept connections.
@@ -65,8 +65,14 @@ pub async fn serve(
     let hosts = options.pull_through.iter().flat_map(|pull| pull.upstreams.hosts());
     let upstreams = hosts.map(ToString::to_string).collect();
 
-    let server = Server::bind(mirror, options).await?;
+    // On other addresses, clients may know the server by any name.
+    let knows_name = public_url.is_some() || options.listen.ip().is_loopback();
+
+    let server = Server::bind(mirror.clone(), options).await?;
     let url = public_url.as_ref().unwrap_or(server.url());
+    if knows_name && let Err(error) = Box::pin(check_own_hosts(&mirror, url)).await {
+        tracing::info!("cannot look for own releases: {error}");
+    }
     if has_adopted_entries {
         tracing::warn!(
             "`init` finds adopted versions only through a `network_mirror` block with the URL {url}, because they have no signatures; that block needs https, and `provender install --mirror {url}` does not"
