@@ -52,21 +52,22 @@ impl Retention {
         catalog: &'c Catalog,
     ) -> impl Iterator<Item = (&'c Entry, Step)> {
         let selected = self.selected_versions(catalog);
+        // No upstream is asked for an own name (promise 9), so all its versions may be the only copies.
+        let is_origin = catalog.has_own_releases();
+
         catalog.entries().map(move |entry| {
             let key = (catalog.id.clone(), entry.id());
             if self.confirmed.as_ref().is_some_and(|confirmed| !confirmed.contains(&key)) {
                 return (entry, Step::Keep);
             }
 
-            (entry, self.step(entry, selected.contains(&key.1) || self.needed.has_module(&key)))
+            let is_required =
+                is_origin || selected.contains(&key.1) || self.needed.has_module(&key);
+            (entry, self.step(entry, is_required))
         })
     }
 
     fn step(&self, entry: &Entry, is_required: bool) -> Step {
-        if entry.is_published() {
-            return Step::Keep;
-        }
-
         match entry.status {
             Status::Listed if !is_required && !self.is_recently_requested(entry) => {
                 let is_protected = entry.origin == EntryOrigin::Adopted && !self.includes_adopted;
