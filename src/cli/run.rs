@@ -93,7 +93,7 @@ async fn dispatch(session: &Session<'_>, cli: &Cli) -> Result<AnyReport, Diagnos
         Command::List(args) => Box::pin(args.run(session)).await,
         Command::Mirror(args) => Box::pin(args.run(session)).await,
         Command::Serve(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
-        Command::Publish(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
+        Command::Publish(args) => Box::pin(args.run(session)).await,
         Command::Login(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
         Command::Logout(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
         Command::Auth(args) => Box::pin(args.run(session)).await,

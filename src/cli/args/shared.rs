@@ -101,7 +101,8 @@ fn groups(name: &str) -> &'static [Group] {
         "mirror prune" | "mirror export" | "mirror receipt" => &[TLS, JOBS],
         "serve" => &[TLS, MIN_AGE, FILENAMES, HOSTS],
         "explain" => &[TLS, MIN_AGE],
-        "publish" | "mirror delete" | "mirror list" | "mirror settings" | "versions" | "login"
+        "publish" => &[TLS, JOBS, HOSTS],
+        "mirror delete" | "mirror list" | "mirror settings" | "versions" | "login"
         | "auth login" => &[TLS],
         "cache info" | "cache gc" => &[CACHE_DIR],
         "cache verify" => &[CACHE_DIR, JOBS],

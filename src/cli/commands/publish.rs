@@ -2,17 +2,22 @@
 
 use std::path::PathBuf;
 
-use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
+use clap::{ArgGroup, Args};
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_mirror::publish::{PublishReport, PublishRequest, publish};
+use provender_mirror::publish::{
+    FormerKey, KeyConfirmation, MoveReport, MoveRequest, PublishReport, PublishRequest, move_in,
+    publish,
+};
 use provender_mirror::trust::NewKeyPolicy;
 use provender_packages::report::WriteMode;
 
+use crate::output::{AnyReport, confirm_keys, is_interactive};
 use crate::session::Session;
 
 #[derive(Debug, Args)]
+#[command(group = ArgGroup::new("key_source").args(["mirror", "from"]).multiple(true))]
 pub(crate) struct PublishArgs {
     /// Module `HOST/NAMESPACE/NAME/SYSTEM@VERSION` or provider `HOST/NAMESPACE/TYPE@VERSION`
     #[arg(value_name = "ADDRESS")]
@@ -23,6 +28,13 @@ pub(crate) struct PublishArgs {
     /// For a module that calls its neighbours, `PARENT//SUBDIR` packs all of PARENT.
     #[arg(value_name = "DIR", value_parser = NonEmptyStringValueParser::new())]
     dir: Option<String>,
+
+    /// Publish all versions that this registry has, instead of a directory
+    ///
+    /// Pass its host, or the whole address there if that differs, and leave `@VERSION` out. The files
+    /// and signatures stay the same. To keep the host name, also pass `--mirror`.
+    #[arg(long, value_name = "HOST", conflicts_with_all = ["dir", "include", "key"])]
+    from: Option<String>,
 
     /// Also publish this file or directory of a module, which git does not track; repeatable
     ///
@@ -40,8 +52,8 @@ pub(crate) struct PublishArgs {
     #[arg(long, value_name = "LOCATION", value_parser = NonEmptyStringValueParser::new())]
     mirror: Option<String>,
 
-    /// Accept a key that has not signed this provider before; needs `--mirror`
-    #[arg(long, requires = "mirror")]
+    /// Accept a key that has not signed this provider before; needs `--mirror` or `--from`
+    #[arg(long, requires = "key_source")]
     accept_new_keys: bool,
 
     /// Check and list the files, without contacting the host or the mirror
@@ -50,7 +62,33 @@ pub(crate) struct PublishArgs {
 }
 
 impl PublishArgs {
-    pub(crate) async fn run(&self, session: &Session<'_>) -> Result<PublishReport, Diagnostic> {
+    pub(crate) async fn run(&self, session: &Session<'_>) -> Result<AnyReport, Diagnostic> {
+        match &self.from {
+            Some(from) => Box::pin(self.move_in(session, from)).await.map(AnyReport::new),
+            None => Box::pin(self.publish(session)).await.map(AnyReport::new),
+        }
+    }
+
+    fn mode(&self) -> WriteMode {
+        if self.dry_run { WriteMode::DryRun } else { WriteMode::Write }
+    }
+
+    async fn move_in(&self, session: &Session<'_>, from: &str) -> Result<MoveReport, Diagnostic> {
+        let ask = |keys: &[FormerKey]| confirm_keys(&session.printer, keys);
+        let keys = if self.accept_new_keys {
+            KeyConfirmation::Given
+        } else if is_interactive() {
+            KeyConfirmation::Ask(&ask)
+        } else {
+            KeyConfirmation::Unavailable
+        };
+
+        let mirror = self.mirror.as_deref();
+        let request = MoveRequest { address: &self.release, from, mirror, keys, mode: self.mode() };
+        move_in(session, &request).await
+    }
+
+    async fn publish(&self, session: &Session<'_>) -> Result<PublishReport, Diagnostic> {
         let request = PublishRequest {
             release: &self.release,
             dir: self.dir.as_deref(),
@@ -62,7 +100,7 @@ impl PublishArgs {
             } else {
                 NewKeyPolicy::Refuse
             },
-            mode: if self.dry_run { WriteMode::DryRun } else { WriteMode::Write },
+            mode: self.mode(),
         };
 
         publish(session, &request).await

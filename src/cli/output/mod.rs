@@ -34,5 +34,7 @@ pub(crate) use prompt::restore_terminal;
 pub(crate) use report::{AnyReport, Report, stdout_error};
 pub(crate) use table::Table;
 pub(crate) use terminal::{is_interactive, stdout_width};
-pub(crate) use text::{confirm_delete, confirm_digest, confirm_prune, print_server_start};
+pub(crate) use text::{
+    confirm_delete, confirm_digest, confirm_keys, confirm_prune, print_server_start,
+};
 pub(crate) use tool_json::tool_diagnostic;

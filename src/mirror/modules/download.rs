@@ -51,12 +51,9 @@ impl Downloader<'_> {
         addr: &ModuleAddr,
         version: &ModuleVersion,
     ) -> Result<Download, ModuleInstallError> {
-        let (origin, prefix) = self.origins.locate(addr, version).await?;
         let locked = self.locked.as_ref();
-        let fetched =
-            self.origins.fetch_release((addr, version), &origin, locked, self.dir).await?;
-        let files = self.check_files(fetched.module).await?;
-        let (files, prefix) = run_blocking(move || resolve_prefix(files, prefix)).await?;
+        let (files, prefix) =
+            fetch_release(self.origins, (addr, version), locked, self.dir).await?;
 
         let (file, mut package) = self.pack(&files, &format!("module `{addr}` {version}")).await?;
         package.subdir = (!prefix.is_root()).then(|| prefix.to_string());
@@ -83,27 +80,13 @@ impl Downloader<'_> {
         } else {
             let origin = ModulePackageSource::Source(module.clone());
             let fetched = self.origins.fetch(&origin, self.locked.as_ref(), self.dir).await?;
-            let files = self.check_files(fetched).await?;
+            let files = check_files(fetched, self.dir).await?;
             let packed = self.pack(&files, &format!("`{source}`")).await?;
             (files, packed)
         };
 
         let contents = Contents::Archive(Archive { source, package });
         Ok(Download { file, contents, files, prefix: PackageDir::root() })
-    }
-
-    async fn check_files(
-        &self,
-        fetched: FetchedModule,
-    ) -> Result<DownloadedModule, ModuleInstallError> {
-        let FetchedModule::Files(identity) = fetched else {
-            return Err(ModuleFetchError::local_path_in_download().into());
-        };
-
-        let dir = self.dir.unchecked().to_owned();
-        run_blocking(move || check_size(&dir)).await?;
-
-        Ok(DownloadedModule::new(identity, self.dir.unchecked().to_owned()))
     }
 
     async fn fetch_archive(
@@ -149,6 +132,35 @@ impl Downloader<'_> {
         let package = describe(&file, &files.identity);
         Ok((file, package))
     }
+}
+
+/// Writes the package of a version into the empty directory `dir`. Returns its files, and the
+/// module's directory in them.
+pub(crate) async fn fetch_release(
+    origins: &ModuleResolver,
+    (addr, version): (&ModuleAddr, &ModuleVersion),
+    locked: Option<&LockedCommit>,
+    dir: &RootedPath,
+) -> Result<(DownloadedModule, PackageDir), ModuleInstallError> {
+    let (origin, prefix) = origins.locate(addr, version).await?;
+    let fetched = origins.fetch_release((addr, version), &origin, locked, dir).await?;
+
+    let files = check_files(fetched.module, dir).await?;
+    Ok(run_blocking(move || resolve_prefix(files, prefix)).await?)
+}
+
+async fn check_files(
+    fetched: FetchedModule,
+    dir: &RootedPath,
+) -> Result<DownloadedModule, ModuleInstallError> {
+    let FetchedModule::Files(identity) = fetched else {
+        return Err(ModuleFetchError::local_path_in_download().into());
+    };
+
+    let files = DownloadedModule::new(identity, dir.unchecked().to_owned());
+    let dir = files.root_dir.clone();
+    run_blocking(move || check_size(&dir)).await?;
+    Ok(files)
 }
 
 fn describe(file: &StagedFile, origin: &PackageIdentity) -> ModulePackage {

@@ -16,7 +16,7 @@ mod run;
 mod tree;
 mod writer;
 
-pub(crate) use download::repair_module;
+pub(crate) use download::{fetch_release, repair_module};
 pub use download::{release_identity, release_subdir};
 pub(crate) use reader::{ModuleReader, unpack_package};
 pub use reader::{archive_id, stored_package};

@@ -14,6 +14,7 @@ mod run;
 
 pub use batch::find_package;
 pub(crate) use locks::has_all_platforms;
+pub(crate) use package::pinned_key;
 pub use package::preview_package;
 pub(crate) use requirements::{
     LockedHosts, requirements_from_lock_file, requirements_from_requests,

@@ -418,7 +418,7 @@ fn addition(
 
 /// Finds the key that made the signature among the registry's keys. A key may be listed twice,
 /// before and after it was renewed.
-fn pinned_key(sums: &ReleaseChecksums, signer: &Signer) -> Option<PinnedKey> {
+pub(crate) fn pinned_key(sums: &ReleaseChecksums, signer: &Signer) -> Option<PinnedKey> {
     let has_signed = |key: &&SigningKey| {
         let document = sums.verified.document();
         let now = SystemTime::now();

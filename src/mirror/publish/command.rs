@@ -10,16 +10,16 @@ use provender_foundation::fs::{RootedPath, TempDir, canonicalize, run_blocking};
 use provender_packages::context::{MirrorLocation, RunContext};
 use provender_packages::report::WriteMode;
 
+use crate::MirrorContext;
 use crate::publish::checkout::Checkout;
-use crate::publish::client::upload;
 use crate::publish::dist::Dist;
 use crate::publish::id::ADDRESS_HINT;
 use crate::publish::links::check_links;
 use crate::publish::module_files::ModuleSelection;
 use crate::publish::release::LocalFiles;
-use crate::publish::{CheckedRelease, LeftOut, PublishAction, Release, ReleaseId, StoreError};
-use crate::trust::{NewKeyPolicy, TrustPolicy};
-use crate::{MirrorContext, open_mirror};
+use crate::publish::target::Target;
+use crate::publish::{LeftOut, PublishAction, Release, ReleaseId};
+use crate::trust::NewKeyPolicy;
 
 pub struct PublishRequest<'a> {
     /// `ADDRESS@VERSION`.
@@ -73,13 +73,8 @@ async fn publish_release(
     let release = Release { id: id.clone(), manifest, archives, source, token: None, scratch };
     let release = release.check().await?;
 
-    let action = match (request.mode, &location) {
-        (WriteMode::DryRun, _) => PublishAction::WouldPublish,
-        (WriteMode::Write, None) => Box::pin(upload(context, &release)).await?,
-        (WriteMode::Write, Some(location)) => {
-            Box::pin(store(context, &release, location, request.new_keys)).await?
-        }
-    };
+    let target = Target::open(context, location.as_ref(), request.mode).await?;
+    let action = target.publish(context, &release, request.new_keys).await?;
 
     let size = release.sizes().iter().sum();
     Ok(PublishReport {
@@ -142,23 +137,4 @@ async fn collect(
     }
 
     Box::pin(selection.pack(context, scratch)).await
-}
-
-async fn store(
-    context: &MirrorContext<'_>,
-    release: &CheckedRelease,
-    location: &MirrorLocation,
-    new_keys: NewKeyPolicy,
-) -> Result<PublishAction, Diagnostic> {
-    if matches!(location, MirrorLocation::Http(_)) {
-        return Err(ExitCode::Usage
-            .error("`--mirror` needs a directory, a bucket or an OCI registry")
-            .hint("to upload to the host of the address, leave out `--mirror`"));
-    }
-
-    let mirror = open_mirror(context, location).await?;
-    let trust = TrustPolicy::load(context, context.tool, &context.signer_files(None))?;
-
-    let stored = release.store(&mirror, &TrustPolicy { new_keys, ..trust }).await;
-    stored.map_err(|(StoreError::Conflict(error) | StoreError::Storage(error))| error)
 }

@@ -1,6 +1,6 @@
 //! Finds the files of a provider release in a directory such as goreleaser's `dist`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use serde::Deserialize;
@@ -60,7 +60,9 @@ impl Dist {
         names.extend([shasums_name, signature_name]);
 
         let protocols = self.protocols(&shasums)?;
-        let manifest = Manifest::Provider(ProviderManifest { shasums, signature, key, protocols });
+        let manifest =
+            ProviderManifest { shasums, signature, key, protocols, absent: BTreeSet::new() };
+        let manifest = Manifest::Provider(manifest);
         Ok(LocalFiles {
             manifest,
             archives,

@@ -74,28 +74,78 @@ impl FromStr for ReleaseId {
             return Err(invalid("does not end with a version of three numbers"));
         }
 
+        let id = match ReleaseAddress::parse_own(address, text)? {
+            ReleaseAddress::Module(addr) => Self::Module(addr, version.parse()?),
+            ReleaseAddress::Provider(addr) => Self::Provider(addr, version.parse()?),
+        };
+        if matches!(&id, Self::Provider(_, version) if version.is_unspecified()) {
+            return Err(invalid("has the version 0.0.0, which the tools never select"));
+        }
+
+        Ok(id)
+    }
+}
+
+/// The address of a release, without its version.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum ReleaseAddress {
+    Module(ModuleAddr),
+    Provider(ProviderAddr),
+}
+
+impl ReleaseAddress {
+    /// Parses an address with a host. Errors quote `argument`, which contains it.
+    pub(super) fn parse(address: &str, argument: &str) -> Result<Self, Diagnostic> {
+        let invalid = |problem: &str| {
+            ExitCode::Usage.error(format!("`{argument}` {problem}")).hint(ADDRESS_HINT)
+        };
+
         // Without its host, a module would pass for a provider.
         let first = address.split('/').next().unwrap_or_default();
         let has_host = first.contains(['.', ':']) || first == "localhost";
 
         // With a host, Terraform accepts every address that OpenTofu accepts, and some more.
-        let id = match address.split('/').count() {
-            4 => Self::Module(ModuleAddr::parse(address, Tool::Terraform)?, version.parse()?),
-            3 if !has_host => return Err(invalid("has no host, such as `tf.example.com`")),
-            3 => Self::Provider(ProviderAddr::parse(address, Tool::Terraform)?, version.parse()?),
-            _ => return Err(invalid("is not an address with a host")),
-        };
-
-        if matches!(&id, Self::Provider(_, version) if version.is_unspecified()) {
-            return Err(invalid("has the version 0.0.0, which the tools never select"));
+        match address.split('/').count() {
+            4 => Ok(Self::Module(ModuleAddr::parse(address, Tool::Terraform)?)),
+            3 if !has_host => Err(invalid("has no host, such as `tf.example.com`")),
+            3 => Ok(Self::Provider(ProviderAddr::parse(address, Tool::Terraform)?)),
+            _ => Err(invalid("is not an address with a host")),
         }
-        if !id.catalog().may_have_own_releases() {
+    }
+
+    /// Like [`Self::parse`], but refuses the public registries.
+    pub(super) fn parse_own(address: &str, argument: &str) -> Result<Self, Diagnostic> {
+        let address = Self::parse(address, argument)?;
+        if !address.catalog().may_have_own_releases() {
             return Err(ExitCode::Usage
-                .error(format!("`{}` is a public registry", id.host()))
+                .error(format!("`{}` is a public registry", address.host()))
                 .hint("use the host name of your own server"));
         }
 
-        Ok(id)
+        Ok(address)
+    }
+
+    pub(super) fn host(&self) -> &Hostname {
+        match self {
+            Self::Module(addr) => addr.hostname(),
+            Self::Provider(addr) => addr.hostname(),
+        }
+    }
+
+    pub(super) fn catalog(&self) -> CatalogId {
+        match self {
+            Self::Module(addr) => CatalogId::Module(addr.clone()),
+            Self::Provider(addr) => CatalogId::Provider(addr.clone()),
+        }
+    }
+}
+
+impl fmt::Display for ReleaseAddress {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Module(addr) => addr.fmt(f),
+            Self::Provider(addr) => addr.fmt(f),
+        }
     }
 }
 

@@ -3,9 +3,10 @@
 //! **files → [`Release`] → [`CheckedRelease`] → mirror**
 //!
 //! - `module_files` packs a module, by `checkout` and `ignore_file`, and names what is `left_out`.
-//! - `dist` finds the files of a provider.
+//! - `dist` finds the files of a provider, and `move_in` downloads those of another registry.
 //! - `release` checks them, with `module_check` and `provider_check`. A server repeats this.
-//! - `store` adds the result to a mirror, and `client` sends it to a server in the `wire` format.
+//! - `target` chooses between `store`, which adds the result to a mirror, and `client`, which sends
+//!   it to a server in the `wire` format.
 
 mod checkout;
 mod client;
@@ -19,14 +20,17 @@ mod left_out;
 mod links;
 mod module_check;
 mod module_files;
+mod move_in;
 mod provider_check;
 mod release;
 mod store;
+mod target;
 pub mod wire;
 
 pub use command::{PublishReport, PublishRequest, publish};
 pub use delete::{DeleteReport, DeleteRequest, delete};
 pub use id::ReleaseId;
 pub use left_out::LeftOut;
+pub use move_in::{FormerKey, KeyConfirmation, MoveReport, MoveRequest, MovedVersion, move_in};
 pub use release::{CheckedRelease, Release};
 pub use store::{PublishAction, StoreError};

@@ -1,6 +1,6 @@
 //! Checks the archives of a provider against their signed SHA256SUMS document.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
@@ -35,6 +35,9 @@ pub struct ProviderManifest {
     /// The versions of the plugin protocol. The tools accept an empty list.
     #[serde(default)]
     pub(super) protocols: Vec<String>,
+    /// The platforms that SHA256SUMS lists, but for which a former registry had no archive.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) absent: BTreeSet<Platform>,
 }
 
 pub(super) struct CheckedProvider {
@@ -80,7 +83,7 @@ pub(super) fn listed_archives(
     archives
 }
 
-/// Requires one of `archives` for each signed package, since none can be added later. Blocks.
+/// Requires one of `archives` for each signed package that is not declared as absent. Blocks.
 pub(super) fn check_provider(
     addr: &ProviderAddr,
     version: &Version,
@@ -90,7 +93,8 @@ pub(super) fn check_provider(
     check_documents(manifest)?;
     let signer = verify_signature(manifest)?;
 
-    let listed = listed_archives(addr, version, &manifest.shasums);
+    let mut listed = listed_archives(addr, version, &manifest.shasums);
+    listed.retain(|platform, _| !manifest.absent.contains(platform));
     if listed.is_empty() || listed.len() != archives.len() {
         return Err(invalid("the archives are not those that SHA256SUMS lists for this version"));
     }
@@ -122,7 +126,7 @@ pub(super) fn check_provider(
 }
 
 fn check_documents(manifest: &ProviderManifest) -> Result<(), Diagnostic> {
-    let ProviderManifest { shasums, signature, key, protocols } = manifest;
+    let ProviderManifest { shasums, signature, key, protocols, absent: _ } = manifest;
 
     // Every client gets the whole text, also the parts that no parser reads (promise 5).
     if key.contains("PRIVATE KEY") {

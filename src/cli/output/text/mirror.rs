@@ -178,7 +178,7 @@ pub(crate) fn confirm_digest(printer: &Printer, digest: Sha256Digest) -> BoxFutu
 }
 
 /// The end of input counts as "no".
-fn confirm(printer: &Printer, question: String) -> BoxFuture<'static, bool> {
+pub(super) fn confirm(printer: &Printer, question: String) -> BoxFuture<'static, bool> {
     let dialog = TerminalDialog::new(printer.clone());
 
     Box::pin(async move {

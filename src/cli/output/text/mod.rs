@@ -24,4 +24,5 @@ mod upgrade;
 mod versions;
 
 pub(crate) use mirror::{confirm_delete, confirm_digest, confirm_prune};
+pub(crate) use publish::confirm_keys;
 pub(crate) use serve::print_server_start;

@@ -1,8 +1,14 @@
 //! The text of `publish` and `mirror delete`.
 
-use provender_mirror::publish::{DeleteReport, PublishAction, PublishReport};
+use futures_util::future::BoxFuture;
+
+use provender_foundation::diagnostic::Diagnostic;
+use provender_mirror::publish::{
+    DeleteReport, FormerKey, MoveReport, PublishAction, PublishReport,
+};
 use provender_packages::report::{format_bytes, pluralize};
 
+use crate::output::text::mirror::confirm;
 use crate::output::{Lines, Printer, Report};
 
 impl Report for PublishReport {
@@ -26,6 +32,42 @@ impl Report for PublishReport {
                 .note("note: a dry run checks neither your access nor whether the version exists");
         }
     }
+}
+
+impl Report for MoveReport {
+    fn print_text(&self, printer: &Printer) {
+        printer.summary(key_lines(&self.keys));
+    }
+
+    fn print_summary(&self, printer: &Printer) {
+        let kept = self.versions.iter().filter(|moved| moved.action == PublishAction::Kept).count();
+        let verb = if self.dry_run { "would publish" } else { "published" };
+        let new = pluralize(self.versions.len() - kept, "version");
+
+        let mut parts = vec![format!("{verb} {new} of `{}`", self.address)];
+        if kept > 0 {
+            parts.push(format!("{kept} already published"));
+        }
+        if !self.failed.is_empty() {
+            parts.push(format!("{} not published: {}", self.failed.len(), self.failed.join(", ")));
+        }
+        printer.summary(parts.join("; "));
+    }
+
+    fn errors(&self) -> Vec<Diagnostic> {
+        self.errors.clone()
+    }
+}
+
+/// Shows the keys that have signed the releases of a former registry, and asks.
+pub(crate) fn confirm_keys(printer: &Printer, keys: &[FormerKey]) -> BoxFuture<'static, bool> {
+    printer.prompt_details(&key_lines(keys));
+
+    confirm(printer, "Accept these keys, also for later versions? [y/N]".to_owned())
+}
+
+fn key_lines(keys: &[FormerKey]) -> Lines {
+    keys.iter().map(|key| format!("signed by {key}")).collect()
 }
 
 impl Report for DeleteReport {

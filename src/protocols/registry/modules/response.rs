@@ -65,7 +65,7 @@ pub struct AvailableModuleVersions {
     /// Why the registry advises against a version, by its normal form. Safe to print.
     pub deprecations: BTreeMap<ModuleVersion, String>,
     /// The first few versions that cannot be parsed, as received.
-    pub(crate) unparsable: Vec<String>,
+    pub unparsable: Vec<String>,
     /// The first few warnings, as received.
     pub(crate) warnings: Vec<String>,
 }

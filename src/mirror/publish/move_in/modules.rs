@@ -1,0 +1,75 @@
+//! Downloads the versions of a module from its former registry.
+
+use std::collections::BTreeSet;
+
+use provender_foundation::address::ModuleAddr;
+use provender_foundation::archive::PackedFiles;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::{self, TempDir, run_cpu_bound};
+use provender_foundation::version::ModuleVersion;
+use provender_packages::module::{ModuleFetchError, module_versions_error};
+
+use crate::modules::fetch_release;
+use crate::publish::move_in::{Move, MoveReport, unfit};
+use crate::publish::release::LocalFiles;
+use crate::publish::{PublishAction, ReleaseId};
+
+/// Each version waits on disk until it is stored.
+const MAX_JOBS: usize = 8;
+
+impl Move<'_> {
+    pub(super) async fn move_module(&self, addr: &ModuleAddr) -> Result<MoveReport, Diagnostic> {
+        let offline = || module_versions_error(addr, ModuleFetchError::Offline.into());
+        let registry = self.clients.modules.registry.as_ref().ok_or_else(offline)?;
+        let listed = registry.available_versions(addr).await?;
+
+        // Of `v1.0.0` and `1.0.0`, the tools take the first in the list.
+        let mut seen = BTreeSet::new();
+        let mut versions = listed.versions.clone();
+        versions.retain(|version| seen.insert(version.normalized()));
+        versions.sort_by(|a, b| b.total_cmp(a));
+
+        let named = versions.into_iter().map(|version| (version.normalized().to_string(), version));
+        let versions = self.select(named.collect())?;
+
+        let jobs = self.context.settings.jobs.min(MAX_JOBS);
+        let publish =
+            async |id, version: &ModuleVersion| self.publish_module(id, addr, version).await;
+        let mut report = self.publish_all(&versions, jobs, publish).await;
+
+        self.add_unparsable(&mut report, &listed.unparsable);
+        Ok(report)
+    }
+
+    async fn publish_module(
+        &self,
+        id: ReleaseId,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Result<PublishAction, Diagnostic> {
+        let scratch = TempDir::create_scratch_in(&self.context.temp_dir())?;
+        let dir = scratch.path().join("files");
+        fs::create_dir_all(&dir)?;
+
+        let origins = &self.clients.modules;
+        let (downloaded, subdir) =
+            Box::pin(fetch_release(origins, (addr, version), None, &dir)).await?;
+        let commit = downloaded.identity.commit().cloned();
+
+        let limits = origins.getter.limits;
+        let archive_dir = scratch.path().clone();
+        let mut files = run_cpu_bound(move || {
+            let files = PackedFiles::select(&downloaded.root_dir, limits, None)?;
+            if let Some(link) = files.unresolved_links().first() {
+                return Err(unfit(&format!(
+                    "the symlink `{link}` leads to no file of the package"
+                )));
+            }
+            LocalFiles::from_module(&files, &subdir, &archive_dir)
+        })
+        .await?;
+
+        files.source.commit = commit;
+        self.publish(id, files, scratch).await
+    }
+}

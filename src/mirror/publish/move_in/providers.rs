@@ -1,0 +1,232 @@
+//! Downloads the versions of a provider from its former registry, with their signatures.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use tokio::sync::Semaphore;
+
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt as _};
+use provender_foundation::fs::{RootedPath, TempDir, TempFile};
+use provender_packages::provider::{PackageMeta, UnpackMode, WorkerSlot, versions_error};
+use provender_packages::report::pluralize;
+use provender_protocols::registry::AvailableVersion;
+
+use crate::catalog::{PinnedKey, ReleaseSource};
+use crate::providers::pinned_key;
+use crate::publish::error::invalid;
+use crate::publish::move_in::{FormerKey, KeyConfirmation, Move, MoveReport};
+use crate::publish::provider_check::{ProviderManifest, listed_archives};
+use crate::publish::release::{LocalFiles, Manifest};
+use crate::publish::target::Target;
+use crate::publish::{PublishAction, ReleaseId};
+use crate::{Catalog, Entry};
+
+/// A version with its verified SHA256SUMS. Nothing of it is downloaded yet.
+struct SignedRelease {
+    id: PackageId,
+    manifest: ProviderManifest,
+    key: PinnedKey,
+    /// The platforms in SHA256SUMS.
+    platforms: BTreeSet<Platform>,
+}
+
+type Described = Result<SignedRelease, Diagnostic>;
+
+impl Move<'_> {
+    pub(super) async fn move_provider(
+        &self,
+        addr: &ProviderAddr,
+        confirmation: KeyConfirmation<'_>,
+    ) -> Result<MoveReport, Diagnostic> {
+        let listed = self.clients.source.available_versions(addr).await;
+        let listed = listed.map_err(|error| versions_error(addr, error))?;
+
+        // A server pins the first key that it gets, which should be the current one.
+        let named = listed.versions.iter().rev().map(|entry| (entry.version.to_string(), entry));
+        let describe = async |(name, entry)| (name, self.describe(addr, entry).await);
+        let releases = stream::iter(self.select(named.collect())?).map(describe);
+        let releases: Vec<_> = releases.buffered(self.context.settings.jobs).collect().await;
+
+        let catalog = self.stored_catalog().await?;
+        let keys = former_keys(&releases);
+        if !matches!(self.target, Target::Nowhere) {
+            confirm_keys(&keys, &catalog, confirmation).await?;
+        }
+
+        let publish = async |id, release: &Described| match release {
+            Ok(release) => self.publish_provider(id, release, &catalog).await,
+            Err(error) => Err(error.clone()),
+        };
+        let mut report = self.publish_all(&releases, 1, publish).await;
+
+        self.add_unparsable(&mut report, &listed.unparsable);
+        Ok(MoveReport { keys, ..report })
+    }
+
+    /// Empty unless the target is a mirror.
+    async fn stored_catalog(&self) -> Result<Arc<Catalog>, Diagnostic> {
+        match &self.target {
+            Target::Mirror(mirror, _) => Ok(mirror.read(&self.to.catalog()).await?.catalog),
+            Target::Server | Target::Nowhere => Ok(Arc::new(Catalog::new(self.to.catalog()))),
+        }
+    }
+
+    async fn describe(&self, addr: &ProviderAddr, entry: &AvailableVersion) -> Described {
+        let platform = entry.platforms.first().cloned().unwrap_or_else(Platform::current);
+        let id = PackageId { addr: addr.clone(), version: entry.version.clone(), platform };
+        let meta = self.clients.source.package_meta(&id).await?;
+
+        let signed = meta
+            .shasums()
+            .and_then(|sums| Some((sums, pinned_key(sums, sums.verified.signer()?)?)));
+        let Some((sums, key)) = signed else {
+            return Err(invalid("it is not signed, and the tools refuse that for your host")
+                .hint("sign its archives, and publish them from a directory"));
+        };
+
+        let shasums = sums.verified.document().to_vec();
+        let platforms = listed_archives(addr, &id.version, &shasums).into_keys().collect();
+        let manifest = ProviderManifest {
+            shasums,
+            signature: sums.signature.clone(),
+            key: key.ascii_armor.clone(),
+            protocols: meta.protocols.clone(),
+            absent: BTreeSet::new(),
+        };
+        Ok(SignedRelease { id, manifest, key, platforms })
+    }
+
+    async fn publish_provider(
+        &self,
+        id: ReleaseId,
+        release: &SignedRelease,
+        catalog: &Catalog,
+    ) -> Result<PublishAction, Diagnostic> {
+        let mut manifest = release.manifest.clone();
+        let mut packages = Vec::new();
+        for platform in &release.platforms {
+            let package = PackageId { platform: platform.clone(), ..release.id.clone() };
+            match self.clients.source.package_meta(&package).await {
+                Err(error) if error.is_missing_platform() => {
+                    manifest.absent.insert(package.platform);
+                }
+                meta => packages.push(meta?),
+            }
+        }
+
+        if self.is_stored(&id, &packages, catalog).await? {
+            return Ok(PublishAction::Kept);
+        }
+        if !manifest.absent.is_empty() {
+            let absent: Vec<_> = manifest.absent.iter().map(ToString::to_string).collect();
+            tracing::warn!(
+                "{id} is signed for {}, but the registry has no such package",
+                absent.join(", ")
+            );
+        }
+
+        let scratch = TempDir::create_scratch_in(&self.context.temp_dir())?;
+        let downloads = stream::iter(&packages).map(|meta| self.download(meta, scratch.path()));
+        let downloads: Vec<TempFile> =
+            downloads.buffered(self.context.settings.jobs).try_collect().await?;
+
+        let files = LocalFiles {
+            manifest: Manifest::Provider(manifest),
+            archives: downloads.iter().map(|file| PathBuf::from(file.path())).collect(),
+            names: Vec::new(),
+            left_out: BTreeMap::new(),
+            source: ReleaseSource::default(),
+        };
+        self.publish(id, files, scratch).await
+    }
+
+    /// Whether an earlier run has published these packages, so that they need no download.
+    async fn is_stored(
+        &self,
+        id: &ReleaseId,
+        packages: &[PackageMeta],
+        catalog: &Catalog,
+    ) -> Result<bool, Diagnostic> {
+        let entry = catalog.get(&id.entry()).filter(|entry| Entry::is_published(entry));
+        let (Target::Mirror(mirror, _), Some(entry)) = (&self.target, entry) else {
+            return Ok(false);
+        };
+
+        let files = entry.files(&catalog.id);
+        for meta in packages {
+            let file = files.iter().find(|file| {
+                file.platform.as_ref() == Some(&meta.id.platform)
+                    && Some(file.sha256) == meta.announced_digest()
+            });
+            let Some(file) = file else { return Ok(false) };
+            if mirror.locate(file).await?.is_none() {
+                return Ok(false);
+            }
+        }
+
+        Ok(!packages.is_empty())
+    }
+
+    async fn download(&self, meta: &PackageMeta, dir: &RootedPath) -> Result<TempFile, Diagnostic> {
+        let target = dir.join(format!("{}.zip", meta.id.platform));
+        let file = TempFile::create_beside(&target)?;
+        let slot = WorkerSlot::acquire(&Arc::new(Semaphore::new(1))).await;
+
+        let reporter = self.context.reporter();
+        let fetcher = self.clients.fetcher(&*reporter, None);
+        let download =
+            Box::pin(fetcher.fetch(meta, &target, file, &slot, UnpackMode::Nothing)).await;
+        reporter.on_download_end(&meta.id);
+
+        Ok(download.with_context(|| format!("cannot download {}", meta.id))?.file)
+    }
+}
+
+/// The keys in the order of their newest releases.
+fn former_keys(releases: &[(String, Described)]) -> Vec<FormerKey> {
+    let mut keys: Vec<FormerKey> = Vec::new();
+    for (version, release) in releases {
+        let Ok(SignedRelease { key: PinnedKey { fingerprint, .. }, .. }) = release else {
+            continue;
+        };
+
+        match keys.iter_mut().find(|key| key.fingerprint == *fingerprint) {
+            Some(key) => key.versions.push(version.clone()),
+            None => keys.push(FormerKey {
+                fingerprint: fingerprint.clone(),
+                versions: vec![version.clone()],
+            }),
+        }
+    }
+
+    keys
+}
+
+/// Every key that the catalog gets may also sign later versions, so each needs consent (promise 3).
+async fn confirm_keys(
+    keys: &[FormerKey],
+    catalog: &Catalog,
+    confirmation: KeyConfirmation<'_>,
+) -> Result<(), Diagnostic> {
+    let mut new = keys.to_vec();
+    new.retain(|key| !catalog.keys.values().any(|pinned| pinned.fingerprint == key.fingerprint));
+    if new.is_empty() {
+        return Ok(());
+    }
+
+    match confirmation {
+        KeyConfirmation::Given => Ok(()),
+        KeyConfirmation::Ask(ask) if ask(&new).await => Ok(()),
+        KeyConfirmation::Ask(_) => Err(ExitCode::Local.error("cancelled; nothing was published")),
+        KeyConfirmation::Unavailable => {
+            let descriptions: Vec<_> = new.iter().map(ToString::to_string).collect();
+            let count = pluralize(new.len(), "key");
+            Err(ExitCode::Usage
+                .error(format!("the releases are signed by {count} that you have to confirm: {}", descriptions.join("; ")))
+                .hint("compare the fingerprints with those of your publishers, then add `--accept-new-keys`"))
+        }
+    }
+}

@@ -1,0 +1,60 @@
+//! [`Target`]: where `publish` puts a release.
+
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_packages::context::{MirrorLocation, RunContext};
+use provender_packages::report::WriteMode;
+
+use crate::publish::client::upload;
+use crate::publish::{CheckedRelease, PublishAction, StoreError};
+use crate::trust::{NewKeyPolicy, TrustPolicy};
+use crate::{Mirror, MirrorContext, open_mirror};
+
+pub(super) enum Target {
+    /// The server at the host of the address.
+    Server,
+    Mirror(Mirror, Box<TrustPolicy>),
+    /// A dry run.
+    Nowhere,
+}
+
+impl Target {
+    /// `location` is `None` to upload. A dry run opens nothing.
+    pub(super) async fn open(
+        context: &MirrorContext<'_>,
+        location: Option<&MirrorLocation>,
+        mode: WriteMode,
+    ) -> Result<Self, Diagnostic> {
+        let location = match (mode, location) {
+            (WriteMode::DryRun, _) => return Ok(Self::Nowhere),
+            (WriteMode::Write, None) => return Ok(Self::Server),
+            (WriteMode::Write, Some(location)) => location,
+        };
+        if matches!(location, MirrorLocation::Http(_)) {
+            return Err(ExitCode::Usage
+                .error("`--mirror` needs a directory, a bucket or an OCI registry")
+                .hint("to upload to the host of the address, leave out `--mirror`"));
+        }
+
+        let mirror = open_mirror(context, location).await?;
+        let trust = TrustPolicy::load(context, context.tool, &context.signer_files(None))?;
+        Ok(Self::Mirror(mirror, Box::new(trust)))
+    }
+
+    /// A server refuses a new key, whatever `new_keys` says.
+    pub(super) async fn publish(
+        &self,
+        context: &RunContext<'_>,
+        release: &CheckedRelease,
+        new_keys: NewKeyPolicy,
+    ) -> Result<PublishAction, Diagnostic> {
+        match self {
+            Self::Nowhere => Ok(PublishAction::WouldPublish),
+            Self::Server => Box::pin(upload(context, release)).await,
+            Self::Mirror(mirror, trust) => {
+                let trust = TrustPolicy { new_keys, ..TrustPolicy::clone(trust) };
+                let stored = Box::pin(release.store(mirror, &trust)).await;
+                stored.map_err(|(StoreError::Conflict(error) | StoreError::Storage(error))| error)
+            }
+        }
+    }
+}
