@@ -574,8 +574,11 @@ const JSON_RESULTS: &[(&str, &str)] = &[
     ("mirror delete", "`address`, `version` and `dry_run`."),
     (
         "publish",
-        "`address`, `version`, `files`, `size` (bytes) and `action` (`published`, `kept`, \
-         `restored` or `would_publish`). `mirror list` then has `published: true` for the version.",
+        "`address`, `version`, `files`, `left_out` (the reason by name), `size` (bytes) and \
+         `action` (`published`, `kept`, `restored` or `would_publish`). With `--from`: `address`, \
+         `from`, `dry_run`, `keys` (each with `fingerprint` and `versions`), `versions` (each with \
+         `version` and `action`) and `failed`. `mirror list` then has `published: true` and \
+         `provenance` for the version.",
     ),
     (
         "mirror export",

@@ -3,8 +3,10 @@
 use insta::assert_snapshot;
 use serde_json::{Value, json};
 
+use crate::commands::git_fixture::LFS_POINTER;
 use crate::commands::module_fixture::{call, git};
-use crate::commands::publish_fixture::{NET, VPC, context, expect_error, run};
+use crate::commands::publish_fixture::{HOST, NET, VPC, context, expect_error, run};
+use crate::support::serve::MirrorServer;
 use crate::support::{TestContext, symlink};
 
 fn write_files(cx: &TestContext, names: &str) {
@@ -35,6 +37,8 @@ fn dry_run_lists_files_without_state_secrets_and_ignored_ones() {
     main.tf
     would publish `tf.example.test/acme/vpc/aws` 1.0.0 (4 files, 530 B)
     --- stderr
+    warning: leaving out what may have secrets: `a.auto.tfvars`, `a/.envrc`, `a/B.TFVARS.json`
+    leaving out what `.terraformignore` names: `docs/a.md`, `x/tmp/log`
     note: a dry run checks neither your access nor whether the version exists
     ");
     assert!(!cx.work_dir().join("m").exists());
@@ -142,4 +146,123 @@ fn directory_with_only_submodules_must_be_named() {
 
     let outcome = run(&cx, &format!("publish {VPC}@1.0.0 . --dry-run")).expect_code(0);
     assert!(outcome.stderr.contains("no configuration at its top"), "{outcome}");
+}
+
+fn commit_all(cx: &TestContext) -> String {
+    for arguments in [&["init"][..], &["add", "."], &["commit", "-m", "first"]] {
+        git(&cx.work_dir(), arguments);
+    }
+    git(&cx.work_dir(), &["rev-parse", "HEAD"]).trim().to_owned()
+}
+
+#[test]
+fn untracked_files_are_named_and_can_be_included() {
+    let cx = context();
+    cx.write(".gitignore", "build/\n");
+    commit_all(&cx);
+    write_files(&cx, "build/a.zip build/.env build/lib/b.py notes.txt .terraform/x");
+    let publish = |options: &str| {
+        let outcome = run(&cx, &format!("publish {VPC}@1.0.0 vpc --dry-run --json {options}"));
+        let result = outcome.expect_code(0).result();
+        json!([result["files"], result["left_out"]])
+    };
+
+    assert_eq!(
+        publish(""),
+        json!([["main.tf"], { "build/": "untracked", "notes.txt": "untracked" }])
+    );
+    assert_eq!(
+        publish("--include build --include ./notes.txt"),
+        json!([
+            ["build/a.zip", "build/lib/b.py", "main.tf", "notes.txt"],
+            { "build/.env": "may_have_secrets" }
+        ])
+    );
+    assert_eq!(publish("--include build/lib/b.py")[0], json!(["build/lib/b.py", "main.tf"]));
+
+    symlink("build", cx.work_dir().join("vpc/link")).unwrap();
+    for (path, problem) in [
+        ("missing.zip", "does not exist"),
+        ("../.gitignore", "not below"),
+        (".terraform/x", "never published"),
+        ("link/a.zip", "has a symlink"),
+    ] {
+        expect_error(
+            &cx,
+            &format!("publish {VPC}@1.0.0 vpc --dry-run --include {path}"),
+            2,
+            problem,
+        );
+    }
+}
+
+#[test]
+fn file_that_stands_in_for_its_content_is_refused() {
+    let publish = format!("publish {VPC}@1.0.0 vpc --mirror m");
+    for (content, expected) in [(LFS_POINTER, "git-lfs pointer"), ("\0GITCRYPT\0abc", "git-crypt")]
+    {
+        let cx = context();
+        cx.write("vpc/files/data.bin", content);
+        expect_error(&cx, &publish, 10, expected);
+    }
+
+    let cx = context();
+    let link = cx.work_dir().join("vpc/link.tf");
+    write_files(&cx, "files/data.bin");
+    symlink("main.tf", &link).unwrap();
+    commit_all(&cx);
+
+    git(&cx.work_dir(), &["sparse-checkout", "set", "--sparse-index", "vpc/other"]);
+    expect_error(&cx, &publish, 10, "sparse checkout has left out");
+    git(&cx.work_dir(), &["sparse-checkout", "disable"]);
+
+    std::fs::remove_file(&link).unwrap();
+    cx.write("vpc/link.tf", "main.tf");
+    expect_error(&cx, &publish, 10, "as a text file");
+}
+
+#[test]
+fn release_records_its_commit_once_and_only_for_display() {
+    let cx = context();
+    cx.write("other.txt", "");
+    let commit = commit_all(&cx);
+    git(&cx.work_dir(), &["remote", "add", "origin", "https://ci:hunter2@git.test/acme/vpc.git"]);
+    git(&cx.work_dir(), &["pack-refs", "--all"]);
+    let publish =
+        |version| run(&cx, &format!("publish {VPC}@{version} vpc --mirror m")).expect_code(0);
+    let list = || run(&cx, "mirror list --mirror m --json").result()["entries"].clone();
+
+    cx.write("other.txt", "changed");
+    assert_eq!(publish("1.0.0").stderr, "");
+    let first = list();
+    let source = json!({ "repository": "git.test/acme/vpc", "commit": commit });
+    assert_eq!(first[0]["provenance"]["source"], source);
+    assert!(!cx.read(&format!("m/modules/{VPC}/catalog.json")).contains(&commit));
+
+    git(&cx.work_dir(), &["commit", "-m", "second", "other.txt"]);
+    publish("1.0.0");
+    assert_eq!(list(), first);
+
+    cx.write("vpc/main.tf", "# edited");
+    assert!(publish("1.1.0").stderr.contains("uncommitted changes: `main.tf`"));
+    assert_eq!(list()[1]["provenance"]["source"]["has_changes"], true);
+
+    run(&cx, "mirror copy --from m --to backup").expect_code(0);
+    assert_eq!(run(&cx, "mirror list --mirror backup --json").result()["entries"], list());
+}
+
+#[test]
+fn own_module_is_found_in_any_case() {
+    let cx = context();
+    run(&cx, &format!("publish {HOST}/Acme/VPC/aws@1.0.0 vpc --mirror m")).expect_code(0);
+    let server = MirrorServer::start(&cx, "m");
+
+    for path in [format!("modules/{VPC}/1.0.0/download"), format!("-/modules/{VPC}")] {
+        assert!(server.get(&path).status() < 300, "{path}");
+    }
+
+    for (dir, mirror) in [("a", "../m"), ("b", &server.url)] {
+        cx.write(&format!("{dir}/main.tf"), call("vpc", VPC));
+        run(&cx, &format!("-C {dir} install --no-cache --mirror {mirror}")).expect_code(0);
+    }
 }

@@ -4,7 +4,7 @@ use insta::assert_snapshot;
 
 use crate::commands::module_fixture::call;
 use crate::commands::publish_fixture::{
-    READER, context, expect_error, run, start_server, write_dist,
+    HOST, READER, VPC, context, expect_error, run, start_server, write_dist,
 };
 use crate::support::serve::{MirrorServer, TOKEN};
 use crate::support::signing::Signer;
@@ -45,7 +45,10 @@ fn large_release_is_uploaded_to_a_bucket_and_installed_at_once() {
 
     run(&cx, &format!("publish {host}/acme/vpc/aws@1.0.0 vpc")).expect_code(0);
 
-    cx.write("main.tf", call("vpc", &format!("{host}/acme/vpc/aws")));
+    let listed = run(&cx, &format!("mirror list --mirror {} --json", bucket.url("m"))).result();
+    assert_eq!(listed["entries"][0]["provenance"]["token"], "ci");
+
+    cx.write("main.tf", call("vpc", &format!("{host}/Acme/vpc/aws")));
     run(&cx, "install --min-age 7d --platform linux_amd64").expect_code(0);
     assert!(cx.read(".terraform.lock.hcl").contains("/acme/net"));
 }
@@ -68,5 +71,16 @@ fn refused_upload_says_why() {
     for (token, expected) in [(READER, "publish=acme"), ("unknown", "--token-stdin")] {
         use_token(&mut cx, &server, token);
         expect_error(&cx, &publish, 4, expected);
+    }
+}
+
+#[test]
+fn server_names_own_releases_under_another_host() {
+    let cx = context();
+    run(&cx, &format!("publish {VPC}@1.0.0 vpc --mirror m")).expect_code(0);
+
+    for (host, is_named) in [(HOST, false), ("new.example.test", true)] {
+        let log = start_server(&cx, &format!("m --public-url https://{host}")).stop_and_read_log();
+        assert_eq!(log.contains(&format!("stored under `{HOST}`")), is_named, "{log}");
     }
 }

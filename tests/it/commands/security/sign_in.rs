@@ -14,7 +14,7 @@ use crate::commands::sign_in_fixture::{
 use crate::support::Reply;
 use crate::support::oauth::redirect_target;
 use crate::support::oidc::{METADATA_PATH, SIGNING_SECRET};
-use crate::support::serve::{MirrorServer, RawResponse};
+use crate::support::serve::{MirrorServer, RawResponse, TOKEN};
 
 /// A token for reading, as a server with `secret` signs it.
 fn forge(algorithm: &str, secret: &str, exp: u32) -> String {
@@ -115,6 +115,28 @@ fn new_secret_revokes_tokens_and_urls() {
     fixture.cx.write("secret", format!("new-{SIGNING_SECRET}"));
     server.wait_for_stderr("reloaded");
     assert_eq!(statuses(&server), [401, 401]);
+}
+
+#[test]
+fn invalid_secret_files_revoke_and_open_nothing() {
+    const KEPT: &str = "kept-token-0123456789";
+
+    let (fixture, _issuer) = setup();
+    fixture.cx.write("secret", SIGNING_SECRET);
+    fixture.cx.write("tokens", format!("{TOKEN}\n{KEPT}\n"));
+    let mut server = start(&fixture, &["--signing-secret-file=secret", "--token-file=tokens"]);
+    let login = log_in(&server);
+    let statuses = |server: &MirrorServer| {
+        [TOKEN, KEPT, &login, "unknown"].map(|token| get(server, "metrics", token).status())
+    };
+
+    fixture.cx.write("tokens", format!("typo\n{KEPT}\n"));
+    server.wait_for_stderr("revoked the old tokens");
+    assert_eq!(statuses(&server), [401, 200, 200, 401]);
+
+    fixture.cx.write("secret", "short");
+    server.wait_for_stderr("revoked the old signing secret");
+    assert_eq!(statuses(&server), [401, 200, 401, 401]);
 }
 
 #[test]

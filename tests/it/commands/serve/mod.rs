@@ -2,7 +2,8 @@
 
 mod access;
 mod module_page;
-mod modules;
+pub(super) mod modules;
+mod open_packages;
 mod operation;
 mod page;
 mod policy;

@@ -18,7 +18,7 @@ pub(super) const ORIGIN: &str = "/v1/modules/acme/vpc/aws";
 pub(super) const SERVED: &str = "modules/registry.example.test/acme/vpc/aws";
 
 /// A registry with modules and `acme/net`, and a git server with TLS.
-pub(super) fn origins() -> ModuleFixture {
+pub(crate) fn origins() -> ModuleFixture {
     let mut origins = ModuleFixture::with_transport(Transport::Tls);
     let Fixture { cx, registry } = &mut origins.fixture;
     let services = ["modules", "providers"].map(|service| {
@@ -30,7 +30,7 @@ pub(super) fn origins() -> ModuleFixture {
 }
 
 /// Lists these versions of `acme/vpc/aws`, each with its location.
-pub(super) fn publish(origins: &ModuleFixture, versions: &[(&str, &str)]) {
+pub(crate) fn publish(origins: &ModuleFixture, versions: &[(&str, &str)]) {
     let registry = &origins.fixture.registry;
     let list: Vec<_> = versions.iter().map(|(version, _)| json!({ "version": version })).collect();
     let list = json!({ "modules": [{ "versions": list }] });

@@ -39,18 +39,20 @@ fn startup_log(fixture: &Fixture, arguments: &str) -> String {
 }
 
 #[test]
-fn tokens_follow_their_file_unless_it_is_broken() {
+fn tokens_follow_their_file_and_an_empty_one_opens_nothing() {
     let fixture = mirrored_fixture();
     let mut server = MirrorServer::start_with_token(&fixture.cx, &["mirror"]);
 
-    fixture.cx.write("tokens", "");
-    server.wait_for_stderr("keeping the old tokens");
-    assert_eq!(server.get("").status(), 401);
+    fixture.cx.write("tokens", format!("{TOKEN}\ntypo\n"));
+    server.wait_for_stderr("revoked the old tokens");
     assert!(page(&server, "").contains("Cannot reload the tokens"));
+
+    fixture.cx.write("tokens", "");
+    server.wait_for_stderr("reloaded the tokens");
+    assert_eq!([server.get("").status(), status_with(&server, TOKEN)], [401, 401]);
 
     fixture.cx.write("tokens", NEW_TOKEN);
     server.wait_for_stderr("reloaded the tokens");
-    assert_eq!(status_with(&server, TOKEN), 401);
     assert_eq!(status_with(&server, NEW_TOKEN), 200);
 }
 

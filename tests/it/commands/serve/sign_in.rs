@@ -200,7 +200,6 @@ fn incomplete_or_unsafe_sign_in_does_not_start() {
         "--oidc-issuer http://id.example",
         "--listen 0.0.0.0:0",
         "--offline",
-        "--open-public-packages --allow-host github.com --public-url https://tf.example",
     ]
     .map(|options| fixture.cx.run(format!("serve {options}").split(' ')).expect_code(2).stderr)
     .concat();
@@ -220,9 +219,6 @@ fn incomplete_or_unsafe_sign_in_does_not_start() {
     error: an offline server cannot reach its issuer
 
     hint: remove `--offline`; a named mirror pulls nothing without `--pull-through`
-    error: other machines could use the access that `--allow-host` grants without a token
-
-    hint: remove `--open-public-packages`, or add private packages with `provender mirror`
     error: sign-in needs the client secret
 
     hint: add `--oidc-client-secret-file FILE`, or set `PROVENDER_SERVE_OIDC_CLIENT_SECRET`

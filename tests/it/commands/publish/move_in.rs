@@ -1,0 +1,115 @@
+//! `publish --from`.
+
+use serde_json::json;
+
+use crate::commands::fixture::{Fixture, HOST, LINUX, module, with_compromised_registry};
+use crate::commands::module_fixture::call;
+use crate::commands::publish_fixture::{NET, VPC, expect_error, run};
+use crate::commands::serve::modules::{origins, publish};
+use crate::support::ProviderSpec;
+
+#[test]
+fn module_moves_without_its_broken_versions_and_old_locks_still_install() {
+    let origins = origins();
+    let cx = &origins.fixture.cx;
+    let repository = origins.repository("vpc");
+    repository.commit([("sub/main.tf", "# 1\r\n")], "v1");
+    repository.commit([("sub/main.tf", &call("gone", "../gone"))], "v2");
+    repository.commit([("sub/main.tf", "# 3")], "v3");
+    let source = |tag| repository.source(&format!("//sub?ref={tag}"));
+    publish(
+        &origins,
+        &[("v1.0", &source("v1")), ("2.0.0", &source("v2")), ("3.0.0", &source("v3"))],
+    );
+
+    let address = format!("{HOST}/acme/vpc/aws");
+    cx.write(
+        "root/main.tf",
+        format!("module \"a\" {{\nsource = \"{address}\"\nversion = \"1.0.0\"\n}}"),
+    );
+    run(cx, "-C root lock").expect_code(0);
+
+    let allow = format!("--allow-host {}", origins.server.host());
+    let command = format!("publish {address} --from {HOST} --mirror m {allow} --json");
+    for action in ["published", "kept"] {
+        let result = run(cx, &command).expect_code(10).result();
+        let moved =
+            ["3.0.0", "1.0.0"].map(|version| json!({ "version": version, "action": action }));
+        assert_eq!(json!([result["versions"], result["failed"]]), json!([moved, ["2.0.0"]]));
+    }
+
+    run(cx, "mirror prune --mirror m --unused-for 0 --grace 0d --yes").expect_code(0);
+    run(cx, "-C root install --locked --no-cache --mirror ../m").expect_code(0);
+
+    let renamed = format!("publish {VPC}@3.0.0 --from {address} --mirror m {allow} --json");
+    assert_eq!(run(cx, &renamed).expect_code(0).result()["versions"][0]["version"], "3.0.0");
+}
+
+#[test]
+fn provider_moves_with_all_its_keys_once_they_are_confirmed() {
+    let fixture = Fixture::with_providers([with_compromised_registry(false)]);
+    let cx = &fixture.cx;
+    let command = format!("publish {NET} --from {HOST} --mirror m");
+
+    for key in ["[KEY]` for 1.0.0", "[UNTRUSTED_KEY]` for 2.0.0"] {
+        expect_error(cx, &command, 2, key);
+    }
+    assert_eq!(fixture.downloads("acme/net", "1.0.0"), 0);
+
+    run(cx, &format!("{command} --accept-new-keys")).expect_code(0);
+    run(cx, "mirror verify --mirror m --require-signature").expect_code(0);
+
+    // The keys are pinned now, and nothing is downloaded twice.
+    assert!(run(cx, &command).expect_code(0).stdout.contains("2 already published"));
+    assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
+}
+
+#[test]
+fn provider_moves_with_the_platforms_that_its_registry_has() {
+    let net = ProviderSpec::new("acme/net").version("1.0.0").payload_size(12 << 20);
+    let extra = format!("{}  terraform-provider-net_1.0.0_plan9_arm.zip\n", "0".repeat(64));
+    let net = net.edit_sums(move |sums| sums + &extra).version("2.0.0").tampered();
+    let fixture = Fixture::with_providers([net]);
+    let cx = &fixture.cx;
+    cx.write("main.tf", module([("acme/net", "1.0.0")]));
+    run(cx, &format!("lock --platform {LINUX}")).expect_code(0);
+
+    let command = format!("publish {HOST}/acme/net --from {HOST} --mirror m --accept-new-keys");
+    let outcome = run(cx, &command).expect_code(10);
+
+    assert!(outcome.stderr.contains("signed for plan9_arm"), "{outcome}");
+    assert!(outcome.stdout.contains("1 not published: 2.0.0"), "{outcome}");
+    fixture.install(["--locked", "--no-cache", "--mirror", "m"]).expect_code(0);
+}
+
+#[test]
+fn addresses_that_do_not_fit_together_are_refused() {
+    let fixture = Fixture::standard();
+
+    for (arguments, expected) in [
+        (format!("{NET} --from {HOST}/acme/dns"), "cannot change its type"),
+        (format!("{VPC} --from {HOST}/acme/net"), "that of a provider"),
+        (format!("{HOST}/acme/net --from {HOST}"), "--mirror LOCATION"),
+        (format!("registry.terraform.io/acme/net --from {HOST}"), "public registry"),
+    ] {
+        expect_error(&fixture.cx, &format!("publish {arguments}"), 2, expected);
+    }
+}
+
+#[test]
+fn prune_keeps_mirrored_versions_of_a_name_with_own_releases() {
+    let origins = origins();
+    let cx = &origins.fixture.cx;
+    let repository = origins.repository("vpc");
+    repository.commit([("main.tf", "# 1")], "v1");
+    publish(&origins, &[("1.0.0", &repository.source("?ref=v1"))]);
+    let address = format!("{HOST}/acme/vpc/aws");
+    run(cx, &format!("mirror {address} --to m --allow-host {}", origins.server.host()))
+        .expect_code(0);
+
+    cx.write("vpc/main.tf", "# 2");
+    run(cx, &format!("publish {address}@2.0.0 vpc --mirror m")).expect_code(0);
+    run(cx, "mirror prune --mirror m --unused-for 0 --grace 0d --yes").expect_code(0);
+
+    assert!(cx.read(&format!("m/modules/{address}/versions")).contains("1.0.0"));
+}

@@ -1,0 +1,50 @@
+//! `--open-public-packages` on a server with private upstreams (promises 6 and 9).
+
+use crate::commands::fixture::HOST;
+use crate::commands::mirror::modules::{locate, publish};
+use crate::commands::private_server_fixture::PrivateServerFixture;
+use crate::commands::publish_fixture::get;
+use crate::support::serve::MirrorServer;
+
+const PUBLIC: &str = "registry.terraform.io";
+
+#[test]
+fn open_package_reaches_no_private_location_whoever_asks() {
+    let mut private = PrivateServerFixture::new();
+    let secret = private.repository("private/net.git", "# private", None);
+    let without_login = private.repository("intranet.git", "# private", None);
+
+    let fixture = &mut private.fixture;
+    let modules = fixture.registry.url("/v1/modules/");
+    fixture.cx.config(&format!(
+        "host \"{PUBLIC}\" {{ services = {{ \"modules.v1\" = \"{modules}\" }} }}"
+    ));
+    publish(fixture, "acme/evil/any", &["1.0.0", "2.0.0"], &[]);
+    locate(fixture, "acme/evil/any", "1.0.0", &secret);
+    locate(fixture, "acme/evil/any", "2.0.0", &without_login);
+
+    let host = private.server.host();
+    let options = format!(
+        "mirror --open-public-packages --upstream {HOST} --upstream {host} --allow-host {host}"
+    );
+    let server = MirrorServer::start_with_token(&fixture.cx, &Vec::from_iter(options.split(' ')));
+    let package =
+        |registry, version| format!("modules/{registry}/acme/evil/any/{version}/module.zip");
+
+    for version in ["1.0.0", "2.0.0"] {
+        // The same location works for a private registry, whose packages need a token.
+        assert_eq!(server.get(&package(HOST, version)).status(), 401);
+        assert_eq!(get(&server, &package(HOST, version)).status(), 200);
+        private.server.clear_requests();
+
+        let open = package(PUBLIC, version);
+        assert_ne!(server.get(&open).status(), 200);
+        assert_ne!(get(&server, &open).status(), 200);
+        assert!(private.server.requests().is_empty());
+    }
+
+    assert_eq!(
+        server.get(&format!("modules/{PUBLIC}/acme/base/any/1.0.0/module.zip")).status(),
+        200
+    );
+}
