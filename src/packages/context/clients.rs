@@ -113,7 +113,7 @@ impl RunContext<'_> {
                 Some("1" | "true") => LfsPointers::Warn,
                 _ => LfsPointers::Refuse,
             },
-            bypasses_servers: sources.bypasses_servers,
+            url_rewrites: sources.url_rewrites,
             ..self.local_git()
         }
     }
@@ -162,10 +162,8 @@ impl RunContext<'_> {
         }
 
         let tool = self.tool;
-        let bypasses_servers = purpose.bypasses_servers(&kind);
-
         let mut config = self.cli_config();
-        if bypasses_servers {
+        if purpose.bypasses_servers(&kind) {
             config = config.without_server_settings(tool, self.environment);
         }
         if purpose == Purpose::VerifyRegistry {
@@ -208,8 +206,8 @@ impl RunContext<'_> {
         let credentials = Arc::new(credentials);
         let discovery = self.discovery(tool, &http, &config, Arc::clone(&credentials));
         Ok(PackageSources {
+            url_rewrites: purpose.url_rewrites(&kind),
             kind,
-            bypasses_servers,
             discovery: Arc::new(discovery),
             credentials,
             http,

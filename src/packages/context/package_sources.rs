@@ -13,6 +13,7 @@ use provender_foundation::settings::{
     ProviderInstallation, implied_mirror_dirs,
 };
 use provender_protocols::credentials::Credentials;
+use provender_protocols::git::UrlRewrites;
 use provender_protocols::http::{Client, RetryPolicy};
 use provender_protocols::registry::{
     DiscoveryClient, ModuleRegistryClient, NetworkMirrorClient, ProviderRegistryClient,
@@ -57,8 +58,7 @@ pub trait MirrorSourceFactory: Send + Sync {
 /// Builds provider sources from the CLI configuration and the clients of one tool.
 pub struct PackageSources {
     pub(super) kind: SourceKind,
-    /// Whether client settings that were downloaded from `provender serve` are ignored.
-    pub(super) bypasses_servers: bool,
+    pub(super) url_rewrites: UrlRewrites,
     pub config: CliConfig,
     pub http: Client,
     pub credentials: Arc<Credentials>,

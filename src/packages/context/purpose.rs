@@ -7,6 +7,7 @@ use url::Url;
 use provender_foundation::address::RepositoryTemplate;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::settings::TofuSetting;
+use provender_protocols::git::UrlRewrites;
 use provender_protocols::http::DownloadPurpose;
 
 use crate::context::mirror_location::MirrorLocation;
@@ -110,6 +111,16 @@ impl Purpose<'_> {
     pub(super) fn bypasses_servers(self, kind: &SourceKind) -> bool {
         matches!(self, Self::Repair { .. } | Self::PublishOnRequest | Self::PublishOpenly)
             && *kind == SourceKind::Registries
+    }
+
+    pub(super) fn url_rewrites(self, kind: &SourceKind) -> UrlRewrites {
+        if self == Self::PublishOpenly {
+            UrlRewrites::Ignored
+        } else if self.bypasses_servers(kind) {
+            UrlRewrites::ExceptToServers
+        } else {
+            UrlRewrites::All
+        }
     }
 
     /// Who gets the packages, which decides the hosts that may be asked (promise 6).

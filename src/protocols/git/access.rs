@@ -11,7 +11,7 @@ use url::Url;
 use provender_foundation::diagnostic::ExitCode;
 use provender_foundation::secret::{RedactedUrl, Secret};
 
-use crate::git::client::GitClient;
+use crate::git::client::{GitClient, UrlRewrites};
 use crate::git::command::{CommandKind, GitInput};
 use crate::git::error::GitError;
 use crate::git::prompt::PromptGuard;
@@ -120,7 +120,7 @@ impl GitClient {
         let rewritten = self.apply_instead_of(&user_remote).await?;
         let mut restriction =
             restrict_to_url_config(rewritten.expose(), Some(self.user_config().await?));
-        if self.bypasses_servers && rewritten == user_remote.address {
+        if self.url_rewrites != UrlRewrites::All && rewritten == user_remote.address {
             restriction.push_str(&keep_url_config(rewritten.expose()));
         }
 
@@ -129,7 +129,9 @@ impl GitClient {
 
     /// The address after the user's `url.*.insteadOf`. Makes no request.
     async fn apply_instead_of(&self, remote: &GitRemote) -> Result<Secret, GitError> {
-        if remote.credentials == GitCredentials::Anonymous {
+        if remote.credentials == GitCredentials::Anonymous
+            || self.url_rewrites == UrlRewrites::Ignored
+        {
             return Ok(remote.address.clone());
         }
 
@@ -139,7 +141,7 @@ impl GitClient {
         let address = String::from_utf8_lossy(&address);
 
         let host = remote.source.fetch_url().as_ref().and_then(host_and_port).unwrap_or_default();
-        if self.bypasses_servers && address.contains(&format!("/git/{host}/")) {
+        if self.url_rewrites != UrlRewrites::All && address.contains(&format!("/git/{host}/")) {
             return Ok(remote.address.clone());
         }
         Ok(Secret::new(address.trim_end()))

@@ -32,6 +32,17 @@ pub enum LfsPointers {
     Refuse,
 }
 
+/// Which of the user's `url.*.insteadOf` rules apply.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum UrlRewrites {
+    All,
+    /// Not those that lead to `provender serve`. A server whose user is also its client would fetch
+    /// from itself.
+    ExceptToServers,
+    /// None, since a rule may lead to a private network or to the disk (promise 6).
+    Ignored,
+}
+
 /// Runs the `git` program. The default value is offline and never prompts.
 #[derive(Debug, Clone)]
 pub struct GitClient {
@@ -55,9 +66,7 @@ pub struct GitClient {
     pub stall_timeout: Duration,
     /// The maximum size of a repository with its history, in bytes.
     pub max_repository_size: u64,
-    /// Whether to ignore the user's `insteadOf` rules that lead to `provender serve`. A server
-    /// whose user is also its client would fetch from itself.
-    pub bypasses_servers: bool,
+    pub url_rewrites: UrlRewrites,
     /// Applies to modules that are packed for a mirror, or checked out from one.
     pub mirrored_lfs_pointers: LfsPointers,
 }
@@ -76,7 +85,7 @@ impl Default for GitClient {
             stall_timeout: Duration::from_secs(30),
             // GitHub strongly recommends staying below this size.
             max_repository_size: 5 << 30,
-            bypasses_servers: false,
+            url_rewrites: UrlRewrites::All,
             mirrored_lfs_pointers: LfsPointers::Refuse,
         }
     }
@@ -265,7 +274,7 @@ impl GitClient {
     /// download directory. A server skips these settings, since they may point git at the server.
     fn download_path(&self, workspace: &GitWorkspace) -> Result<PathBuf, DiskError> {
         let repository = workspace.git_dir();
-        if self.bypasses_servers {
+        if self.url_rewrites != UrlRewrites::All {
             return Ok(repository.unchecked().to_owned());
         }
 

@@ -43,7 +43,7 @@ mod work_tree;
 
 pub use checkout::GitCheckout;
 pub use checkout_job::CheckoutJob;
-pub use client::{GitClient, LfsPointers};
+pub use client::{GitClient, LfsPointers, UrlRewrites};
 pub use command::GitWorkspace;
 pub use error::GitError;
 pub use head::checked_out_commit;

@@ -19,19 +19,26 @@ fn open_package_reaches_no_private_location_whoever_asks() {
     fixture.cx.config(&format!(
         "host \"{PUBLIC}\" {{ services = {{ \"modules.v1\" = \"{modules}\" }} }}"
     ));
-    publish(fixture, "acme/evil/any", &["1.0.0", "2.0.0"], &[]);
+    let versions = ["1.0.0", "2.0.0", "3.0.0"];
+    publish(fixture, "acme/evil/any", &versions, &[]);
     locate(fixture, "acme/evil/any", "1.0.0", &secret);
     locate(fixture, "acme/evil/any", "2.0.0", &without_login);
+    locate(fixture, "acme/evil/any", "3.0.0", "git::https://git.example.com/intranet.git");
+
+    let rule =
+        format!("[url \"{}/\"]\ninsteadOf = https://git.example.com/\n", private.web.display());
+    private.git_settings(&rule);
 
     let host = private.server.host();
     let options = format!(
         "mirror --open-public-packages --upstream {HOST} --upstream {host} --allow-host {host}"
     );
-    let server = MirrorServer::start_with_token(&fixture.cx, &Vec::from_iter(options.split(' ')));
+    let server =
+        MirrorServer::start_with_token(&private.fixture.cx, &Vec::from_iter(options.split(' ')));
     let package =
         |registry, version| format!("modules/{registry}/acme/evil/any/{version}/module.zip");
 
-    for version in ["1.0.0", "2.0.0"] {
+    for version in versions {
         // The same location works for a private registry, whose packages need a token.
         assert_eq!(server.get(&package(HOST, version)).status(), 401);
         assert_eq!(get(&server, &package(HOST, version)).status(), 200);
