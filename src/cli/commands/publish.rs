@@ -38,7 +38,7 @@ pub(crate) struct PublishArgs {
 
     /// Also publish this file or directory of a module, which git does not track; repeatable
     ///
-    /// The path starts from DIR, e.g. `build/function.zip`.
+    /// The path starts from DIR, or from its part before `//`, e.g. `build/function.zip`.
     #[arg(long, value_name = "PATH")]
     include: Vec<PathBuf>,
 

@@ -22,6 +22,8 @@ pub(super) struct Checkout {
 #[derive(Default)]
 pub(super) struct TrackedFiles {
     pub(super) files: Vec<PathBuf>,
+    /// Those that `.terraformignore` leaves out.
+    pub(super) ignored: Vec<PathBuf>,
     /// Those that differ from the commit, also by being deleted.
     pub(super) changed: Vec<PathBuf>,
 }
@@ -55,6 +57,7 @@ impl Checkout {
                 let path = dir.join(&relative);
                 let is_submodule = path.is_dir() && !path.is_symlink();
                 if is_ignored(&relative, is_submodule) {
+                    tracked.ignored.push(relative);
                     continue;
                 }
 

@@ -37,6 +37,8 @@ pub(super) struct ModuleSelection {
     ignore_files: Vec<(String, IgnoreFile)>,
     /// The tracked files and their parents; `None` outside a repository.
     tracked: Option<BTreeSet<String>>,
+    /// The tracked files that `.terraformignore` leaves out, and their parents.
+    ignored: BTreeSet<String>,
     /// The files and directories of `--include`.
     included: Vec<String>,
     /// The mirror that the module is published to, which may be below `root`.
@@ -87,8 +89,16 @@ impl ModuleSelection {
 
         // A mirror that does not exist yet has no files to leave out.
         let mirror = mirror.and_then(|mirror| canonicalize(mirror).ok());
-        let included = Vec::new();
-        Ok(Self { root, subdir, is_named, ignore_files, tracked: None, included, mirror })
+        Ok(Self {
+            root,
+            subdir,
+            is_named,
+            ignore_files,
+            tracked: None,
+            ignored: BTreeSet::new(),
+            included: Vec::new(),
+            mirror,
+        })
     }
 
     /// Publishes a file or a directory as if git tracked it. `path` is relative to the packed
@@ -158,8 +168,8 @@ impl ModuleSelection {
             tracing::warn!("the package has uncommitted changes: {}", name_list(&changed));
         }
 
-        let paths = tracked.files.iter().flat_map(|file| file.ancestors());
-        self.tracked = Some(paths.map(to_name).collect());
+        self.tracked = Some(with_parents(&tracked.files));
+        self.ignored = with_parents(&tracked.ignored);
         Ok(checkout.source(Some(!changed.is_empty())).await)
     }
 
@@ -253,6 +263,8 @@ impl ModuleSelection {
             Decision::LeaveOut(LeftOut::MayHaveSecrets)
         } else if self.tracked.is_none() || included.any(|dir| Path::new(&name).starts_with(dir)) {
             Decision::Publish
+        } else if self.ignored.contains(&name) {
+            Decision::LeaveOut(LeftOut::Ignored)
         } else {
             Decision::LeaveOut(LeftOut::Untracked)
         }
@@ -270,6 +282,10 @@ impl ModuleSelection {
 fn may_have_secrets(name: &str) -> bool {
     let name = normalize_file_name(name);
     name.starts_with(".env") || [".tfvars", ".tfvars.json"].iter().any(|end| name.ends_with(end))
+}
+
+fn with_parents(files: &[PathBuf]) -> BTreeSet<String> {
+    files.iter().flat_map(|file| file.ancestors()).map(to_name).collect()
 }
 
 fn to_name(path: &Path) -> String {

@@ -45,6 +45,21 @@ fn dry_run_lists_files_without_state_secrets_and_ignored_ones() {
 }
 
 #[test]
+fn narrowed_package_does_not_call_tracked_neighbours_untracked() {
+    let cx = context();
+    write_files(&cx, "app/main.tf other/main.tf");
+    cx.write("vpc/.terraformignore", "/*\n!/app\n");
+    git(&cx.work_dir(), &["init"]);
+    git(&cx.work_dir(), &["add", "."]);
+    git(&cx.work_dir(), &["commit", "-m", "first"]);
+    write_files(&cx, "app/built.zip");
+
+    let stderr = run(&cx, &format!("publish {VPC}@1.0.0 vpc//app --dry-run")).success().stderr;
+    assert!(stderr.contains("git does not track: `app/built.zip`;"), "{stderr}");
+    assert!(stderr.contains("names: `.terraformignore`, `main.tf`, `other/`"), "{stderr}");
+}
+
+#[test]
 fn publish_takes_tracked_files_and_runs_no_repository_command() {
     let cx = context();
     let dir = cx.work_dir();
