@@ -31,8 +31,8 @@ pub(crate) struct PublishArgs {
 
     /// Publish all versions that this registry has, instead of a directory
     ///
-    /// Pass its host, or the whole address there if that differs, and leave `@VERSION` out. The files
-    /// and signatures stay the same. To keep the host name, also pass `--mirror`.
+    /// Pass its host, or the whole address there if that differs. With `@VERSION`, only that version
+    /// moves. The files and signatures stay the same. To keep the host name, also pass `--mirror`.
     #[arg(long, value_name = "HOST", conflicts_with_all = ["dir", "include", "key"])]
     from: Option<String>,
 
@@ -56,7 +56,7 @@ pub(crate) struct PublishArgs {
     #[arg(long, requires = "key_source")]
     accept_new_keys: bool,
 
-    /// Check and list the files, without contacting the host or the mirror
+    /// Check and list the files, without contacting the destination
     #[arg(long)]
     dry_run: bool,
 }

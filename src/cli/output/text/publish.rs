@@ -11,6 +11,9 @@ use provender_packages::report::{format_bytes, pluralize};
 use crate::output::text::mirror::confirm;
 use crate::output::{Lines, Printer, Report};
 
+const DRY_RUN_NOTE: &str =
+    "note: a dry run checks neither your access nor whether the version exists";
+
 impl Report for PublishReport {
     fn print_text(&self, printer: &Printer) {
         if self.action == PublishAction::WouldPublish {
@@ -28,8 +31,7 @@ impl Report for PublishReport {
         printer.summary(format!("{verb} `{}` {} ({files}, {size})", self.address, self.version));
 
         if self.action == PublishAction::WouldPublish {
-            printer
-                .note("note: a dry run checks neither your access nor whether the version exists");
+            printer.note(DRY_RUN_NOTE);
         }
     }
 }
@@ -52,6 +54,10 @@ impl Report for MoveReport {
             parts.push(format!("{} not published: {}", self.failed.len(), self.failed.join(", ")));
         }
         printer.summary(parts.join("; "));
+
+        if self.dry_run {
+            printer.note(DRY_RUN_NOTE);
+        }
     }
 
     fn errors(&self) -> Vec<Diagnostic> {

@@ -197,22 +197,22 @@ impl Move<'_> {
             .hint("check the address, and your token for that host"))
     }
 
-    /// Runs `publish` for each version, `jobs` at a time.
+    /// Runs `publish` for each version, `jobs` at a time. It returns `None` if the run has stopped.
     async fn publish_all<V>(
         &self,
         versions: &[(String, V)],
         jobs: usize,
-        publish: impl AsyncFn(ReleaseId, &V) -> Result<PublishAction, Diagnostic>,
+        publish: impl AsyncFn(ReleaseId, &V) -> Result<Option<PublishAction>, Diagnostic>,
     ) -> MoveReport {
         let attempt = async |(name, version): &(String, V)| {
             if self.is_stopped.get() {
                 return None;
             }
 
-            Some(match format!("{}@{name}", self.to).parse() {
-                Ok(id) => publish(id, version).await,
-                Err(error) => Err(Diagnostic::with_exit_code(error, ExitCode::Verification)),
-            })
+            match format!("{}@{name}", self.to).parse() {
+                Ok(id) => publish(id, version).await.transpose(),
+                Err(error) => Some(Err(Diagnostic::with_exit_code(error, ExitCode::Verification))),
+            }
         };
         let results: Vec<_> = stream::iter(versions).map(attempt).buffered(jobs).collect().await;
 
@@ -264,7 +264,7 @@ impl Move<'_> {
         id: ReleaseId,
         files: LocalFiles,
         scratch: TempDir,
-    ) -> Result<PublishAction, Diagnostic> {
+    ) -> Result<Option<PublishAction>, Diagnostic> {
         let LocalFiles { manifest, archives, source, .. } = files;
         let source = ReleaseSource { moved_from: Some(self.from.to_string()), ..source };
         let release = Release { id, manifest, archives, source, token: None, scratch };
@@ -278,13 +278,17 @@ impl Move<'_> {
             }
         })?;
 
-        // The user has confirmed all keys before the first download.
         let _storing = self.storing.lock().await;
+        if self.is_stopped.get() {
+            return Ok(None);
+        }
+
+        // The user has confirmed all keys before the first download.
         let published = self.target.publish(self.context, &release, NewKeyPolicy::Accept).await;
         if published.as_ref().is_err_and(|error| error.exit_code() != ExitCode::Verification) {
             self.is_stopped.set(true);
         }
-        published
+        published.map(Some)
     }
 }
 

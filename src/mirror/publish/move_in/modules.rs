@@ -46,7 +46,7 @@ impl Move<'_> {
         id: ReleaseId,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-    ) -> Result<PublishAction, Diagnostic> {
+    ) -> Result<Option<PublishAction>, Diagnostic> {
         let scratch = TempDir::create_scratch_in(&self.context.temp_dir())?;
         let dir = scratch.path().join("files");
         fs::create_dir_all(&dir)?;

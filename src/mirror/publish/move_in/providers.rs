@@ -52,6 +52,11 @@ impl Move<'_> {
 
         let catalog = self.stored_catalog().await?;
         let keys = former_keys(&releases);
+        if matches!(self.target, Target::Server) && keys.len() > 1 {
+            tracing::warn!(
+                "a server takes only one new key from a token; to add several, pass `--mirror LOCATION`"
+            );
+        }
         if !matches!(self.target, Target::Nowhere) {
             confirm_keys(&keys, &catalog, confirmation).await?;
         }
@@ -104,7 +109,7 @@ impl Move<'_> {
         id: ReleaseId,
         release: &SignedRelease,
         catalog: &Catalog,
-    ) -> Result<PublishAction, Diagnostic> {
+    ) -> Result<Option<PublishAction>, Diagnostic> {
         let mut manifest = release.manifest.clone();
         let mut packages = Vec::new();
         for platform in &release.platforms {
@@ -118,7 +123,7 @@ impl Move<'_> {
         }
 
         if self.is_stored(&id, &packages, catalog).await? {
-            return Ok(PublishAction::Kept);
+            return Ok(Some(PublishAction::Kept));
         }
         if !manifest.absent.is_empty() {
             let absent: Vec<_> = manifest.absent.iter().map(ToString::to_string).collect();
@@ -226,7 +231,7 @@ async fn confirm_keys(
             let count = pluralize(new.len(), "key");
             Err(ExitCode::Usage
                 .error(format!("the releases are signed by {count} that you have to confirm: {}", descriptions.join("; ")))
-                .hint("compare the fingerprints with those of your publishers, then add `--accept-new-keys`"))
+                .hint("compare the fingerprints with those of your publishers, then add `--accept-new-keys`; the keys can then sign later versions, too"))
         }
     }
 }
