@@ -2955,17 +2955,33 @@ _provender() {
             return 0
             ;;
         provender__subcmd__publish)
-            opts="-C -q -v -h -V --key --mirror --accept-new-keys --dry-run --ca-file --client-cert --client-key --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
+            opts="-j -C -q -v -h -V --from --include --key --mirror --accept-new-keys --dry-run --jobs --ca-file --client-cert --client-key --allow-host --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
+                --from)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --include)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --key)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
                 --mirror)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --jobs)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                -j)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2978,6 +2994,10 @@ _provender() {
                     return 0
                     ;;
                 --client-key)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --allow-host)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;

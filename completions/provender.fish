@@ -504,11 +504,15 @@ complete -c provender -n "__fish_provender_using_subcommand serve" -s v -l verbo
 complete -c provender -n "__fish_provender_using_subcommand serve" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand serve" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand serve" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand publish" -l from -d 'Publish all versions that this registry has, instead of a directory' -r
+complete -c provender -n "__fish_provender_using_subcommand publish" -l include -d 'Also publish this file or directory of a module, which git does not track; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand publish" -l key -d 'Public key that has signed the provider, from `gpg --armor --export`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand publish" -l mirror -d 'Write to this directory, bucket or OCI registry instead of uploading' -r
+complete -c provender -n "__fish_provender_using_subcommand publish" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand publish" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand publish" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand publish" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand publish" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand publish" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand publish" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand publish" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
@@ -519,8 +523,8 @@ json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand publish" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand publish" -l accept-new-keys -d 'Accept a key that has not signed this provider before; needs `--mirror`'
-complete -c provender -n "__fish_provender_using_subcommand publish" -l dry-run -d 'Check and list the files, without contacting the host or the mirror'
+complete -c provender -n "__fish_provender_using_subcommand publish" -l accept-new-keys -d 'Accept a key that has not signed this provider before; needs `--mirror` or `--from`'
+complete -c provender -n "__fish_provender_using_subcommand publish" -l dry-run -d 'Check and list the files, without contacting the destination'
 complete -c provender -n "__fish_provender_using_subcommand publish" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand publish" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand publish" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
