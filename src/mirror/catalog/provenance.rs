@@ -45,10 +45,12 @@ impl ReleaseSource {
     /// The name of the repository at a URL of git, without its credentials (promise 5). `None` for a
     /// path on this machine.
     pub(crate) fn repository_name(url: &str) -> Option<String> {
-        // The other form is `[USER@]HOST:PATH`. One letter is a drive.
+        // The other form is `[USER@]HOST:PATH`. One letter is a drive, and `NAME::` a program.
         let url = match url.split_once(':')? {
             (_, rest) if rest.starts_with("//") => Url::parse(url).ok()?,
-            (host, _) if host.len() == 1 || host.contains('/') => return None,
+            (host, path) if host.len() == 1 || host.contains('/') || path.starts_with(':') => {
+                return None;
+            }
             (host, path) => {
                 Url::parse(&format!("ssh://{host}/{}", path.trim_start_matches('/'))).ok()?
             }

@@ -67,6 +67,7 @@ mod tests {
     fn suggests_the_newest_supported_version() {
         let entry = |version: &str, protocol: &str| AvailableVersion {
             discovered: None,
+            deprecation: None,
             version: version.parse().unwrap(),
             protocols: strings(&[protocol]),
             platforms: Vec::new(),

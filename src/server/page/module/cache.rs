@@ -132,7 +132,12 @@ mod tests {
     use super::*;
 
     fn key(number: usize) -> Key {
-        Key { package: Sha256Digest([0; 32]), subdir: number.to_string(), submodule: String::new() }
+        Key {
+            package: Sha256Digest([0; 32]),
+            version: String::new(),
+            subdir: number.to_string(),
+            submodule: String::new(),
+        }
     }
 
     #[test]

@@ -29,9 +29,8 @@ fn check_conventions(command: &Command) {
     if option("dry-run").is_some() && !["publish", "delete"].contains(&name) {
         assert!(option("check").is_some(), "{name}");
     }
-    for end in ["from", "to"] {
-        assert_eq!(option(end).is_some(), ["mirror", "copy"].contains(&name), "{name}");
-    }
+    assert_eq!(option("from").is_some(), ["mirror", "copy", "publish"].contains(&name), "{name}");
+    assert_eq!(option("to").is_some(), ["mirror", "copy"].contains(&name), "{name}");
 
     command.get_subcommands().for_each(check_conventions);
 }

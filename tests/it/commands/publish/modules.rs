@@ -54,7 +54,7 @@ fn narrowed_package_does_not_call_tracked_neighbours_untracked() {
     git(&cx.work_dir(), &["commit", "-m", "first"]);
     write_files(&cx, "app/built.zip");
 
-    let stderr = run(&cx, &format!("publish {VPC}@1.0.0 vpc//app --dry-run")).success().stderr;
+    let stderr = run(&cx, &format!("publish {VPC}@1.0.0 vpc//app --dry-run")).expect_code(0).stderr;
     assert!(stderr.contains("git does not track: `app/built.zip`;"), "{stderr}");
     assert!(stderr.contains("names: `.terraformignore`, `main.tf`, `other/`"), "{stderr}");
 }

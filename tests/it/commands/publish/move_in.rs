@@ -19,7 +19,7 @@ fn module_moves_without_its_broken_versions_and_old_locks_still_install() {
     let source = |tag| repository.source(&format!("//sub?ref={tag}"));
     publish(
         &origins,
-        &[("v1.0", &source("v1")), ("2.0.0", &source("v2")), ("3.0.0", &source("v3"))],
+        &[("1.0.0", &source("v1")), ("2.0.0", &source("v2")), ("3.0.0", &source("v3"))],
     );
 
     let address = format!("{HOST}/acme/vpc/aws");

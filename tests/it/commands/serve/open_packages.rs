@@ -16,8 +16,9 @@ fn open_package_reaches_no_private_location_whoever_asks() {
 
     let fixture = &mut private.fixture;
     let modules = fixture.registry.url("/v1/modules/");
+    let private_host = fixture.registry.host_block(HOST);
     fixture.cx.config(&format!(
-        "host \"{PUBLIC}\" {{ services = {{ \"modules.v1\" = \"{modules}\" }} }}"
+        "{private_host}host \"{PUBLIC}\" {{ services = {{ \"modules.v1\" = \"{modules}\" }} }}"
     ));
     let versions = ["1.0.0", "2.0.0", "3.0.0"];
     publish(fixture, "acme/evil/any", &versions, &[]);
@@ -41,7 +42,8 @@ fn open_package_reaches_no_private_location_whoever_asks() {
     for version in versions {
         // The same location works for a private registry, whose packages need a token.
         assert_eq!(server.get(&package(HOST, version)).status(), 401);
-        assert_eq!(get(&server, &package(HOST, version)).status(), 200);
+        let control = get(&server, &package(HOST, version));
+        assert_eq!(control.status(), 200, "{version}: {}", control.text());
         private.server.clear_requests();
 
         let open = package(PUBLIC, version);
