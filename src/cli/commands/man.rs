@@ -9,7 +9,7 @@ use clap_mangen::roff::{Roff, bold, roman};
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
-use provender_foundation::fs::RootedPath;
+use provender_foundation::fs::{Durability, RootedPath};
 
 use crate::manual::{Section, sections};
 use crate::output::stdout_error;
@@ -39,7 +39,11 @@ impl ManArgs {
             Some(dir) => {
                 let dir = RootedPath::new(session.resolve_path(dir));
                 for page in &pages {
-                    fs::write_atomically(&dir.join(&page.name), page.text.as_bytes())?;
+                    fs::write_atomically(
+                        &dir.join(&page.name),
+                        page.text.as_bytes(),
+                        Durability::Unsynced,
+                    )?;
                 }
             }
             None => pages.iter().take(1).for_each(|page| session.printer.document(&page.text)),

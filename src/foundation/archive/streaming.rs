@@ -10,7 +10,7 @@
 //! - a download that starts over and sends other bytes: the caller discards the result;
 //! - anything odd in the archive: reading fails, and the complete file is read in the usual way.
 
-use std::fs::{self, File};
+use std::fs::File;
 use std::path::PathBuf;
 
 use bytes::Bytes;
@@ -20,7 +20,7 @@ use crate::archive::archive_bytes::{ArchiveBytes, DownloadState};
 use crate::archive::error::ArchiveError;
 use crate::archive::unpack::{PackageContents, inspect_archive, unpack_archive, write_error};
 use crate::archive::zip_reader::ZipReader;
-use crate::fs::{RootedPath, TempDir};
+use crate::fs::{self, RootedPath, TempDir};
 
 /// An archive that is still downloading to `path`, and whose tail is already in memory.
 #[derive(Debug)]
@@ -73,20 +73,12 @@ impl StreamedContents {
         let files = self.files.lock().take();
         let Some(files) = files else { return Ok(None) };
 
-        let dest = dest.checked().map_err(write_error)?;
-        let write_error = |source| ArchiveError::Write { path: dest.to_owned(), source };
         fs::create_dir_all(dest).map_err(write_error)?;
-
-        let entries = fs::read_dir(files.path().unchecked()).map_err(write_error)?;
-        for (index, entry) in entries.enumerate() {
-            let entry = entry.map_err(write_error)?;
-            match fs::rename(entry.path(), dest.join(entry.file_name())) {
-                // The destination may be on another file system.
-                Err(_) if index == 0 => return Ok(None),
-                renamed => renamed.map_err(write_error)?,
-            }
+        match fs::move_entries(files.path(), dest) {
+            Ok(()) => Ok(Some(&self.contents)),
+            // The destination may be on another file system.
+            Err(_) if fs::is_empty_or_missing(dest.unchecked()).map_err(write_error)? => Ok(None),
+            Err(error) => Err(write_error(error)),
         }
-
-        Ok(Some(&self.contents))
     }
 }

@@ -76,10 +76,12 @@ impl CopyOptions {
     /// of the tree, because it could lead to a secret (promise 5).
     pub const RESOLVED: Self = Self::new(&[CopyMethod::Copy], Symlinks::Resolve);
 
+    /// A module's directory with its symlinks. The files are independent.
+    pub const WHOLE: Self = Self { symlinks: Symlinks::Preserve, ..Self::REFLINKED };
+
     /// A module's directory as the tools copy it for a second use (facts/modules 3.3): with
     /// symlinks, and without names that start with a dot. The files are independent.
-    pub const VISIBLE: Self =
-        Self { symlinks: Symlinks::Preserve, skip_hidden: true, ..Self::REFLINKED };
+    pub const VISIBLE: Self = Self { skip_hidden: true, ..Self::WHOLE };
 
     const fn new(methods: &'static [CopyMethod], symlinks: Symlinks) -> Self {
         Self { methods, symlinks, skip_hidden: false }

@@ -7,9 +7,10 @@ use std::path::Path;
 
 use crate::fs::directory::TempDir;
 use crate::fs::error::DiskError;
+use crate::fs::move_into_place::{move_entries, sync_dir};
 use crate::fs::normalize::parent_or_current_dir;
+use crate::fs::retry::rename;
 use crate::fs::rooted_path::RootedPath;
-use crate::fs::system;
 
 /// Whether `dir` is empty or missing.
 pub fn is_empty_or_missing(dir: &Path) -> Result<bool, DiskError> {
@@ -33,26 +34,14 @@ pub fn create_staging_dir(dir: &Path) -> Result<TempDir, DiskError> {
 /// Moves everything in `from`, a directory in `staged`, to `dir`. If `dir` is missing, it appears
 /// with all its contents at once; otherwise the entries are moved one by one.
 pub fn fill_dir(staged: &TempDir, from: &RootedPath, dir: &Path) -> Result<(), DiskError> {
-    let from = from.checked()?;
     if !staged.path().unchecked().starts_with(dir) {
-        fs::rename(from, dir).map_err(DiskError::wrap("rename a directory to", dir))?;
-        let parent = parent_or_current_dir(dir);
-        return system::sync_dir(parent).map_err(DiskError::wrap("sync the directory", parent));
+        // Unlike `move_into_place`, this never replaces what somebody has created in the meantime.
+        rename(from.checked()?, dir).map_err(DiskError::wrap("move to", dir))?;
+        return sync_dir(parent_or_current_dir(dir));
     }
 
-    let read_error = || DiskError::wrap("read the directory", from);
-    for entry in fs::read_dir(from).map_err(read_error())? {
-        let name = entry.map_err(read_error())?.file_name();
-        let target = dir.join(&name);
-        if target.symlink_metadata().is_ok() {
-            let error = std::io::Error::from(ErrorKind::AlreadyExists);
-            return Err(DiskError::wrap("move to", &target)(error));
-        }
-
-        fs::rename(from.join(name), &target).map_err(DiskError::wrap("move to", &target))?;
-    }
-
-    system::sync_dir(dir).map_err(DiskError::wrap("sync the directory", dir))
+    move_entries(from, &RootedPath::new(dir))?;
+    sync_dir(dir)
 }
 
 #[cfg(test)]

@@ -2,12 +2,13 @@
 
 use std::path::Path;
 
-use crate::fs::directory::{TempDir, move_dir_unsynced};
+use crate::fs::directory::TempDir;
 use crate::fs::error::DiskError;
+use crate::fs::move_into_place::{Durability, move_into_place};
 use crate::fs::rooted_path::RootedPath;
 
-/// Creates the symbolic link `link` to the directory `target`, and replaces what is there like
-/// [`move_dir_unsynced`]. Creates missing parents of `link`.
+/// Creates the symbolic link `link` to the directory `target`, and replaces what is there.
+/// Creates missing parents of `link`.
 pub fn link_dir(target: &Path, link: &RootedPath) -> Result<(), DiskError> {
     // If the process is killed, the link in our temporary directory is found and removed later.
     let staging = TempDir::create_beside(link)?;
@@ -16,7 +17,7 @@ pub fn link_dir(target: &Path, link: &RootedPath) -> Result<(), DiskError> {
         .symlink_to_dir(target)
         .map_err(|error| DiskError { path: link.unchecked().to_owned(), ..error })?;
 
-    move_dir_unsynced(&staged, link)
+    move_into_place(&staged, link, Durability::Unsynced)
 }
 
 #[cfg(all(test, unix))]

@@ -1,7 +1,7 @@
 //! File system access: atomic writes, locks, safe paths, and errors that name the path.
 //!
-//! Write through a [`RootedPath`] (`write`, `temp`, `directory`), and read untrusted directories
-//! through a [`ReadRoot`]. `walk` and `copy_tree` are the directory walk and the tree copy.
+//! Write through a [`RootedPath`] (`write`, `temp`, `move_into_place`), and read untrusted
+//! directories through a [`ReadRoot`]. `walk` and `copy_tree` are the directory walk and the tree copy.
 //! `unix` and `windows` have the code that differs between operating systems. `system` is an alias
 //! for the one that is compiled.
 //!
@@ -42,6 +42,7 @@ mod link_program;
 mod list;
 mod local_copy;
 mod lock;
+mod move_into_place;
 mod normalize;
 mod partial;
 mod partial_guard;
@@ -50,6 +51,7 @@ mod read;
 mod read_buffer;
 mod read_root;
 mod resolved_path;
+mod retry;
 mod rooted_path;
 mod safe_path;
 mod space;
@@ -81,10 +83,7 @@ pub use copy::{copy_hashed_to, copy_into};
 pub use copy_tree::{CopyMethod, CopyOptions, copy_tree, copy_tree_hashed};
 pub use detach::detach_subtree;
 pub use digest::{sha256_file, sha256_path_text};
-pub use directory::{
-    TempDir, create_dir_all, is_incomplete, move_creating_parents, move_dir_synced,
-    move_dir_unsynced, remove_dir_all,
-};
+pub use directory::{TempDir, create_dir_all, remove_dir_all};
 pub(crate) use error::io_error_hint;
 pub use error::{DiskError, RemoteIoError};
 pub use executable::{create_new_file, is_executable, make_executable};
@@ -99,6 +98,7 @@ pub use link_program::link_program;
 pub use list::file_names;
 pub use local_copy::LocalCopy;
 pub use lock::{FileLock, cancel_lock_waits};
+pub use move_into_place::{Durability, is_incomplete, move_entries, move_into_place, sync_file};
 pub use normalize::{normalize_path, relative_path};
 pub use partial::{parse_partial_name, partial_name};
 pub use private_dir::{create_private_dir_all, is_world_writable};

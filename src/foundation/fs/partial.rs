@@ -152,7 +152,9 @@ mod tests {
         let resumed = open_partial(&root);
         assert_eq!(fs::read(resumed.path()).unwrap(), large);
 
-        resumed.persist(&RootedPath::new(root.path()).join("target")).unwrap();
+        resumed
+            .persist(&RootedPath::new(root.path()).join("target"), crate::fs::Durability::Synced)
+            .unwrap();
         assert_eq!(
             fs::read(RootedPath::new(root.path()).join("target").unchecked()).unwrap(),
             large

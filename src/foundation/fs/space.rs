@@ -4,6 +4,7 @@ use std::io::{self, Read};
 use std::path::Path;
 
 use crate::fs::error::DiskError;
+use crate::fs::move_into_place::sync_file;
 use crate::fs::rooted_path::RootedPath;
 use crate::fs::system;
 use crate::fs::temp::TempFile;
@@ -21,7 +22,7 @@ fn write_probe(dir: &Path) -> Result<(), DiskError> {
     let mut probe = TempFile::create_beside(&RootedPath::new(dir).join("probe"))?;
 
     let written = io::copy(&mut io::repeat(1).take(PROBE_LEN), &mut probe);
-    written.and_then(|_| probe.file().sync_all()).map_err(DiskError::wrap("write to", dir))
+    written.and_then(|_| sync_file(probe.file())).map_err(DiskError::wrap("write to", dir))
 }
 
 /// Whether `dir`, which is absolute, is the root of a file system.

@@ -1,6 +1,5 @@
 //! A temporary file next to its target. It replaces the target atomically, or is removed.
 
-use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, Write};
 use std::path::Path;
@@ -11,6 +10,7 @@ use tokio::task::spawn_blocking;
 use crate::fs::directory::TempDir;
 use crate::fs::error::DiskError;
 use crate::fs::lock::InUseMarker;
+use crate::fs::move_into_place::{Durability, move_into_place, sync_dir, sync_file};
 use crate::fs::normalize::parent_or_current_dir;
 use crate::fs::partial_guard::PartialFileGuard;
 use crate::fs::rooted_path::RootedPath;
@@ -64,12 +64,15 @@ impl TempFile {
     }
 
     fn create(dir: &Path, readable_by: ReadableBy) -> Result<Self, DiskError> {
-        let mut builder = temp_builder();
-        system::set_mode(&mut builder, readable_by);
+        // The library's own options would leave the file marked as temporary on Windows.
+        let mut options = File::options();
+        options.read(true).write(true).create_new(true);
+        system::set_mode(&mut options, readable_by);
 
         let mut marker = InUseMarker::default();
         loop {
-            let created = builder.tempfile_in(system::extended_length(dir));
+            let created =
+                temp_builder().make_in(system::extended_length(dir), |path| options.open(path));
             let inner = created.map_err(DiskError::wrap("create a temporary file in", dir))?;
             if marker.mark(inner.as_file(), inner.path()) {
                 return Ok(Self::new(inner, None));
@@ -114,20 +117,26 @@ impl TempFile {
         spawn_blocking(move || File::open(path).and_then(|file| file.sync_data()));
     }
 
-    /// Syncs the file to disk, then renames it to `target` and replaces what is there.
+    /// Moves the file to `target`, and replaces what is there.
     ///
     /// After a failure, the target is unchanged and the temporary file is removed.
-    pub fn persist(self, target: &RootedPath) -> Result<(), DiskError> {
-        Self::persist_all(vec![(self, target)])
+    pub fn persist(self, target: &RootedPath, durability: Durability) -> Result<(), DiskError> {
+        if durability == Durability::Synced {
+            self.sync(target)?;
+        }
+
+        move_into_place(&RootedPath::from_file(self.path()), target, durability)?;
+        self.keep();
+        Ok(())
     }
 
-    /// Like [`Self::persist`], but returns `false` and removes the file if `target` is a regular
-    /// file. That is one atomic step on all file systems with exclusive renames or hard links.
+    /// Like a synced [`Self::persist`], but returns `false` and removes the file if `target` is a
+    /// regular file. That is one atomic step on all file systems with exclusive renames or hard
+    /// links.
     pub fn persist_new(mut self, target: &RootedPath) -> Result<bool, DiskError> {
         let path = target.unchecked();
-        let dir = parent_or_current_dir(path);
         target.check_no_symlink_parents()?;
-        self.file().sync_all().map_err(DiskError::wrap("write", path))?;
+        self.sync(target)?;
 
         if let Err(failure) = self.inner.persist_noclobber(system::extended_length(path)) {
             self.inner = failure.file;
@@ -135,45 +144,26 @@ impl TempFile {
                 self.discard();
                 return Ok(false);
             }
-            return self.persist(target).map(|()| true);
+            return self.persist(target, Durability::Synced).map(|()| true);
         }
 
         if let Some(partial_guard) = self.partial_guard {
             partial_guard.disarm();
         }
-        system::sync_dir(dir).map_err(DiskError::wrap("sync the directory", dir))?;
+        sync_dir(parent_or_current_dir(path))?;
         Ok(true)
     }
 
-    /// Like [`Self::persist`], for a file that need not survive a crash.
-    pub fn persist_unsynced(self, target: &RootedPath) -> Result<(), DiskError> {
-        target.check_no_symlink_parents()?;
-        let renamed = self.inner.persist(system::extended_length(target.unchecked())).map(drop);
-        renamed.map_err(|error| DiskError::wrap("replace", target.unchecked())(error.error))
+    pub(super) fn sync(&self, target: &RootedPath) -> Result<(), DiskError> {
+        sync_file(self.file()).map_err(DiskError::wrap("write", target.unchecked()))
     }
 
-    /// Like [`Self::persist`] for each file, but much faster: the first sync writes all of them to
-    /// disk.
-    pub(super) fn persist_all(files: Vec<(Self, &RootedPath)>) -> Result<(), DiskError> {
-        for (file, target) in &files {
-            target.check_no_symlink_parents()?;
-            file.file().sync_all().map_err(DiskError::wrap("write", target.unchecked()))?;
+    /// Removes nothing when the file is closed, since it has been moved.
+    fn keep(mut self) {
+        self.inner.disable_cleanup(true);
+        if let Some(partial_guard) = self.partial_guard {
+            partial_guard.disarm();
         }
-
-        let dirs: BTreeSet<&Path> =
-            files.iter().map(|(_, target)| parent_or_current_dir(target.unchecked())).collect();
-        for (file, target) in files {
-            file.inner
-                .persist(system::extended_length(target.unchecked()))
-                .map_err(|error| DiskError::wrap("replace", target.unchecked())(error.error))?;
-            if let Some(partial_guard) = file.partial_guard {
-                partial_guard.disarm();
-            }
-        }
-
-        dirs.iter().try_for_each(|dir| {
-            system::sync_dir(dir).map_err(DiskError::wrap("sync the directory", dir))
-        })
     }
 }
 
@@ -205,7 +195,7 @@ mod tests {
         temp.write_all(b"new").unwrap();
         assert_eq!(std::fs::read(target.unchecked()).unwrap(), b"old");
 
-        temp.persist(&target).unwrap();
+        temp.persist(&target, Durability::Synced).unwrap();
         assert_eq!(std::fs::read(target.unchecked()).unwrap(), b"new");
         assert_eq!(std::fs::read_dir(root.path()).unwrap().count(), 1);
     }

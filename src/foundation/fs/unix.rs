@@ -14,12 +14,12 @@ use std::path::{Path, PathBuf};
 use crate::fs::system_types::{Identity, ReadableBy};
 
 /// Sets the mode of a new temporary file. The umask still applies.
-pub(super) fn set_mode(builder: &mut tempfile::Builder<'_, '_>, readable_by: ReadableBy) {
+pub(super) fn set_mode(options: &mut OpenOptions, readable_by: ReadableBy) {
     let mode = match readable_by {
         ReadableBy::All => 0o644,
         ReadableBy::Owner => 0o600,
     };
-    builder.permissions(Permissions::from_mode(mode));
+    options.mode(mode);
 }
 
 /// Gives `file` the mode of `original`. A failure is only logged, since some mounts have no modes.
@@ -82,19 +82,31 @@ pub(super) fn set_private_dir_mode(builder: &mut tempfile::Builder<'_, '_>) {
 }
 
 /// Syncs the entries of `dir` to disk, so that a rename survives a power failure.
-///
-/// File systems that cannot sync a directory return "invalid" or "unsupported". These errors are
-/// ignored, since there is no alternative.
 pub(super) fn sync_dir(dir: &Path) -> io::Result<()> {
-    match File::open(dir)?.sync_all() {
-        Err(error)
-            if error.kind() == io::ErrorKind::InvalidInput
-                || error.kind() == io::ErrorKind::Unsupported =>
-        {
-            Ok(())
-        }
-        other => other,
-    }
+    sync(&File::open(dir)?)
+}
+
+/// Writes an open file or directory to the disk, unless the file system has no call for that.
+pub(super) fn sync(file: &File) -> io::Result<()> {
+    use rustix::io::Errno;
+
+    let is_unsupported = |error: &io::Error| {
+        let unsupported =
+            [Errno::INVAL, Errno::NOSYS, Errno::NOTSUP, Errno::OPNOTSUPP, Errno::NOTTY];
+        Errno::from_io_error(error).is_some_and(|errno| unsupported.contains(&errno))
+    };
+
+    // On macOS, `sync_all` also flushes the drive, which a share refuses. It still has `fsync`.
+    let synced = match file.sync_all() {
+        Err(error) if is_unsupported(&error) => rustix::fs::fsync(file).map_err(io::Error::from),
+        synced => synced,
+    };
+    synced.or_else(|error| if is_unsupported(&error) { Ok(()) } else { Err(error) })
+}
+
+/// Whether a rename or a deletion may have failed because another process has a file open.
+pub(super) fn may_be_blocked(_error: &io::Error) -> bool {
+    false
 }
 
 /// Creates the link `link` to `target`, of the same kind as the link `model`.

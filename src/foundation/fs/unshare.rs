@@ -1,10 +1,9 @@
 //! Replaces hard links with independent files.
 
-use std::fs;
-
 use crate::fs::copy::copy_file;
 use crate::fs::directory::TempDir;
 use crate::fs::error::DiskError;
+use crate::fs::retry::rename;
 use crate::fs::rooted_path::RootedPath;
 use crate::fs::system;
 use crate::fs::walk::{WalkLimits, metadata, walk};
@@ -38,7 +37,7 @@ pub fn break_hard_links(dir: &RootedPath) -> Result<(), DiskError> {
         if !system::reflink(file, &copy).map_err(DiskError::wrap("copy", file))? {
             copy_file(file, &copy)?;
         }
-        fs::rename(&copy, file).map_err(DiskError::wrap("replace", file))?;
+        rename(&copy, file).map_err(DiskError::wrap("replace", file))?;
     }
 
     Ok(())

@@ -22,14 +22,19 @@ use crate::fs::system_types::{Identity, ReadableBy};
 
 const FILE_SHARE_READ: u32 = 1;
 const FILE_SHARE_DELETE: u32 = 4;
+const ERROR_INVALID_FUNCTION: i32 = 1;
 const ERROR_TOO_MANY_OPEN_FILES: i32 = 4;
+const ERROR_ACCESS_DENIED: i32 = 5;
 const ERROR_SHARING_VIOLATION: i32 = 32;
+const ERROR_LOCK_VIOLATION: i32 = 33;
+const ERROR_NOT_SUPPORTED: i32 = 50;
+const ERROR_DIR_NOT_EMPTY: i32 = 145;
 
 /// A path up to this length stays within the limit of 260 characters when a temporary name is
 /// appended.
 const MAX_PLAIN_PATH_LEN: usize = 200;
 
-pub(super) fn set_mode(_builder: &mut tempfile::Builder<'_, '_>, _readable_by: ReadableBy) {}
+pub(super) fn set_mode(_options: &mut OpenOptions, _readable_by: ReadableBy) {}
 
 pub(super) fn set_private_dir_mode(_builder: &mut tempfile::Builder<'_, '_>) {}
 
@@ -79,6 +84,26 @@ pub(super) fn create_dir_like(_original: &Metadata, path: &Path) -> io::Result<(
 /// Directories cannot be opened for syncing. The file system journals renames.
 pub(super) fn sync_dir(_dir: &Path) -> io::Result<()> {
     Ok(())
+}
+
+pub(super) fn sync(file: &File) -> io::Result<()> {
+    file.sync_all().or_else(|error| match error.raw_os_error() {
+        Some(ERROR_INVALID_FUNCTION | ERROR_NOT_SUPPORTED) => Ok(()),
+        _ => Err(error),
+    })
+}
+
+/// A directory is not empty as long as a deleted file in it is open.
+pub(super) fn may_be_blocked(error: &io::Error) -> bool {
+    matches!(
+        error.raw_os_error(),
+        Some(
+            ERROR_ACCESS_DENIED
+                | ERROR_SHARING_VIOLATION
+                | ERROR_LOCK_VIOLATION
+                | ERROR_DIR_NOT_EMPTY
+        )
+    )
 }
 
 /// Windows distinguishes links to files from links to directories.

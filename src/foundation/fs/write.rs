@@ -1,9 +1,12 @@
 //! Writing whole files atomically.
 
+use std::collections::BTreeSet;
 use std::fs::Metadata;
 use std::io::Write;
 
 use crate::fs::error::DiskError;
+use crate::fs::move_into_place::{Durability, sync_dir};
+use crate::fs::normalize::parent_or_current_dir;
 use crate::fs::rooted_path::RootedPath;
 use crate::fs::system;
 use crate::fs::temp::TempFile;
@@ -11,29 +14,41 @@ use crate::fs::temp::TempFile;
 /// Replaces the file at `path` with one that contains `bytes`. An existing file keeps its mode, and
 /// its owner and group as far as this user may assign them. A new file has mode 0644.
 ///
-/// Writes and syncs a temporary file next to the target, then renames it. Readers therefore see
-/// either the old or the new bytes, even after a crash. A symbolic link at `path` is replaced, not
-/// followed.
+/// Writes a temporary file next to the target, then renames it. Readers therefore see either the old
+/// or the new bytes. A symbolic link at `path` is replaced, not followed.
 ///
 /// After a failure, the old file is unchanged.
-pub fn write_atomically(path: &RootedPath, bytes: &[u8]) -> Result<(), DiskError> {
-    write_all_atomically(&[(path.clone(), bytes)])
+pub fn write_atomically(
+    path: &RootedPath,
+    bytes: &[u8],
+    durability: Durability,
+) -> Result<(), DiskError> {
+    write_beside(path, bytes)?.persist(path, durability)
 }
 
-/// Writes several files, each atomically, which is much faster than one after the other.
+/// Writes and syncs several files, each atomically. That is much faster than one after the other,
+/// since the first sync writes all of them to the disk.
 pub fn write_all_atomically(files: &[(RootedPath, &[u8])]) -> Result<(), DiskError> {
-    let written = files.iter().map(|(path, bytes)| {
-        let mut temp = TempFile::create_beside(path)?;
-        if let Some(old) = existing_file(path) {
-            system::copy_mode(&old, temp.file());
-            system::copy_owner(&old, temp.file());
-        }
+    let written = files.iter().map(|(path, bytes)| Ok((write_beside(path, bytes)?, path)));
+    let written: Vec<_> = written.collect::<Result<_, DiskError>>()?;
 
-        temp.write_all(bytes).map_err(DiskError::wrap("write", path.unchecked()))?;
-        Ok((temp, path))
-    });
+    written.iter().try_for_each(|(file, path)| file.sync(path))?;
+    written.into_iter().try_for_each(|(file, path)| file.persist(path, Durability::Unsynced))?;
 
-    TempFile::persist_all(written.collect::<Result<_, _>>()?)
+    let dirs: BTreeSet<_> =
+        files.iter().map(|(path, _)| parent_or_current_dir(path.unchecked())).collect();
+    dirs.into_iter().try_for_each(sync_dir)
+}
+
+fn write_beside(path: &RootedPath, bytes: &[u8]) -> Result<TempFile, DiskError> {
+    let mut temp = TempFile::create_beside(path)?;
+    if let Some(old) = existing_file(path) {
+        system::copy_mode(&old, temp.file());
+        system::copy_owner(&old, temp.file());
+    }
+
+    temp.write_all(bytes).map_err(DiskError::wrap("write", path.unchecked()))?;
+    Ok(temp)
 }
 
 /// The metadata of the regular file at `path`. Does not follow a symlink.
@@ -43,14 +58,18 @@ fn existing_file(path: &RootedPath) -> Option<Metadata> {
 
 /// Like [`write_atomically`], but only the owner can read the file (mode 0600). Used for
 /// credentials.
-pub fn write_atomically_private(path: &RootedPath, bytes: &[u8]) -> Result<(), DiskError> {
+pub fn write_atomically_private(
+    path: &RootedPath,
+    bytes: &[u8],
+    durability: Durability,
+) -> Result<(), DiskError> {
     let mut temp = TempFile::create_private_beside(path)?;
     if let Some(old) = existing_file(path) {
         system::copy_owner(&old, temp.file());
     }
 
     temp.write_all(bytes).map_err(DiskError::wrap("write", path.unchecked()))?;
-    temp.persist(path)
+    temp.persist(path, durability)
 }
 
 #[cfg(test)]
@@ -61,9 +80,9 @@ mod tests {
     fn replaces_old_content() {
         let root = tempfile::tempdir().unwrap();
         let path = RootedPath::new(root.path()).join("file");
-        write_atomically(&path, b"a longer old text").unwrap();
+        write_atomically(&path, b"a longer old text", Durability::Synced).unwrap();
 
-        write_atomically(&path, b"new").unwrap();
+        write_atomically(&path, b"new", Durability::Synced).unwrap();
         assert_eq!(std::fs::read(path.unchecked()).unwrap(), b"new");
     }
 
@@ -85,10 +104,10 @@ mod tests {
         _ = chown(path.unchecked(), Some(1234), Some(5678));
         let (user, group, _) = attributes();
 
-        write_atomically(&path, b"new").unwrap();
+        write_atomically(&path, b"new", Durability::Synced).unwrap();
         assert_eq!(attributes(), (user, group, 0o660));
 
-        write_atomically_private(&path, b"secret").unwrap();
+        write_atomically_private(&path, b"secret", Durability::Synced).unwrap();
         assert_eq!(attributes(), (user, group, 0o600));
     }
 
@@ -105,8 +124,8 @@ mod tests {
         // creates.
         std::fs::write(RootedPath::new(root.path()).join("usual").unchecked(), "").unwrap();
 
-        write_atomically(&public, b"").unwrap();
-        write_atomically_private(&private, b"").unwrap();
+        write_atomically(&public, b"", Durability::Synced).unwrap();
+        write_atomically_private(&private, b"", Durability::Synced).unwrap();
 
         assert_eq!(
             mode(public.unchecked()),
@@ -124,7 +143,7 @@ mod tests {
         std::fs::write(other.unchecked(), "theirs").unwrap();
         std::os::unix::fs::symlink(other.unchecked(), link.unchecked()).unwrap();
 
-        write_atomically(&link, b"ours").unwrap();
+        write_atomically(&link, b"ours", Durability::Synced).unwrap();
 
         assert_eq!(std::fs::read(other.unchecked()).unwrap(), b"theirs");
         assert_eq!(std::fs::read(link.unchecked()).unwrap(), b"ours");

@@ -12,8 +12,8 @@ use futures_util::future::join_all;
 
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
 use provender_foundation::fs::{
-    self, DirWalk, DiskError, FileFingerprint, FileLock, LocalCopy, RootedPath, TempDir, TempFile,
-    WalkLimits, run_blocking,
+    self, DirWalk, DiskError, Durability, FileFingerprint, FileLock, LocalCopy, RootedPath,
+    TempDir, TempFile, WalkLimits, run_blocking,
 };
 use provender_foundation::hash::Sha256Digest;
 
@@ -209,7 +209,7 @@ impl FileStore for DirectoryStore {
                     return Ok(None);
                 }
 
-                successor.persist(path)?;
+                successor.persist(path, Durability::Synced)?;
                 revision(path)
             })
             .await
@@ -264,7 +264,7 @@ impl FileStore for DirectoryStore {
         Box::pin(async move {
             let to = self.root.join(to);
             self.with_file(from, move |from| {
-                unless_missing(fs::move_creating_parents(from, &to))?;
+                unless_missing(fs::move_into_place(from, &to, Durability::Synced))?;
                 remove_empty_parents(from);
                 Ok(())
             })
@@ -314,7 +314,7 @@ impl FileStore for DirectoryStore {
 
                 match overwrite {
                     Overwrite::Refuse => content.persist_new(path),
-                    Overwrite::Replace => content.persist(path).map(|()| true),
+                    Overwrite::Replace => content.persist(path, Durability::Synced).map(|()| true),
                 }
             })
             .await
@@ -445,7 +445,7 @@ fn write_successor(path: &RootedPath, bytes: &[u8]) -> Result<TempFile, DiskErro
             }
         }
 
-        successor.file().sync_all()
+        fs::sync_file(successor.file())
     };
     write().map_err(DiskError::wrap("write", path.unchecked()))?;
 
@@ -456,7 +456,11 @@ fn write_successor(path: &RootedPath, bytes: &[u8]) -> Result<TempFile, DiskErro
 fn remove(path: &RootedPath) -> Result<(), DiskError> {
     if metadata(path.unchecked())?.is_some_and(|metadata| metadata.is_dir()) {
         let trash = TempDir::create_beside(path)?;
-        unless_missing(fs::move_dir_unsynced(path, &trash.path().join("removed")))?;
+        unless_missing(fs::move_into_place(
+            path,
+            &trash.path().join("removed"),
+            Durability::Unsynced,
+        ))?;
     } else {
         fs::remove_dir_all(path)?;
     }

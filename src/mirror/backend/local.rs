@@ -8,7 +8,7 @@ use futures_util::{StreamExt, stream};
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::{
-    ChunkReader, DiskError, LocalCopy, RootedPath, TempDir, TempFile, run_blocking,
+    ChunkReader, DiskError, Durability, LocalCopy, RootedPath, TempDir, TempFile, run_blocking,
 };
 
 use crate::backend::ByteStream;
@@ -49,7 +49,7 @@ pub(super) struct Download {
 
 impl Download {
     pub(super) fn finish(self) -> Result<LocalCopy, DiskError> {
-        self.file.persist_unsynced(&self.target)?;
+        self.file.persist(&self.target, Durability::Unsynced)?;
         Ok(LocalCopy::from_copy(self.target.unchecked(), self.dir))
     }
 }

@@ -8,7 +8,9 @@ use futures_util::future::BoxFuture;
 use serde::Serialize;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use provender_foundation::fs::{RootedPath, TempDir, read_capped, run_blocking, write_atomically};
+use provender_foundation::fs::{
+    Durability, RootedPath, TempDir, read_capped, run_blocking, write_atomically,
+};
 use provender_foundation::hash::Sha256Digest;
 use provender_packages::context::{MirrorAccess, RunContext};
 use provender_packages::provider::SignaturePolicy;
@@ -54,7 +56,7 @@ pub async fn receipt(
     };
 
     let path = RootedPath::from_file(&context.resolve_path(file));
-    write_atomically(&path, receipt.render().as_bytes())?;
+    write_atomically(&path, receipt.render().as_bytes(), Durability::Synced)?;
     Ok(ReceiptReport { file: Some(file.display().to_string()), packages, receipt: None })
 }
 

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use sha2::Digest;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use provender_foundation::fs::{DiskError, RootedPath, TempFile, open_file};
+use provender_foundation::fs::{DiskError, Durability, RootedPath, TempFile, open_file};
 use provender_foundation::hash::{Sha256Digest, Sha256Hasher};
 use provender_foundation::json::JsonError;
 
@@ -107,7 +107,7 @@ impl ExportWriter {
         let file = file.map_err(DiskError::wrap("write", self.target.unchecked()))?;
 
         let digest = file.digest();
-        file.inner.persist(&self.target)?;
+        file.inner.persist(&self.target, Durability::Synced)?;
         Ok(digest)
     }
 

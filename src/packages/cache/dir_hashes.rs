@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::archive::hash_directory;
-use provender_foundation::fs::{DiskError, FileFingerprint, RootedPath};
+use provender_foundation::fs::{DiskError, Durability, FileFingerprint, RootedPath};
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 
 const MAX_ENTRY_BYTES: u64 = 64 << 10;
@@ -81,9 +81,11 @@ impl DirHashCache {
             return;
         };
 
-        if let Err(error) =
-            provender_foundation::fs::write_atomically(&self.entry_path(key), text.as_bytes())
-        {
+        if let Err(error) = provender_foundation::fs::write_atomically(
+            &self.entry_path(key),
+            text.as_bytes(),
+            Durability::Unsynced,
+        ) {
             tracing::debug!("{error}: {}", error.source);
         }
     }

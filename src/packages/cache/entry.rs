@@ -10,7 +10,9 @@ use std::time::SystemTime;
 use provender_foundation::address::PackageId;
 use provender_foundation::archive::hash_directory;
 use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, FileFingerprint, FileLock, TempDir, TempFile};
+use provender_foundation::fs::{
+    DiskError, Durability, FileFingerprint, FileLock, TempDir, TempFile,
+};
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_protocols::signature::Verdict;
 
@@ -316,7 +318,7 @@ impl CacheEntry {
     fn write_record(&self, record: &CacheRecord) -> Result<(), CacheError> {
         self.cache.mark_grown();
         let path = self.layout().record(self.digest);
-        Ok(fs::write_atomically(&path, record.render().as_bytes())?)
+        Ok(fs::write_atomically(&path, record.render().as_bytes(), Durability::Unsynced)?)
     }
 
     /// Whether the unpacked files are exactly those that were recorded.
@@ -359,7 +361,7 @@ impl CacheEntry {
     fn persist_archive(&self, file: &mut Option<TempFile>) -> Result<FileFingerprint, CacheError> {
         let archive = self.layout().archive(self.digest);
         if let Some(file) = file.take() {
-            file.persist(&archive)?;
+            file.persist(&archive, Durability::Synced)?;
         }
         Ok(FileFingerprint::read(archive.unchecked())?)
     }

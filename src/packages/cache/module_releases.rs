@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use provender_foundation::address::{ModuleAddr, PackageDir, Tool};
 use provender_foundation::fs;
-use provender_foundation::fs::RootedPath;
+use provender_foundation::fs::{Durability, RootedPath};
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
 
@@ -126,7 +126,7 @@ impl ModuleReleaseIndex {
             return Ok(());
         }
 
-        Ok(fs::write_atomically(&path, text.as_bytes())?)
+        Ok(fs::write_atomically(&path, text.as_bytes(), Durability::Unsynced)?)
     }
 
     fn path(&self, addr: &ModuleAddr, tool: Tool, version: &ModuleVersion) -> RootedPath {

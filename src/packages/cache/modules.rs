@@ -24,7 +24,7 @@ use std::time::SystemTime;
 use sha2::{Digest as _, Sha256};
 
 use provender_foundation::fs;
-use provender_foundation::fs::{FileLock, RootedPath, TempDir};
+use provender_foundation::fs::{Durability, FileLock, RootedPath, TempDir};
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 
 use crate::cache::entry::CacheCorruption;
@@ -246,9 +246,9 @@ impl ModuleCache {
         }
 
         // The old record does not match the new tree, so a process that reads now uses neither.
-        fs::move_dir_synced(&content, &target)?;
+        fs::move_into_place(&content, &target, Durability::Unsynced)?;
         let path = self.record_path(key, identity);
-        fs::write_atomically(&path, record.render().as_bytes())?;
+        fs::write_atomically(&path, record.render().as_bytes(), Durability::Unsynced)?;
         self.set_latest(key, identity)
     }
 
@@ -268,7 +268,7 @@ impl ModuleCache {
             return Ok(());
         }
 
-        Ok(fs::write_atomically(&path, name.as_bytes())?)
+        Ok(fs::write_atomically(&path, name.as_bytes(), Durability::Unsynced)?)
     }
 
     /// Like [`Self::set_latest`], but only if there is no valid `latest` file. Blocks.

@@ -27,7 +27,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::SystemTime;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::fs::{DiskError, RootedPath, TempDir, TempFile};
+use provender_foundation::fs::{DiskError, Durability, RootedPath, TempDir, TempFile};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::Version;
 use provender_protocols::signature::{GpgEnforcement, RevokedKeys, Verdict};
@@ -232,7 +232,7 @@ impl PackageCache {
             let target = self.layout.archive(digest);
             let copy = TempFile::create_beside(&target)?;
             provender_foundation::fs::copy_into(archive, &copy)?;
-            copy.persist(&target)?;
+            copy.persist(&target, Durability::Synced)?;
         }
         Ok(())
     }
@@ -334,7 +334,7 @@ fn create_layout(layout: &CacheLayout) -> Result<(), DiskError> {
     if tag.unchecked().exists() {
         Ok(())
     } else {
-        provender_foundation::fs::write_atomically(&tag, CACHEDIR_TAG)
+        provender_foundation::fs::write_atomically(&tag, CACHEDIR_TAG, Durability::Unsynced)
     }
 }
 

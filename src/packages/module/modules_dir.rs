@@ -7,7 +7,9 @@ use provender_configuration::{RootModule, UnresolvedCall};
 use provender_foundation::address::{CallKey, ModuleSource, PackageDir, Tool, clean_path};
 use provender_foundation::diagnostic::{Diagnostic, ResultExt, UserDisplay};
 use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, FileLock, ReadRoot, RootedPath, TempFile, run_blocking};
+use provender_foundation::fs::{
+    DiskError, Durability, FileLock, ReadRoot, RootedPath, TempFile, run_blocking,
+};
 
 use crate::module::getter::local_directory;
 use crate::module::manifest_format::{MODULES_MANIFEST_NAME, ModuleRecord, ModulesManifest};
@@ -113,8 +115,7 @@ impl ModulesDir {
         let written = TempFile::create_beside(&self.manifest_path()).and_then(|mut file| {
             file.write_all(content.to_string().as_bytes())
                 .map_err(DiskError::wrap("write", path.unchecked()))?;
-            path.parent_dir().as_ref().map_or(Ok(()), fs::create_dir_all)?;
-            file.persist_unsynced(&path)
+            file.persist(&path, Durability::Unsynced)
         });
 
         if let Err(error) = written {
@@ -133,7 +134,7 @@ impl ModulesDir {
 
         let backup = backups.join(number.to_string());
         let package = self.package_dir(key);
-        match fs::move_creating_parents(&package, &backup) {
+        match fs::move_into_place(&package, &backup, Durability::Synced) {
             // Overlayfs cannot rename a directory in a layer of a container image.
             Err(error) if error.source.kind() == ErrorKind::CrossesDevices => {
                 fs::create_dir_all(&backup)?;
@@ -267,7 +268,11 @@ impl ModulesDir {
     pub fn uninstall(&self, key: &str) -> Result<(), Diagnostic> {
         let mut manifest = self.read_manifest(self.tool)?;
         manifest.remove(key);
-        fs::write_atomically(&self.manifest_path(), manifest.render().as_bytes())?;
+        fs::write_atomically(
+            &self.manifest_path(),
+            manifest.render().as_bytes(),
+            Durability::Synced,
+        )?;
 
         if Path::new(key).file_name().is_some_and(|name| name == key)
             && key != MODULES_MANIFEST_NAME
@@ -285,7 +290,11 @@ impl ModulesDir {
         {
             return Ok(());
         }
-        fs::write_atomically(&self.manifest_path(), ModulesManifest::default().render().as_bytes())
+        fs::write_atomically(
+            &self.manifest_path(),
+            ModulesManifest::default().render().as_bytes(),
+            Durability::Synced,
+        )
     }
 
     /// Writes the module manifest if it has changed. A root module without calls gets none, as with
@@ -302,7 +311,8 @@ impl ModulesDir {
         }
 
         let text = after.render();
-        run_blocking(move || fs::write_atomically(&path, text.as_bytes())).await?;
+        run_blocking(move || fs::write_atomically(&path, text.as_bytes(), Durability::Synced))
+            .await?;
         Ok(())
     }
 }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use provender_configuration::lockfile::LockedModule;
 use provender_foundation::fs;
-use provender_foundation::fs::{CopyMethod, CopyOptions, RootedPath, TempDir, run_blocking};
+use provender_foundation::fs::{CopyOptions, Durability, RootedPath, TempDir, run_blocking};
 
 use crate::module::error::ModuleInstallError;
 use crate::module::getter::FetchedModule;
@@ -32,7 +32,7 @@ pub(crate) async fn persist_package(
         // Dropped at the end, which removes the staged files.
         let _staged = staged;
         match fetched {
-            FetchedModule::Files(_) => fs::move_dir_unsynced(&content, &target),
+            FetchedModule::Files(_) => fs::move_into_place(&content, &target, Durability::Unsynced),
             FetchedModule::Symlink(dir) => fs::link_dir(&dir, &target),
         }
     })
@@ -56,17 +56,14 @@ pub(crate) async fn copy_package(
         let content = staged.path().join("package");
         fs::create_dir_all(&content)?;
 
-        let copy_method = if from.parent() == target.unchecked().parent() {
-            fs::copy_tree(&from, &content, CopyOptions::VISIBLE)?
-        } else {
-            fs::copy_tree_hashed(&from, &content)?;
-            CopyMethod::Copy
-        };
+        let is_second_use = from.parent() == target.unchecked().parent();
+        let options = if is_second_use { CopyOptions::VISIBLE } else { CopyOptions::WHOLE };
+        let copy_method = fs::copy_tree(&from, &content, options)?;
         tracing::debug!("installed `{}` by {copy_method}", target.display());
 
         // Not synced here: the module manifest is written to the same directory later, which syncs
         // both.
-        fs::move_dir_unsynced(&content, &target)
+        fs::move_into_place(&content, &target, Durability::Unsynced)
     });
     Ok(copied.await?)
 }

@@ -9,7 +9,7 @@ use provender_configuration::lockfile::Locks;
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::archive::hash_directory;
 use provender_foundation::fs;
-use provender_foundation::fs::{CopyOptions, DiskError, RootedPath, TempDir};
+use provender_foundation::fs::{CopyOptions, DiskError, Durability, RootedPath, TempDir};
 use provender_foundation::hash::PackageHash;
 
 use crate::cache::{CacheEntry, CacheError, CachedPackage, LinkMode, PackageCache};
@@ -331,7 +331,11 @@ impl StagedPackage {
             StagedContent::Staged(dir) => dir,
             StagedContent::Link(dir) => {
                 remove_symlink(&target)?;
-                return Ok(fs::move_dir_unsynced(&dir.path().join(STAGED_LINK_NAME), &target)?);
+                return Ok(fs::move_into_place(
+                    &dir.path().join(STAGED_LINK_NAME),
+                    &target,
+                    Durability::Unsynced,
+                )?);
             }
         };
 

@@ -9,7 +9,7 @@ use provender_configuration::lockfile::{
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, ReadRoot, RootedPath};
+use provender_foundation::fs::{DiskError, Durability, ReadRoot, RootedPath};
 use provender_packages::report::{Warnings, WriteMode};
 
 /// Reads the lock file of a root module. A missing file means no locks.
@@ -111,7 +111,7 @@ pub(crate) fn write_if_changed(
                 }
             }
 
-            fs::write_atomically(path, text.as_bytes())?;
+            fs::write_atomically(path, text.as_bytes(), Durability::Synced)?;
             Ok(WriteOutcome::Written)
         }
     }

@@ -5,7 +5,7 @@
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs;
-use provender_foundation::fs::RootedPath;
+use provender_foundation::fs::{Durability, RootedPath};
 use provender_foundation::hcl::MAX_CONFIG_BYTES;
 use provender_foundation::process::defer_interruption;
 use provender_packages::report::WriteMode;
@@ -55,5 +55,5 @@ fn replace(file: &EditedFile, from: &str, to: &str) -> Result<(), Diagnostic> {
         tracing::info!("{error}: {}", error.source);
     }
 
-    Ok(fs::write_atomically(&path, to.as_bytes())?)
+    Ok(fs::write_atomically(&path, to.as_bytes(), Durability::Synced)?)
 }

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::address::Hostname;
 use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, FileLock, RootedPath};
+use provender_foundation::fs::{DiskError, Durability, FileLock, RootedPath};
 
 /// Far longer than any real list.
 const MAX_FILE_SIZE: u64 = 1 << 20;
@@ -63,7 +63,11 @@ impl KeyringHosts {
         let is_changed = change(&mut hosts);
         if is_changed {
             let lines = hosts.iter().map(|host| format!("{}\n", host.for_comparison()));
-            fs::write_atomically_private(&path, lines.collect::<String>().as_bytes())?;
+            fs::write_atomically_private(
+                &path,
+                lines.collect::<String>().as_bytes(),
+                Durability::Synced,
+            )?;
         }
 
         Ok(is_changed)

@@ -19,7 +19,9 @@ use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
 use provender_foundation::diagnostic::ExitCode;
-use provender_foundation::fs::{DiskError, RootedPath, TempDir, WalkLimits, run_blocking, walk};
+use provender_foundation::fs::{
+    DiskError, Durability, RootedPath, TempDir, WalkLimits, run_blocking, walk,
+};
 use provender_foundation::process::ProcessTree;
 use provender_foundation::secret::Secret;
 
@@ -156,7 +158,7 @@ pub(crate) enum CommandKind {
 pub(crate) type OutputSink<'s> = &'s mut (dyn FnMut(&[u8]) -> Result<(), GitError> + Send);
 
 pub(super) fn write_private(path: &RootedPath, text: &str) -> Result<(), DiskError> {
-    provender_foundation::fs::write_atomically_private(path, text.as_bytes())
+    provender_foundation::fs::write_atomically_private(path, text.as_bytes(), Durability::Unsynced)
 }
 
 impl GitWorkspace {

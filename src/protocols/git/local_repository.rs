@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use provender_foundation::address::unescape;
 use provender_foundation::diagnostic::ExitCode;
 use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, RootedPath};
+use provender_foundation::fs::{DiskError, Durability, RootedPath};
 
 use crate::git::error::GitError;
 use crate::git::git_dir::{bare_config, is_dir, is_file};
@@ -65,7 +65,11 @@ pub(crate) fn create_sanitized_view(
     if repository.ends_with(".git") && is_file(&repository.join(ALTERNATES_FILE)) {
         let objects = repository.join("objects");
         fs::create_dir_all(&view.join("objects/info"))?;
-        fs::write_atomically(&view.join(ALTERNATES_FILE), objects.as_os_str().as_encoded_bytes())?;
+        fs::write_atomically(
+            &view.join(ALTERNATES_FILE),
+            objects.as_os_str().as_encoded_bytes(),
+            Durability::Unsynced,
+        )?;
     }
 
     if is_dir(&repository.join(LFS_OBJECTS_DIR)) {
@@ -77,7 +81,11 @@ pub(crate) fn create_sanitized_view(
     let ref_lists = REF_LIST_FILES.map(|name| (name, repository.join(name)));
     for (list, file) in ref_lists.into_iter().chain([("HEAD", head)]) {
         if is_file(&file) {
-            fs::write_atomically(&view.join(list), &fs::read_capped(&file, MAX_FILE_SIZE)?)?;
+            fs::write_atomically(
+                &view.join(list),
+                &fs::read_capped(&file, MAX_FILE_SIZE)?,
+                Durability::Unsynced,
+            )?;
         }
     }
 
@@ -90,7 +98,11 @@ pub(super) fn write_view_config(repository: &Path, view: &RootedPath) -> Result<
     let config = fs::read_capped(&repository.join("config"), MAX_FILE_SIZE).unwrap_or_default();
     let config = String::from_utf8_lossy(&config).to_lowercase().replace(' ', "");
     let is_sha256 = config.contains("objectformat=sha256");
-    fs::write_atomically(&view.join("config"), bare_config(is_sha256).as_bytes())
+    fs::write_atomically(
+        &view.join("config"),
+        bare_config(is_sha256).as_bytes(),
+        Durability::Unsynced,
+    )
 }
 
 /// Copies branches and tags, each of which is a file with a commit. Links are not followed, since
@@ -108,7 +120,11 @@ fn copy_loose_refs(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
         } else if kind.is_dir() {
             fs::create_dir_all(&copy)?;
         } else if kind.is_file() {
-            fs::write_atomically(&copy, &fs::read_capped(entry.path(), MAX_REF_FILE_SIZE)?)?;
+            fs::write_atomically(
+                &copy,
+                &fs::read_capped(entry.path(), MAX_REF_FILE_SIZE)?,
+                Durability::Unsynced,
+            )?;
         }
     }
 

@@ -6,7 +6,7 @@
 use std::path::{Path, PathBuf};
 
 use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, RootedPath};
+use provender_foundation::fs::{DiskError, Durability, RootedPath};
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::Secret;
 
@@ -60,7 +60,7 @@ impl WorkTree {
         for dir in ["objects", "refs", "info"] {
             fs::create_dir_all(&view.join(dir))?;
         }
-        fs::write_atomically(&view.join("HEAD"), b"ref: refs/heads/main\n")?;
+        fs::write_atomically(&view.join("HEAD"), b"ref: refs/heads/main\n", Durability::Unsynced)?;
         copy_if_present(&common_dir.join("info/exclude"), &view.join("info/exclude"))?;
         write_view_config(&common_dir, &view)?;
 
@@ -168,7 +168,7 @@ fn copy_if_present(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
         return Ok(());
     }
 
-    fs::write_atomically(to, &fs::read_capped(from, MAX_FILE_BYTES)?)
+    fs::write_atomically(to, &fs::read_capped(from, MAX_FILE_BYTES)?, Durability::Unsynced)
 }
 
 /// Parses `TAG MODE OBJECT STAGE<tab>PATH` (git-ls-files(1)).

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::address::Hostname;
 use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, RootedPath};
+use provender_foundation::fs::{DiskError, Durability, RootedPath};
 
 /// Far larger than any real file.
 const MAX_FILE_SIZE: u64 = 1 << 20;
@@ -40,7 +40,11 @@ impl ConfirmedHosts {
         let text = text.map_err(|error| DiskError::wrap("write", &self.path)(error.into()))?;
 
         fs::create_private_dir_all(self.path.parent().unwrap_or(Path::new(".")))?;
-        fs::write_atomically_private(&RootedPath::from_file(&self.path), text.as_bytes())
+        fs::write_atomically_private(
+            &RootedPath::from_file(&self.path),
+            text.as_bytes(),
+            Durability::Synced,
+        )
     }
 
     /// If the file cannot be read, nothing is confirmed, and the user is asked again.

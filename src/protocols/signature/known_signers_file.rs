@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs;
-use provender_foundation::fs::{FileLock, RootedPath};
+use provender_foundation::fs::{Durability, FileLock, RootedPath};
 
 use crate::signature::known_signers::KnownSigners;
 
@@ -101,7 +101,7 @@ impl KnownSignersFile {
         };
 
         if let Some(merged) = self.merged_with(new)? {
-            fs::write_atomically(&path, merged.to_string().as_bytes())?;
+            fs::write_atomically(&path, merged.to_string().as_bytes(), Durability::Synced)?;
         }
         Ok(Some(()))
     }

@@ -135,7 +135,7 @@ impl ModuleFetcher {
             for subdir in subdirs {
                 from = find_subdir(&from, &subdir)?.to_path(&from);
             }
-            move_children(&from, &dest)
+            Ok(provender_foundation::fs::move_entries(&RootedPath::new(&from), &dest)?)
         })
         .await?;
 
@@ -265,17 +265,4 @@ fn unsupported_getter(getter: &str) -> ModuleFetchError {
 
     let error = ExitCode::Local.error(format!("unknown getter `{getter}`"));
     error.hint("`terraform` and `tofu` support `git::`, `hg::`, `s3::`, `gcs::`, and http, https and file URLs; `tofu` also supports `oci://`").into()
-}
-
-/// Moves everything in `from` to the empty directory `to` on the same file system.
-fn move_children(from: &Path, to: &RootedPath) -> Result<(), ModuleFetchError> {
-    let to = to.checked()?;
-    let read_error = || DiskError::wrap("read the directory", from);
-    for entry in fs::read_dir(from).map_err(read_error())? {
-        let name = entry.map_err(read_error())?.file_name();
-        let target = to.join(&name);
-        fs::rename(from.join(name), &target).map_err(DiskError::wrap("move to", &target))?;
-    }
-
-    Ok(())
 }

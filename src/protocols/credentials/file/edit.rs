@@ -9,7 +9,7 @@ use std::path::Path;
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs;
-use provender_foundation::fs::{FileLock, RootedPath, TempFile};
+use provender_foundation::fs::{Durability, FileLock, RootedPath, TempFile};
 use provender_foundation::secret::Secret;
 
 use crate::credentials::file::format::CredentialsFile;
@@ -90,7 +90,11 @@ pub(crate) async fn forget(path: &Path, host: &Hostname) -> Result<EditOutcome, 
 
 fn write(path: &Path, file: &CredentialsFile) -> Result<EditOutcome, Diagnostic> {
     let replaced_link = path.is_symlink();
-    fs::write_atomically_private(&RootedPath::from_file(path), file.render().as_bytes())?;
+    fs::write_atomically_private(
+        &RootedPath::from_file(path),
+        file.render().as_bytes(),
+        Durability::Synced,
+    )?;
     Ok(EditOutcome { changed: true, unreadable_reason: file.unreadable_reason(), replaced_link })
 }
 
