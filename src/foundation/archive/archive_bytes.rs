@@ -3,36 +3,68 @@
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread::sleep;
-use std::time::Duration;
 
 use bytes::Bytes;
+use parking_lot::{Condvar, Mutex};
 
-use crate::fs::read_at;
+use crate::fs::{CpuPermit, read_at};
 
-/// How often the reader checks for new bytes.
-const POLL_INTERVAL: Duration = Duration::from_millis(5);
+/// How many new bytes are worth waking the reader.
+const WAKE_BYTES: u64 = 512 << 10;
 
-/// Signals to the reader of a growing file that its download has ended. Clones share the state.
+/// Tells the reader of a growing file how its download proceeds. Clones share the state.
 #[derive(Debug, Clone, Default)]
-pub struct DownloadState(Arc<DownloadFlags>);
+pub struct DownloadState(Arc<(Mutex<Progress>, Condvar)>);
 
-#[derive(Debug, Default)]
-struct DownloadFlags {
-    is_complete: AtomicBool,
-    is_cancelled: AtomicBool,
+#[derive(Debug, Clone, Copy, Default)]
+struct Progress {
+    /// Some of them may not be in the file yet.
+    bytes: u64,
+    is_complete: bool,
+    is_cancelled: bool,
+}
+
+impl Progress {
+    /// Changes whenever the reader should look at the file again.
+    fn step(self) -> (u64, bool, bool) {
+        (self.bytes / WAKE_BYTES, self.is_complete, self.is_cancelled)
+    }
 }
 
 impl DownloadState {
+    /// Signals that `bytes` more have arrived.
+    pub fn advance(&self, bytes: u64) {
+        self.update(|progress| progress.bytes += bytes);
+    }
+
     /// Signals that no more bytes will arrive.
     pub fn mark_complete(&self) {
-        self.0.is_complete.store(true, Ordering::Release);
+        self.update(|progress| progress.is_complete = true);
     }
 
     /// Makes the reader fail, because the download failed or starts over.
     pub fn cancel(&self) {
-        self.0.is_cancelled.store(true, Ordering::Release);
+        self.update(|progress| progress.is_cancelled = true);
+    }
+
+    fn update(&self, change: impl FnOnce(&mut Progress)) {
+        let (progress, changed) = &*self.0;
+        let mut progress = progress.lock();
+
+        let before = progress.step();
+        change(&mut progress);
+        if progress.step() != before {
+            changed.notify_all();
+        }
+    }
+
+    fn progress(&self) -> Progress {
+        *self.0.0.lock()
+    }
+
+    fn wait_for_change(&self, seen: Progress) {
+        let (progress, changed) = &*self.0;
+        changed.wait_while(&mut progress.lock(), |progress| progress.step() == seen.step());
     }
 }
 
@@ -43,12 +75,14 @@ pub(crate) struct ArchiveBytes {
     size: u64,
     /// During a download: the tail of the archive, and the state of the download.
     streaming: Option<(Bytes, DownloadState)>,
+    /// Held while there are downloaded bytes to unpack, and never while waiting for more.
+    permit: Mutex<Option<CpuPermit>>,
 }
 
 impl ArchiveBytes {
     pub(crate) fn from_file(file: File) -> io::Result<Self> {
         let size = file.metadata()?.len();
-        Ok(Self { file, size, streaming: None })
+        Ok(Self { file, size, streaming: None, permit: Mutex::default() })
     }
 
     /// A file that grows to `size` bytes and will end with `tail`.
@@ -58,7 +92,7 @@ impl ArchiveBytes {
         tail: Bytes,
         download: DownloadState,
     ) -> Self {
-        Self { file, size, streaming: Some((tail, download)) }
+        Self { file, size, streaming: Some((tail, download)), permit: Mutex::default() }
     }
 
     /// A reader that starts at `position`.
@@ -91,21 +125,25 @@ impl ArchiveBytes {
         offset: u64,
         download: &DownloadState,
     ) -> io::Result<usize> {
-        while !download.0.is_cancelled.load(Ordering::Acquire) {
-            // Load the flag before reading, because the last bytes may arrive in between.
-            let is_complete = download.0.is_complete.load(Ordering::Acquire);
+        loop {
+            // Look at the progress before reading, because the last bytes may arrive in between.
+            let progress = download.progress();
+            if progress.is_cancelled {
+                return Err(io::Error::other("the download has ended"));
+            }
+
             let count = read_at(&self.file, buffer, offset)?;
             if count > 0 || buffer.is_empty() {
+                self.permit.lock().get_or_insert_with(CpuPermit::acquire_blocking);
                 return Ok(count);
             }
-            if is_complete {
+            if progress.is_complete {
                 return Err(io::Error::other("the file is shorter than announced"));
             }
 
-            sleep(POLL_INTERVAL);
+            self.permit.lock().take();
+            download.wait_for_change(progress);
         }
-
-        Err(io::Error::other("the download has ended"))
     }
 
     fn read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<usize> {

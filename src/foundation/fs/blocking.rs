@@ -5,7 +5,8 @@ use std::sync::LazyLock;
 use std::thread::available_parallelism;
 
 use futures_util::{Stream, StreamExt, stream};
-use tokio::sync::Semaphore;
+use tokio::runtime::Handle;
+use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::task::spawn_blocking;
 use tracing::Span;
 
@@ -72,6 +73,20 @@ pub(crate) fn core_count() -> usize {
 /// Limits how many packages are unpacked or hashed at once: one per core, but at least four,
 /// because some of the work waits for the disk.
 static CPU_PERMITS: LazyLock<Semaphore> = LazyLock::new(|| Semaphore::new(core_count().max(4)));
+
+/// The permit of [`run_cpu_bound`], for a thread that also waits for other things.
+#[derive(Debug)]
+pub(crate) struct CpuPermit {
+    _permit: Option<SemaphorePermit<'static>>,
+}
+
+impl CpuPermit {
+    /// Blocks a thread of the blocking pool. A thread outside the runtime needs no permit.
+    pub(crate) fn acquire_blocking() -> Self {
+        let runtime = Handle::try_current().ok();
+        Self { _permit: runtime.and_then(|runtime| runtime.block_on(CPU_PERMITS.acquire()).ok()) }
+    }
+}
 
 /// Like [`run_blocking`], but with limited concurrency, for unpacking and hashing packages. This
 /// bounds memory when many downloads finish together.

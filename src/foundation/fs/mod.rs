@@ -75,7 +75,7 @@ use unix as system;
 #[cfg(windows)]
 use windows as system;
 
-pub(crate) use blocking::core_count;
+pub(crate) use blocking::{CpuPermit, core_count};
 pub use blocking::{read_ahead, run_blocking, run_cpu_bound};
 pub use case::is_case_insensitive;
 pub use chunks::ChunkReader;

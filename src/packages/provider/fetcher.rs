@@ -406,6 +406,7 @@ impl DownloadProgress for PackageProgress<'_> {
     }
 
     fn advance(&self, bytes: u64) {
+        self.streaming_unpack.advance(bytes);
         self.reporter.on_download_progress(self.id, bytes);
     }
 

@@ -20,6 +20,7 @@ const MIN_STREAMING_BYTES: u64 = 4 << 20;
 const TAIL_BYTES: u64 = 64 << 10;
 
 /// How many packages are read during their download at once. Each needs about 600 KiB of memory.
+/// Only as many as there are cores inflate at the same time.
 static READER_PERMITS: Semaphore = Semaphore::const_new(24);
 
 /// What the caller needs of a package's contents.
@@ -91,6 +92,13 @@ impl StreamingUnpack {
 
         let task = tokio::spawn(task.in_current_span());
         *unpack_task = Some(UnpackTask { progress, has_started, task });
+    }
+
+    /// Wakes the reader, since `bytes` more have arrived.
+    pub(crate) fn advance(&self, bytes: u64) {
+        if let Some(unpack_task) = &*self.unpack_task.lock() {
+            unpack_task.progress.advance(bytes);
+        }
     }
 
     /// Stops reading, because the download starts over.
