@@ -202,6 +202,19 @@ impl CacheEntry {
         })
     }
 
+    /// The unpacked files of `package` and their `h1:` hash, if the entry has them unchanged. Blocks.
+    pub(crate) fn unpacked_files(
+        &self,
+        package: &VerifiedPackage,
+    ) -> Option<(PathBuf, PackageHash)> {
+        let record = self.read_record()?;
+        let is_usable =
+            record.contents.ty == package.id().addr.ty() && self.has_intact_files(&record);
+
+        let dir = self.layout().unpacked(self.digest).unchecked().to_owned();
+        is_usable.then_some((dir, record.contents.h1_directory))
+    }
+
     /// Adds the archive and its verification without unpacking it, for callers that only need the
     /// hashes. As in [`CacheEntry::insert`], `file` is taken when it is moved into the cache.
     /// Blocks.

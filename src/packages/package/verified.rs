@@ -36,7 +36,8 @@ pub struct VerifiedPackage {
     package: FetchedPackage,
     verdict: Verdict,
     h1_zip: OnceLock<PackageHash>,
-    content_hashes: Option<ContentHashes>,
+    /// Known from the cache, or once the archive has been read.
+    content_hashes: OnceLock<ContentHashes>,
     streamed: Option<Arc<StreamedContents>>,
 }
 
@@ -61,12 +62,12 @@ impl VerifiedPackage {
         verdict: Verdict,
         h1_zip: OnceLock<PackageHash>,
     ) -> Self {
-        Self { package, verdict, h1_zip, content_hashes: None, streamed: None }
+        Self { package, verdict, h1_zip, content_hashes: OnceLock::new(), streamed: None }
     }
 
     /// Attaches the cached hashes of the same bytes for the same provider type.
     pub(crate) fn with_content_hashes(self, hashes: Option<ContentHashes>) -> Self {
-        Self { content_hashes: hashes, ..self }
+        Self { content_hashes: hashes.map(OnceLock::from).unwrap_or_default(), ..self }
     }
 
     /// Attaches the contents that were read during the download.
@@ -78,7 +79,7 @@ impl VerifiedPackage {
     /// The hashes of an archive that [`unpack`] would accept. [`inspect`]s the archive unless they
     /// are cached.
     pub fn content_hashes_or_inspect(&self) -> Result<ContentHashes, ArchiveError> {
-        match &self.content_hashes {
+        match self.content_hashes.get() {
             Some(hashes) => Ok(hashes.clone()),
             None => Ok(ContentHashes::new(self.id().addr.ty(), &self.inspect()?)),
         }
@@ -117,20 +118,19 @@ impl VerifiedPackage {
         get_or_compute_h1(&self.h1_zip, self.path())
     }
 
-    /// [`inspect`]s the archive, unless that was done during the download, and keeps its `h1:`
-    /// hash.
+    /// [`inspect`]s the archive, unless that was done during the download, and keeps its hashes.
     pub fn inspect(&self) -> Result<PackageContents, ArchiveError> {
         let contents = match &self.streamed {
             Some(streamed) => streamed.contents().clone(),
             None => inspect(self.path(), self.id().addr.ty())?,
         };
 
-        self.cache_h1(&contents);
+        self.remember_hashes(&contents);
         Ok(contents)
     }
 
     /// [`unpack`]s the archive into an empty or missing directory, unless that was done during the
-    /// download, and keeps its `h1:` hash.
+    /// download, and keeps its hashes.
     pub(crate) fn unpack(&self, dest: &RootedPath) -> Result<PackageContents, ArchiveError> {
         let streamed = match &self.streamed {
             Some(streamed) => streamed.move_to(dest)?,
@@ -141,7 +141,7 @@ impl VerifiedPackage {
             None => unpack(self.path(), dest, self.id().addr.ty())?,
         };
 
-        self.cache_h1(&contents);
+        self.remember_hashes(&contents);
         Ok(contents)
     }
 
@@ -163,8 +163,9 @@ impl VerifiedPackage {
         Ok(LockMatch::Mismatch { got: vec![zh, h1.clone()] })
     }
 
-    fn cache_h1(&self, contents: &PackageContents) {
+    fn remember_hashes(&self, contents: &PackageContents) {
         self.h1_zip.get_or_init(|| contents.h1_zip.clone());
+        self.content_hashes.get_or_init(|| ContentHashes::new(self.id().addr.ty(), contents));
     }
 }
 

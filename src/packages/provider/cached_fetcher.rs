@@ -23,12 +23,11 @@ use crate::provider::streaming_unpack::UnpackMode;
 pub struct CachedFetcher<'a> {
     pub source: &'a dyn PackageSource,
     pub fetcher: &'a ProviderFetcher<'a>,
-    pub unpack_mode: UnpackMode,
 }
 
 /// A verified package and the location of its bytes.
 pub struct AcquiredPackage {
-    pub package: VerifiedPackage,
+    pub package: Arc<VerifiedPackage>,
     pub published: PublishedHashes,
     /// The download; `None` if the archive was already cached. Removed unless the cache takes it.
     pub file: Option<TempFile>,
@@ -44,11 +43,26 @@ impl AcquiredPackage {
         entry: Option<Arc<CacheEntry>>,
     ) -> Self {
         Self {
-            package: download.package,
+            package: Arc::new(download.package),
             published: meta.published_hashes(),
             file: Some(download.file),
             entry,
             trust: meta.trust,
+        }
+    }
+
+    /// Gives the cache the archive, but not its files. Blocks.
+    pub fn keep_archive(mut self) -> Result<(), CacheError> {
+        let Some(entry) = &self.entry else { return Ok(()) };
+        entry.insert_archive(&self.package, &self.published, &mut self.file).map(drop)
+    }
+}
+
+/// A complete download is not kept for the next run, as a partial one would be.
+impl Drop for AcquiredPackage {
+    fn drop(&mut self) {
+        if let Some(file) = self.file.take() {
+            file.discard();
         }
     }
 }
@@ -108,7 +122,7 @@ impl CachedFetcher<'_> {
                 && self.accepts_cached(&package, &published.trust_source)
             {
                 return Ok(Some(AcquiredPackage {
-                    package,
+                    package: Arc::new(package),
                     published,
                     file: None,
                     entry: Some(entry),
@@ -127,95 +141,87 @@ impl CachedFetcher<'_> {
     }
 
     /// Obtains the announced package from the cache or by download, and verifies it against the
-    /// source's checksums. Without a usable cache, and for packages from the repository, the file
-    /// is a temporary one beside `target`.
+    /// source's checksums.
+    ///
+    /// The archive is in the cache if that is usable and trusted. Otherwise, and for packages from
+    /// the repository, it is a temporary file beside `target`.
     pub async fn fetch(
         &self,
         meta: &PackageMeta,
         target: &RootedPath,
         slot: &WorkerSlot,
+        unpack_mode: UnpackMode,
     ) -> Result<AcquiredPackage, PackageError> {
-        let reporter = self.fetcher.reporter;
         let cache = if meta.trust == SourceTrust::Trusted { self.fetcher.cache } else { None };
-        let Some(cache) = cache else {
-            return self.fetch_uncached(meta, target, slot).await;
+        let (own, shared) = match cache {
+            Some(cache) if cache.is_shared() => (None, Some(cache)),
+            own => (own, None),
         };
-        if cache.is_shared() {
-            return self.fetch_via_shared_cache(meta, target, cache, slot).await;
+
+        if let Some(cache) = own
+            && let Some(acquired) =
+                self.fetch_into_cache(meta, cache, slot, unpack_mode.clone()).await?
+        {
+            return Ok(acquired);
         }
 
-        let Some(digest) = expected_digest(meta).await? else {
-            return self.fetch_into_cache(meta, target, cache, None, slot).await;
+        let file = open_download_file(meta, target)?;
+        let Some(shared) = shared.cloned() else {
+            let fetched = self.fetcher.fetch_into(meta, file, slot, unpack_mode).await?;
+            return Ok(AcquiredPackage::from_download(meta, fetched, None));
         };
-        let Some(entry) = lock_entry(cache, digest, &meta.id, reporter).await? else {
-            return self.fetch_uncached(meta, target, slot).await;
-        };
 
-        let handle = Arc::clone(&entry);
-        let archive = run_blocking(move || handle.archive()).await;
-        match tolerate_cache_error(archive)? {
-            Some(Some(archive)) => {
-                let package = archive.authenticate(&meta.id, meta.expectation())?;
-                self.fetcher.enforce_signature_policy(&package)?;
-                Ok(AcquiredPackage {
-                    package,
-                    published: meta.published_hashes(),
-                    file: None,
-                    entry: Some(entry),
-                    trust: meta.trust,
-                })
-            }
-            Some(None) => self.fetch_into_cache(meta, target, cache, Some(entry), slot).await,
-            None => self.fetch_uncached(meta, target, slot).await,
-        }
-    }
-
-    /// Obtains a package if the cache is shared: cached files are copied out and hashed
-    /// before use, and the cache gets a copy of what it lacks.
-    async fn fetch_via_shared_cache(
-        &self,
-        meta: &PackageMeta,
-        target: &RootedPath,
-        cache: &PackageCache,
-        slot: &WorkerSlot,
-    ) -> Result<AcquiredPackage, PackageError> {
-        let partial_file = open_download_file(meta, target)?;
-        let fetched =
-            self.fetcher.fetch(meta, target, partial_file, slot, self.unpack_mode).await?;
-
-        let cache = cache.clone();
+        // A shared cache only saves downloads: its archives are copied out and hashed.
+        let fetched = self.fetcher.fetch(meta, target, file, slot, unpack_mode).await?;
         let digest = fetched.package.digest();
         let archive = fetched.package.path().to_owned();
-        let inserted = run_blocking(move || cache.insert_shared(digest, &archive)).await;
-        tolerate_cache_error(inserted)?;
-
+        tolerate_cache_error(run_blocking(move || shared.insert_shared(digest, &archive)).await)?;
         Ok(AcquiredPackage::from_download(meta, fetched, None))
     }
 
-    /// Downloads the package into the cache, or beside `target` if the cache's disk fails.
+    /// Finds the package in `cache`, or downloads it there. `None` if the cache's disk fails.
     async fn fetch_into_cache(
         &self,
         meta: &PackageMeta,
-        target: &RootedPath,
         cache: &PackageCache,
-        entry: Option<Arc<CacheEntry>>,
         slot: &WorkerSlot,
-    ) -> Result<AcquiredPackage, PackageError> {
+        unpack_mode: UnpackMode,
+    ) -> Result<Option<AcquiredPackage>, PackageError> {
         let reporter = self.fetcher.reporter;
-        let file = open_download_file(meta, &cache.new_archive_path()).map_err(CacheError::from);
-        let Some(file) = tolerate_cache_error(file)? else {
-            return self.fetch_uncached(meta, target, slot).await;
-        };
 
-        match self.fetcher.fetch_into(meta, file, slot, self.unpack_mode).await {
+        let mut entry = None;
+        if let Some(digest) = expected_digest(meta).await? {
+            entry = lock_entry(cache, digest, &meta.id, reporter).await?;
+            let Some(handle) = entry.clone() else { return Ok(None) };
+            let archive = tolerate_cache_error(run_blocking(move || handle.archive()).await)?;
+            let Some(archive) = archive else { return Ok(None) };
+
+            if let Some(archive) = archive {
+                let package = archive.authenticate(&meta.id, meta.expectation())?;
+                self.fetcher.enforce_signature_policy(&package)?;
+                let published = meta.published_hashes();
+                return Ok(Some(AcquiredPackage {
+                    package: Arc::new(package),
+                    published,
+                    file: None,
+                    entry,
+                    trust: meta.trust,
+                }));
+            }
+        }
+
+        let file = open_download_file(meta, &cache.new_archive_path()).map_err(CacheError::from);
+        let Some(file) = tolerate_cache_error(file)? else { return Ok(None) };
+
+        match self.fetcher.fetch_into(meta, file, slot, unpack_mode).await {
             Ok(fetched) => {
                 let entry = self.lock_entry_for(cache, entry, &fetched.package).await?;
-                Ok(AcquiredPackage::from_download(meta, fetched, entry))
+                Ok(Some(AcquiredPackage::from_download(meta, fetched, entry)))
             }
             Err(failure) if failure.is_disk_error() => {
                 warn_cache_unusable("package cache", &failure);
                 reporter.on_download_restart(&meta.id);
-                self.fetch_uncached(meta, target, slot).await
+                Ok(None)
             }
             Err(failure) => Err(failure),
         }
@@ -237,17 +243,6 @@ impl CachedFetcher<'_> {
             Some(entry) => Ok(Some(entry)),
             None => Ok(lock_entry(cache, digest, id, self.fetcher.reporter).await?),
         }
-    }
-
-    async fn fetch_uncached(
-        &self,
-        meta: &PackageMeta,
-        target: &RootedPath,
-        slot: &WorkerSlot,
-    ) -> Result<AcquiredPackage, PackageError> {
-        let file = open_download_file(meta, target)?;
-        let fetched = self.fetcher.fetch_into(meta, file, slot, self.unpack_mode).await?;
-        Ok(AcquiredPackage::from_download(meta, fetched, None))
     }
 }
 

@@ -39,7 +39,7 @@ pub use fetcher::{
 };
 pub use hardlink_pool::HardlinkPool;
 pub use locked_hashes::{LockMode, LockedHashes};
-pub use plugin_cache::{PluginCache, PluginCacheLock, UnlockedEntryPolicy};
+pub use plugin_cache::{PluginCache, PluginCacheLock, StagedEntry, UnlockedEntryPolicy};
 pub use providers_dir::{HardLinks, ProvidersDir, StagedPackage};
 pub use release_policy::ReleasePolicy;
 pub use requirement::{ProviderRequirement, VersionLimit};

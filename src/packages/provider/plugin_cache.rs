@@ -16,12 +16,13 @@
 use std::path::Path;
 
 use provender_foundation::address::{PackageId, Tool};
-use provender_foundation::fs::{FcntlLock, RootedPath};
+use provender_foundation::fs::{FcntlLock, RootedPath, TempDir, copy_tree};
 use provender_foundation::hash::PackageHash;
 
-use crate::cache::{CacheError, LinkMode, PackageCache, fingerprint_new_dir};
-use crate::package::find_plugin;
-use crate::provider::providers_dir::{ProvidersDir, StagedPackage, copy_verified};
+use crate::cache::{CacheEntry, CacheError, LinkMode, PackageCache, fingerprint_new_dir};
+use crate::package::{VerifiedPackage, find_plugin};
+use crate::provider::providers_dir::{ProvidersDir, copy_verified};
+use crate::provider::streaming_unpack::UnpackMode;
 
 /// How to treat an entry if the lock file has no hash to check it with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,6 +39,21 @@ pub struct PluginCache {
     entries: ProvidersDir,
     tool: Tool,
     unlocked_policy: UnlockedEntryPolicy,
+}
+
+/// A package that is ready to become an entry. If it is dropped, nothing remains.
+#[derive(Debug)]
+pub struct StagedEntry {
+    id: PackageId,
+    h1: PackageHash,
+    /// `None` if the entry already has these files.
+    files: Option<TempDir>,
+}
+
+impl StagedEntry {
+    pub fn h1(&self) -> &PackageHash {
+        &self.h1
+    }
 }
 
 /// The lock of an entry.
@@ -91,34 +107,64 @@ impl PluginCache {
         }
     }
 
-    /// Fills the entry of package `id` with the files of `package`, unless it already has them. The
-    /// caller must hold the lock of the entry. `cache` will remember the files.
+    /// What to do with package `id` during its download. An existing entry is probably right.
+    pub fn unpack_mode(&self, id: &PackageId) -> UnpackMode {
+        if self.entries.contains(id) {
+            UnpackMode::HashesOnly
+        } else {
+            UnpackMode::FilesFor(self.entries.dir(id))
+        }
+    }
+
+    /// Writes the files of a package beside its entry, unless the entry already has them. They are
+    /// copied if the package `cache` has them, and unpacked otherwise.
+    pub fn stage(
+        &self,
+        package: &VerifiedPackage,
+        cache_entry: Option<&CacheEntry>,
+        cache: Option<&PackageCache>,
+    ) -> Result<StagedEntry, CacheError> {
+        let id = package.id().clone();
+        if let Some(h1) = self.hash(&id, cache)
+            && h1 == package.content_hashes_or_inspect()?.h1_directory
+        {
+            return Ok(StagedEntry { id, h1, files: None });
+        }
+
+        let files = self.entries.create_staging_dir(&id)?;
+        let h1 = match cache_entry.and_then(|entry| entry.unpacked_files(package)) {
+            Some((cached, h1)) => {
+                let method = copy_tree(&cached, files.path(), LinkMode::Copy.copy_options())?;
+                tracing::info!("installed the files of {id} by {method}");
+                h1
+            }
+            None => package.unpack(files.path())?.h1_directory,
+        };
+        Ok(StagedEntry { id, h1, files: Some(files) })
+    }
+
+    /// Makes staged files the entry, unless another process has been faster. The caller must hold
+    /// the lock of the entry. `cache` will remember the files.
     ///
     /// After a failure, the entry is unchanged.
     pub fn insert(
         &self,
-        id: &PackageId,
-        package: &StagedPackage,
+        staged: StagedEntry,
         cache: Option<&PackageCache>,
     ) -> Result<(), CacheError> {
-        if self.hash(id, cache).as_ref() == Some(package.h1()) {
+        let StagedEntry { id, h1, files: Some(files) } = staged else { return Ok(()) };
+        if self.hash(&id, cache).as_ref() == Some(&h1) {
             return Ok(());
         }
 
-        let entry = self.entries.dir(id);
-        let staged = self.entries.create_staging_dir(id)?;
-        package.copy_to(staged.path(), LinkMode::Copy)?;
-
-        let dir_hashes = cache.and_then(PackageCache::dir_hashes);
         // Take the fingerprint first: other processes can change the entry once it is in place.
-        let key = if dir_hashes.is_some() {
-            fingerprint_new_dir(staged.path().unchecked())
-        } else {
-            None
-        };
-        staged.persist(&entry)?;
+        let dir_hashes = cache.and_then(PackageCache::dir_hashes);
+        let key = dir_hashes.and_then(|_| fingerprint_new_dir(files.path().unchecked()));
+
+        let entry = self.entries.dir(&id);
+        files.persist(&entry)?;
         if let (Some(dir_hashes), Some(key)) = (dir_hashes, key) {
-            dir_hashes.insert(entry.unchecked(), key, package.h1());
+            dir_hashes.insert(entry.unchecked(), key, &h1);
         }
 
         tracing::info!("added {id} to the plugin cache");

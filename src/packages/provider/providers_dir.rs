@@ -303,18 +303,6 @@ impl ProvidersDir {
 }
 
 impl StagedPackage {
-    /// Copies or links the files to the empty directory `to`.
-    pub(crate) fn copy_to(&self, to: &RootedPath, link_mode: LinkMode) -> Result<(), CacheError> {
-        let files = match &self.content {
-            StagedContent::Staged(dir) | StagedContent::Link(dir) => dir.path().unchecked(),
-            StagedContent::Cached { files, .. } => files,
-        };
-
-        let copy_method = fs::copy_tree(files, to, link_mode.copy_options())?;
-        tracing::info!("installed the files of {} by {copy_method}", self.id);
-        Ok(())
-    }
-
     pub fn h1(&self) -> &PackageHash {
         &self.h1
     }
@@ -327,7 +315,7 @@ impl StagedPackage {
             self.providers_dir.hard_links.as_ref().filter(|links| links.allows(&self.h1));
 
         let staged = match self.content {
-            StagedContent::Cached { .. } => self.stage_from_cache(hard_links)?,
+            StagedContent::Cached { ref files, .. } => self.stage_from_cache(files, hard_links)?,
             StagedContent::Staged(dir) => dir,
             StagedContent::Link(dir) => {
                 remove_symlink(&target)?;
@@ -348,7 +336,11 @@ impl StagedPackage {
         Ok(())
     }
 
-    fn stage_from_cache(&self, hard_links: Option<&HardLinks>) -> Result<TempDir, CacheError> {
+    fn stage_from_cache(
+        &self,
+        files: &Path,
+        hard_links: Option<&HardLinks>,
+    ) -> Result<TempDir, CacheError> {
         let link_source = hard_links.and_then(|links| links.pool.find(&self.id, &self.h1));
         if let Some(link_source) = link_source {
             let staged = self.providers_dir.create_staging_dir(&self.id)?;
@@ -359,7 +351,9 @@ impl StagedPackage {
         }
 
         let staged = self.providers_dir.create_staging_dir(&self.id)?;
-        self.copy_to(staged.path(), hard_links.map_or(LinkMode::Copy, |links| links.mode))?;
+        let link_mode = hard_links.map_or(LinkMode::Copy, |links| links.mode);
+        let copy_method = fs::copy_tree(files, staged.path(), link_mode.copy_options())?;
+        tracing::info!("installed the files of {} by {copy_method}", self.id);
         Ok(staged)
     }
 }

@@ -24,9 +24,12 @@ const TAIL_BYTES: u64 = 64 << 10;
 static READER_PERMITS: Semaphore = Semaphore::const_new(24);
 
 /// What the caller needs of a package's contents.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub enum UnpackMode {
+    /// The files, on the disk of the download.
     Files,
+    /// The files, on the disk of this directory, which they will become.
+    FilesFor(RootedPath),
     HashesOnly,
     Nothing,
 }
@@ -75,7 +78,7 @@ impl StreamingUnpack {
         let started = Arc::clone(&has_started);
         let path = self.path.clone();
         let ty = self.ty.clone();
-        let unpack_mode = self.unpack_mode;
+        let unpack_mode = self.unpack_mode.clone();
         let task_progress = progress.clone();
         let task = async move {
             let _permit = READER_PERMITS.try_acquire().ok()?;
@@ -87,7 +90,7 @@ impl StreamingUnpack {
                 tail,
                 download: task_progress,
             };
-            run_blocking(move || unpack(archive, &ty, unpack_mode)).await
+            run_blocking(move || unpack(archive, &ty, &unpack_mode)).await
         };
 
         let task = tokio::spawn(task.in_current_span());
@@ -122,11 +125,12 @@ impl StreamingUnpack {
 fn unpack(
     archive: StreamingArchive,
     ty: &str,
-    unpack_mode: UnpackMode,
+    unpack_mode: &UnpackMode,
 ) -> Option<StreamedContents> {
     let path = archive.path.clone();
     let dir = match unpack_mode {
         UnpackMode::Files => Some(TempDir::create_beside(&RootedPath::new(&path)).ok()?),
+        UnpackMode::FilesFor(dir) => Some(TempDir::create_beside(dir).ok()?),
         UnpackMode::HashesOnly | UnpackMode::Nothing => None,
     };
 

@@ -8,8 +8,8 @@ use provender_foundation::fs::{RootedPath, run_blocking};
 use provender_foundation::version::Prereleases;
 use provender_packages::provider::{
     CachedFetcher, LockedHashes, PackageError, PackageSource, PlatformChoice, Prepared,
-    ProviderFetcher, ProviderRequirement, ProvidersDir, UnpackMode, VersionChoice, WorkerSlot,
-    resolve, run_largest_first,
+    ProviderFetcher, ProviderRequirement, ProvidersDir, VersionChoice, WorkerSlot, resolve,
+    run_largest_first,
 };
 use provender_packages::report::{Action, PackageOutcome, Summary, package_span};
 use provender_protocols::http::SpecifiedBy;
@@ -50,7 +50,7 @@ pub(crate) async fn install_into_directory(
 
     let providers_dir = ProvidersDir::for_mirror(RootedPath::new(&request.dir));
     let installer = ProviderInstaller {
-        cached_fetcher: CachedFetcher { source, fetcher, unpack_mode: UnpackMode::Files },
+        cached_fetcher: CachedFetcher { source, fetcher },
         providers_dir: &providers_dir,
         // A mirror must not depend on a directory that its user can empty at any time.
         plugin_cache: None,

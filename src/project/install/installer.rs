@@ -5,13 +5,14 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use provender_foundation::address::PackageId;
-use provender_foundation::fs::{TempFile, run_blocking, run_cpu_bound};
+use provender_foundation::fs::{run_blocking, run_cpu_bound};
 use provender_foundation::hash::PackageHash;
-use provender_packages::cache::{CacheEntry, CacheError};
-use provender_packages::package::{PublishedHashes, UnpackedPackage, VerifiedPackage};
+use provender_packages::cache::CacheError;
+use provender_packages::package::{PublishedHashes, UnpackedPackage};
 use provender_packages::provider::{
     AcquiredPackage, CachedFetcher, LockedHashes, PackageError, PackageLocation, PackageMeta,
-    PluginCache, ProvidersDir, SourceTrust, StagedPackage, WorkerSlot, tolerate_cache_error,
+    PluginCache, ProvidersDir, SourceTrust, StagedPackage, UnpackMode, WorkerSlot,
+    tolerate_cache_error,
 };
 use provender_packages::report::Stage;
 use provender_protocols::signature::Verdict;
@@ -86,7 +87,10 @@ impl ProviderInstaller<'_> {
         }
 
         let target = self.providers_dir.dir(&meta.id);
-        let acquired = self.cached_fetcher.fetch(&meta, &target, slot).await?;
+        let plugin_cache = self.plugin_cache_for(meta.trust);
+        let unpack_mode =
+            plugin_cache.map_or(UnpackMode::Files, |cache| cache.unpack_mode(&meta.id));
+        let acquired = self.cached_fetcher.fetch(&meta, &target, slot, unpack_mode).await?;
         self.install_archive(acquired, locked_hashes).await
     }
 
@@ -102,42 +106,45 @@ impl ProviderInstaller<'_> {
         }
     }
 
+    /// A package that the repository has chosen never gets into a cache that other projects trust.
+    fn plugin_cache_for(&self, trust: SourceTrust) -> Option<&PluginCache> {
+        if trust == SourceTrust::Trusted { self.plugin_cache } else { None }
+    }
+
     async fn install_archive(
         &self,
         acquired: AcquiredPackage,
         locked_hashes: LockedHashes<'_>,
     ) -> Result<InstalledProvider, PackageError> {
-        let reporter = self.cached_fetcher.fetcher.reporter;
-        reporter.on_stage(acquired.package.id(), Stage::Unpacking);
-
-        let providers_dir = self.providers_dir.clone();
-        let is_trusted = acquired.trust == SourceTrust::Trusted;
-        let plugin_cache = if is_trusted { self.plugin_cache } else { None };
+        let fetcher = self.cached_fetcher.fetcher;
+        let package = Arc::clone(&acquired.package);
         let published = acquired.published.clone();
-        let (package, staged, cache_error) =
-            run_cpu_bound(move || stage(&providers_dir, acquired)).await?;
-        if let Some(cache_error) = cache_error {
-            tolerate_cache_error::<()>(Err(cache_error))?;
-        }
+        fetcher.reporter.on_stage(package.id(), Stage::Unpacking);
 
-        locked_hashes.check(
-            package.matches_any(locked_hashes.hashes().unwrap_or_default())?,
-            &package.hashes(),
-            staged.h1(),
-        )?;
+        let check = |h1: &PackageHash| {
+            let lock_match = package.matches_any(locked_hashes.hashes().unwrap_or_default())?;
+            locked_hashes.check(lock_match, &package.hashes(), h1)
+        };
 
-        let h1 = staged.h1().clone();
-        let id = package.id();
-        plugin_cache::install(
-            plugin_cache,
-            self.providers_dir,
-            id,
-            staged,
-            self.cached_fetcher.fetcher,
-        )
-        .await?;
+        let linked = match self.plugin_cache_for(acquired.trust) {
+            Some(cache) => {
+                plugin_cache::install(cache, self.providers_dir, &acquired, fetcher, check).await?
+            }
+            None => None,
+        };
+        let h1 = if let Some(h1) = linked {
+            tolerate_cache_error(run_blocking(move || acquired.keep_archive()).await)?;
+            h1
+        } else {
+            let providers_dir = self.providers_dir.clone();
+            let staged = run_cpu_bound(move || stage(&providers_dir, acquired)).await?;
+            let h1 = staged.h1().clone();
+            check(&h1)?;
+            run_blocking(move || staged.install()).await?;
+            h1
+        };
 
-        let published = self.cached_fetcher.fetcher.lockable_hashes(id, published);
+        let published = fetcher.lockable_hashes(package.id(), published);
         Ok(InstalledProvider {
             verdict: package.verdict().clone(),
             size: Some(package.size()),
@@ -182,40 +189,21 @@ impl ProviderInstaller<'_> {
 }
 
 /// Adds the package to the cache, if there is one, and stages it from there. If the cache's disk
-/// fails, this stages the package from the archive and also returns the error.
+/// fails, this stages the package from the archive.
 fn stage(
     providers_dir: &ProvidersDir,
-    acquired: AcquiredPackage,
-) -> Result<(VerifiedPackage, StagedPackage, Option<CacheError>), CacheError> {
-    let mut file = acquired.file;
-    let staged = match &acquired.entry {
-        None => providers_dir.stage(&acquired.package).map(|staged| (staged, None)),
-        Some(entry) => {
-            stage_via_cache(providers_dir, entry, &acquired.package, &acquired.published, &mut file)
-        }
-    };
+    mut acquired: AcquiredPackage,
+) -> Result<StagedPackage, CacheError> {
+    let AcquiredPackage { package, published, file, entry, .. } = &mut acquired;
+    let Some(entry) = entry else { return providers_dir.stage(package) };
 
-    // The download is no longer needed if the cache did not take it.
-    if let Some(file) = file {
-        file.discard();
-    }
-
-    let (staged, cache_error) = staged?;
-    Ok((acquired.package, staged, cache_error))
-}
-
-fn stage_via_cache(
-    providers_dir: &ProvidersDir,
-    entry: &Arc<CacheEntry>,
-    package: &VerifiedPackage,
-    published: &PublishedHashes,
-    file: &mut Option<TempFile>,
-) -> Result<(StagedPackage, Option<CacheError>), CacheError> {
     let had_file = file.is_some();
     match entry.insert(package, published, file) {
-        Ok(cached) => Ok((providers_dir.stage_cached(package, cached, Arc::clone(entry))?, None)),
+        Ok(cached) => providers_dir.stage_cached(package, cached, Arc::clone(entry)),
         Err(error) if error.is_about_disk() && had_file == file.is_some() => {
-            Ok((providers_dir.stage(package)?, Some(error)))
+            let staged = providers_dir.stage(package)?;
+            tolerate_cache_error::<()>(Err(error))?;
+            Ok(staged)
         }
         Err(error) => Err(error),
     }

@@ -2,13 +2,15 @@
 //! adds packages that it had to download. If the cache cannot be written, packages are installed as
 //! if there were none.
 
+use std::sync::Arc;
+
 use provender_foundation::address::PackageId;
-use provender_foundation::fs::{poll_until_ready, run_blocking};
+use provender_foundation::fs::{poll_until_ready, run_blocking, run_cpu_bound};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_packages::cache::{CacheError, PackageCache};
 use provender_packages::provider::{
-    LockedHashes, PackageError, PluginCache, PluginCacheLock, ProviderFetcher, ProvidersDir,
-    StagedPackage, UnlockedEntryPolicy, warn_cache_unusable,
+    AcquiredPackage, LockedHashes, PackageError, PluginCache, PluginCacheLock, ProviderFetcher,
+    ProvidersDir, UnlockedEntryPolicy, warn_cache_unusable,
 };
 use provender_protocols::signature::Verdict;
 
@@ -73,39 +75,48 @@ pub(crate) async fn link_if_usable(
     Ok(linked)
 }
 
-/// Installs a package: into `cache`, with a link to it in `providers_dir`, or directly into
-/// `providers_dir` if there is no plugin cache.
+/// Unpacks a package into `cache`, and links to it in `providers_dir`. `check` gets the hash of the
+/// files before any tool can see them. Returns that hash, or `None` if the cache cannot be written.
 pub(crate) async fn install(
-    cache: Option<&PluginCache>,
+    cache: &PluginCache,
     providers_dir: &ProvidersDir,
-    id: &PackageId,
-    package: StagedPackage,
+    acquired: &AcquiredPackage,
     fetcher: &ProviderFetcher<'_>,
-) -> Result<(), PackageError> {
-    let Some(cache) = cache else {
-        run_blocking(move || package.install()).await?;
-        return Ok(());
+    check: impl FnOnce(&PackageHash) -> Result<(), PackageError>,
+) -> Result<Option<PackageHash>, PackageError> {
+    let stage = {
+        let cache = cache.clone();
+        let package = Arc::clone(&acquired.package);
+        let entry = acquired.entry.clone();
+        let package_cache = fetcher.cache.cloned();
+        move || cache.stage(&package, entry.as_deref(), package_cache.as_ref())
     };
+    let staged = match run_cpu_bound(stage).await {
+        Err(error) if error.is_about_disk() => {
+            warn_cache_unusable(CACHE_NAME, &error);
+            return Ok(None);
+        }
+        staged => staged?,
+    };
+    check(staged.h1())?;
 
-    let lock = lock_entry(cache, id).await;
+    let id = acquired.package.id().clone();
+    let lock = lock_entry(cache, &id).await;
     let cache = cache.clone();
     let providers_dir = providers_dir.clone();
-    let id = id.clone();
     let package_cache = fetcher.cache.cloned();
-    let cache_error = run_blocking(move || {
-        let inserted = lock
-            .and_then(|lock| cache.insert(&id, &package, package_cache.as_ref()).map(|()| lock));
-        match inserted {
-            Ok(_lock) => cache.link(&id, package.h1(), &providers_dir).map(|()| None),
-            Err(cache_error) => package.install().map(|()| Some(cache_error)),
-        }
-    })
-    .await?;
 
-    if let Some(cache_error) = cache_error {
-        warn_cache_unusable(CACHE_NAME, &cache_error);
-    }
-    Ok(())
+    let link = move || {
+        let h1 = staged.h1().clone();
+        match lock.and_then(|lock| cache.insert(staged, package_cache.as_ref()).map(|()| lock)) {
+            Ok(_lock) => cache.link(&id, &h1, &providers_dir).map(|()| Some(h1)),
+            Err(error) => {
+                warn_cache_unusable(CACHE_NAME, &error);
+                Ok(None)
+            }
+        }
+    };
+    Ok(run_blocking(link).await?)
 }
 
 /// Which entries can be used.

@@ -14,7 +14,7 @@ use provender_packages::cache::{CacheError, LinkMode, PackageCache};
 use provender_packages::module::InstalledModules;
 use provender_packages::provider::{
     CachedFetcher, HardLinks, HardlinkPool, LockMode, LockedHashes, PackageError, ProviderFetcher,
-    ProvidersDir, UnpackMode, WorkerSlot,
+    ProvidersDir, WorkerSlot,
 };
 use provender_packages::report::{Action, PackageOutcome, Reporter, Summary, Warnings, WriteMode};
 
@@ -233,11 +233,7 @@ impl<'a> RootInstall<'a> {
 
     fn installer<'i>(&'i self, fetcher: &'i ProviderFetcher<'i>) -> ProviderInstaller<'i> {
         ProviderInstaller {
-            cached_fetcher: CachedFetcher {
-                source: self.state.root.source,
-                fetcher,
-                unpack_mode: UnpackMode::Files,
-            },
+            cached_fetcher: CachedFetcher { source: self.state.root.source, fetcher },
             providers_dir: &self.providers_dir,
             plugin_cache: self.state.root.plugin_cache,
         }

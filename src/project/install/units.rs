@@ -13,7 +13,7 @@ use provender_packages::module::{InstalledModules, ModuleInstaller, ScratchDir};
 use provender_packages::package::LockMatch;
 use provender_packages::provider::{
     CachedFetcher, LockMode, LockedHashes, PackageError, PackageMeta, PackageSource,
-    ProviderFetcher, UnpackMode, WorkerSlot,
+    ProviderFetcher, WorkerSlot,
 };
 
 use crate::lock::{HashedPackage, PackageHasher};
@@ -44,7 +44,7 @@ impl<'c> ProviderCacher<'c> {
         fetcher: &'c ProviderFetcher<'c>,
         temp_dir: &'c Path,
     ) -> Self {
-        let cached_fetcher = CachedFetcher { source, fetcher, unpack_mode: UnpackMode::HashesOnly };
+        let cached_fetcher = CachedFetcher { source, fetcher };
         Self(PackageHasher { cached_fetcher, temp_dir })
     }
 

@@ -1,13 +1,13 @@
 //! Finds the hashes of a package for a lock file, with as few downloads as possible.
 
 use std::path::Path;
+use std::sync::Arc;
 
 use provender_foundation::address::{PackageId, Tool};
 use provender_foundation::fs::{RootedPath, TempDir, run_blocking, run_cpu_bound};
 use provender_foundation::hash::PackageHash;
-use provender_packages::cache::CacheError;
 use provender_packages::package::{
-    ContentHashes, PackageExpectation, PublishedHashes, UnpackedPackage, VerifiedPackage,
+    ContentHashes, PackageExpectation, PublishedHashes, UnpackedPackage,
 };
 use provender_packages::provider::{
     AcquiredPackage, CachedFetcher, LockedHashes, PackageError, PackageLocation, PackageMeta,
@@ -58,7 +58,7 @@ impl<'a> PackageHasher<'a> {
         fetcher: &'a ProviderFetcher<'a>,
         temp_dir: &'a Path,
     ) -> Self {
-        let cached_fetcher = CachedFetcher { source, fetcher, unpack_mode: UnpackMode::HashesOnly };
+        let cached_fetcher = CachedFetcher { source, fetcher };
         Self { cached_fetcher, temp_dir }
     }
 
@@ -131,7 +131,10 @@ impl<'a> PackageHasher<'a> {
         };
 
         let target = scratch_dir.path().join(meta.id.platform.to_string());
-        self.hash_archive(self.cached_fetcher.fetch(meta, &target, slot).await?).await
+        self.hash_archive(
+            self.cached_fetcher.fetch(meta, &target, slot, UnpackMode::HashesOnly).await?,
+        )
+        .await
     }
 
     fn check_min_age(
@@ -180,11 +183,8 @@ impl<'a> PackageHasher<'a> {
         reporter.on_stage(acquired.package.id(), Stage::Verifying);
 
         let published = acquired.published.clone();
-        let (package, contents, cache_error) =
-            run_cpu_bound(move || inspect_and_cache(acquired)).await?;
-        if let Some(cache_error) = cache_error {
-            tolerate_cache_error::<()>(Err(cache_error))?;
-        }
+        let package = Arc::clone(&acquired.package);
+        let contents = run_cpu_bound(move || inspect_and_cache(acquired)).await?;
 
         Ok(HashedPackage {
             verdict: package.verdict().clone(),
@@ -196,26 +196,9 @@ impl<'a> PackageHasher<'a> {
     }
 }
 
-/// The hashes of an archive's contents, which the cache stores. If the cache's disk fails, this
-/// also returns that error.
-fn inspect_and_cache(
-    acquired: AcquiredPackage,
-) -> Result<(VerifiedPackage, ContentHashes, Option<CacheError>), PackageError> {
-    let AcquiredPackage { package, published, mut file, entry, trust: _ } = acquired;
-    let had_file = file.is_some();
-    let inserted = entry.map(|entry| entry.insert_archive(&package, &published, &mut file));
-
-    let (contents, cache_error) = match inserted {
-        Some(Ok(contents)) => (contents, None),
-        Some(Err(error)) if error.is_about_disk() && had_file == file.is_some() => {
-            (package.content_hashes_or_inspect()?, Some(error))
-        }
-        Some(Err(error)) => return Err(error.into()),
-        None => (package.content_hashes_or_inspect()?, None),
-    };
-
-    if let Some(file) = file {
-        file.discard();
-    }
-    Ok((package, contents, cache_error))
+/// The hashes of an archive's contents. The cache stores them with the archive, unless its disk fails.
+fn inspect_and_cache(acquired: AcquiredPackage) -> Result<ContentHashes, PackageError> {
+    let contents = acquired.package.content_hashes_or_inspect()?;
+    tolerate_cache_error(acquired.keep_archive())?;
+    Ok(contents)
 }

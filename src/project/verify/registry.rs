@@ -113,7 +113,7 @@ async fn verify_providers(
 
 /// The locked versions with valid metadata. Adds the problems of the others to `results`.
 async fn fetch_locked_releases<'l>(
-    CachedFetcher { source, fetcher, .. }: CachedFetcher<'_>,
+    CachedFetcher { source, fetcher }: CachedFetcher<'_>,
     lock_files: &'l LockFileSet,
     request: &VerifyLocksRequest,
     results: &mut VerifyResults,
