@@ -104,6 +104,17 @@ impl GitError {
         matches!(self, Self::Failed { stderr, .. } if GitErrorKind::from_stderr(stderr) == GitErrorKind::NoRef)
     }
 
+    /// Whether a complete clone may succeed after a shallow one has failed with this error.
+    pub(crate) fn may_be_about_shallow_clone(&self) -> bool {
+        const UNREACHABLE: [&str; 3] = ["unable to access", "unable to connect", "ssh: "];
+        let Self::Failed { stderr, .. } = self else { return false };
+
+        matches!(GitErrorKind::from_stderr(stderr), GitErrorKind::NoRef | GitErrorKind::Server)
+            && !UNREACHABLE.iter().any(|pattern| stderr.contains(pattern))
+            && !self.may_need_prompt()
+            && !self.is_redirect()
+    }
+
     /// Whether git or ssh may succeed if they can ask the user.
     pub(crate) fn may_need_prompt(&self) -> bool {
         const PATTERNS: [&str; 3] =

@@ -33,6 +33,7 @@ mod prompt;
 mod refs;
 mod remote;
 mod repository;
+mod shallow;
 mod source;
 pub mod source_errors;
 mod stderr;

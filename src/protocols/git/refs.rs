@@ -104,6 +104,12 @@ impl Refs {
         }
     }
 
+    /// The name of a branch or tag at `commit`, without its prefix.
+    pub(crate) fn name_of(&self, commit: &CommitId) -> Option<&str> {
+        let (name, _) = self.by_name.iter().find(|(_, target)| target.commit() == commit)?;
+        name.strip_prefix(BRANCH_PREFIX).or_else(|| name.strip_prefix(TAG_PREFIX))
+    }
+
     /// The names of the tags, without `refs/tags/`.
     pub fn tag_names(&self) -> Vec<String> {
         let names = self.by_name.keys().filter_map(|name| name.strip_prefix(TAG_PREFIX));

@@ -47,8 +47,7 @@ impl GitClient {
         let mut attempts = self.start_attempts(&job.source).await?;
         loop {
             let cloned = async {
-                let mut repository = self.clone_remote(attempts.remote()).await?;
-                let commit = repository.resolve_commit(job).await?;
+                let (mut repository, commit) = self.clone_commit(attempts.remote(), job).await?;
                 self.enable_lfs(&mut repository.workspace, &commit).await?;
                 Ok((repository, commit))
             };
@@ -59,9 +58,27 @@ impl GitClient {
         }
     }
 
-    async fn clone_remote(&self, remote: &GitRemote) -> Result<GitRepository, GitError> {
+    async fn clone_commit(
+        &self,
+        remote: &GitRemote,
+        job: &CheckoutJob,
+    ) -> Result<(GitRepository, CommitId), GitError> {
+        if let Some(cloned) = self.clone_one_commit(remote, job).await? {
+            return Ok(cloned);
+        }
+
+        let repository = self.clone_remote(remote, &remote.source).await?;
+        let commit = repository.resolve_commit(job).await?;
+        Ok((repository, commit))
+    }
+
+    /// Clones from `remote`, with the ref and the depth of `source`.
+    pub(super) async fn clone_remote(
+        &self,
+        remote: &GitRemote,
+        source: &GitSource,
+    ) -> Result<GitRepository, GitError> {
         let workspace = self.create_workspace(Some(remote)).await?;
-        let source = &remote.source;
 
         let mut arguments = vec!["clone", "--progress", "--no-checkout"];
         arguments.extend(["--template=", "--origin=origin", "--no-local"]);
@@ -71,7 +88,7 @@ impl GitClient {
         let branch = if depth.is_some() { source.reference.as_ref() } else { None };
         // As one argument with its option, a ref cannot be mistaken for an option.
         let branch = branch.map(|name| format!("--branch={name}"));
-        arguments.extend(depth.as_deref());
+        arguments.extend(depth.iter().flat_map(|depth| [depth, "--no-tags"]));
         arguments.extend(branch.as_deref());
 
         let dir = workspace.clone_dir();
@@ -79,7 +96,9 @@ impl GitClient {
         arguments.extend(["--", workspace.address(), &dir]);
 
         match workspace.git(CommandKind::Remote, &arguments, GitInput::Nothing).await {
-            Err(error) if branch.is_some() && error.is_missing_ref() => {
+            Err(error)
+                if remote.source.depth.is_some() && branch.is_some() && error.is_missing_ref() =>
+            {
                 return Err(not_a_branch_or_tag_error(source));
             }
             cloned => cloned?,

@@ -1,0 +1,166 @@
+//! Fetches only the commit of a job, where that gives the same files as its whole history would.
+//!
+//! A module's history is often ten times as large as its files. Whenever a name could mean something
+//! else in a complete clone, this gives up, and `repository` decides.
+
+use provender_foundation::hash::CommitId;
+
+use crate::git::checkout_job::CheckoutJob;
+use crate::git::client::GitClient;
+use crate::git::error::GitError;
+use crate::git::refs::{Head, TAG_PREFIX, is_branch_or_tag};
+use crate::git::remote::{GitCredentials, GitRemote};
+use crate::git::repository::{CommitLookup, GitRepository, list_remote_refs};
+use crate::git::source::GitSource;
+
+/// In a clone, a name that starts with one of these is not that of a branch or tag
+/// (`gitrevisions(7)`).
+const RESERVED_NAMES: [&str; 7] = ["HEAD", "@", "origin", "refs", "heads", "tags", "remotes"];
+
+/// What a ref asks for, as far as its text tells.
+#[derive(Debug, PartialEq, Eq)]
+enum Wanted<'s> {
+    DefaultBranch,
+    Tag(&'s str),
+    TagOrBranch(&'s str),
+    Commit(CommitId),
+}
+
+impl<'s> Wanted<'s> {
+    /// `None` for other spellings and for expressions, such as `origin/main` and `v1~2`.
+    fn from_source(source: &'s GitSource) -> Option<Self> {
+        if let Some(commit) = source.commit() {
+            return Some(Self::Commit(commit));
+        }
+        let Some(reference) = source.reference.as_deref() else {
+            return Some(Self::DefaultBranch);
+        };
+
+        let tag = reference.strip_prefix(TAG_PREFIX);
+        let name = tag.unwrap_or(reference);
+        let is_reserved = name.split('/').next().is_some_and(|part| RESERVED_NAMES.contains(&part));
+
+        (!is_reserved && is_branch_or_tag(&format!("{TAG_PREFIX}{name}")))
+            .then(|| tag.map_or(Self::TagOrBranch(name), Self::Tag))
+    }
+}
+
+impl GitClient {
+    /// A repository with the commit of `job`; `None` if it takes the whole history to find it, or if
+    /// the server cannot send less.
+    pub(super) async fn clone_one_commit(
+        &self,
+        remote: &GitRemote,
+        job: &CheckoutJob,
+    ) -> Result<Option<(GitRepository, CommitId)>, GitError> {
+        // The user's own `depth` has other rules, and each further request may ask for a password.
+        let has_depth = job.source.depth.is_some() && job.source.commit().is_none();
+        if has_depth || remote.credentials == GitCredentials::Interactive {
+            return Ok(None);
+        }
+        let Some(wanted) = Wanted::from_source(&job.source) else { return Ok(None) };
+
+        match self.clone_wanted(remote, job, wanted).await {
+            Err(error) if error.may_be_about_shallow_clone() => {
+                tracing::info!("fetching the whole history, since {error}");
+                Ok(None)
+            }
+            cloned => cloned,
+        }
+    }
+
+    async fn clone_wanted(
+        &self,
+        remote: &GitRemote,
+        job: &CheckoutJob,
+        wanted: Wanted<'_>,
+    ) -> Result<Option<(GitRepository, CommitId)>, GitError> {
+        let reference = match &wanted {
+            Wanted::DefaultBranch => None,
+            Wanted::Tag(name) | Wanted::TagOrBranch(name) => Some((*name).to_owned()),
+            // A server also sends the commits of forks by their ids, which a clone would not have.
+            Wanted::Commit(commit) => {
+                let workspace = self.create_workspace(Some(remote)).await?;
+                let refs = list_remote_refs(&workspace, &["--heads", "--tags"], &[]).await?;
+                let Some(name) = refs.name_of(commit) else { return Ok(None) };
+                Some(name.to_owned())
+            }
+        };
+
+        let source = GitSource { reference, depth: Some(1), ..job.source.clone() };
+        let repository = self.clone_remote(remote, &source).await?;
+
+        // `git clone --branch` prefers a branch to a tag, and detaches `HEAD` for a tag.
+        let is_branch = matches!(repository.head, Some(Head::Branch(_)));
+        let is_meant = match &wanted {
+            Wanted::Tag(_) => !is_branch,
+            Wanted::TagOrBranch(name) if is_branch => !repository.may_be_hidden(name).await?,
+            Wanted::DefaultBranch | Wanted::TagOrBranch(_) | Wanted::Commit(_) => true,
+        };
+        if !is_meant {
+            return Ok(None);
+        }
+
+        let expected = match wanted {
+            Wanted::Commit(commit) => Some(commit),
+            Wanted::DefaultBranch | Wanted::Tag(_) | Wanted::TagOrBranch(_) => {
+                source.locked.as_ref().map(|locked| locked.id.clone())
+            }
+        };
+        let commit = match repository.look_up(&source).await? {
+            CommitLookup::Found(commit) => commit,
+            CommitLookup::MissingLocked { tip, locked }
+                if repository.fetch_locked(&source, &locked, &tip).await? =>
+            {
+                locked.id
+            }
+            CommitLookup::MissingLocked { .. } | CommitLookup::NoSuchRef => return Ok(None),
+        };
+        Ok(expected.is_none_or(|expected| expected == commit).then_some((repository, commit)))
+    }
+}
+
+impl GitRepository {
+    /// Whether `git checkout` may take a tag or a commit for the name of this branch.
+    async fn may_be_hidden(&self, branch: &str) -> Result<bool, GitError> {
+        if may_abbreviate_commit(branch) {
+            return Ok(true);
+        }
+
+        let tag = format!("{TAG_PREFIX}{branch}");
+        let refs = list_remote_refs(&self.workspace, &["--tags"], &[&tag]).await?;
+        Ok(refs.tag_commit(&tag).is_some())
+    }
+}
+
+/// Whether git may read `name` as a short commit id, or as the output of `git describe`.
+fn may_abbreviate_commit(name: &str) -> bool {
+    let id = name.rsplit_once("-g").map_or(name, |(_, id)| id);
+    id.len() >= 4 && id.bytes().all(|byte| byte.is_ascii_hexdigit())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_plain_names_are_fetched_alone() {
+        for (reference, expected) in [
+            ("v1.0.0", Some(Wanted::TagOrBranch("v1.0.0"))),
+            ("feature/origin", Some(Wanted::TagOrBranch("feature/origin"))),
+            ("refs/tags/v1", Some(Wanted::Tag("v1"))),
+            ("tags/v1", None),
+            ("refs/heads/main", None),
+            ("origin/main", None),
+            ("HEAD", None),
+            ("v1~2", None),
+        ] {
+            let source =
+                GitSource::parse(&format!("https://example.com/a.git?ref={reference}")).unwrap();
+            assert_eq!(Wanted::from_source(&source), expected, "{reference}");
+        }
+
+        let names = ["cafe", "v1-2-gcafe", "main", "add"];
+        assert_eq!(names.map(may_abbreviate_commit), [true, true, false, false]);
+    }
+}
