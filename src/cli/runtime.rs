@@ -8,13 +8,15 @@ use std::time::Duration;
 use tokio::runtime::{Builder, Runtime};
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::process::kill_all;
+use provender_foundation::process::{kill_all, share_terminal};
 use provender_foundation::settings::{Environment, environment, find_invalid_duration_variable};
 
 use crate::args::{ColorChoice, GlobalArgs};
 use crate::definition::Cli;
 use crate::interrupt::{InterruptListener, SHUTDOWN_TIMEOUT, ignore_file_size_signal};
-use crate::output::{AnyReport, Colour, Format, Printer, PrinterOptions, Verbosity, stdout_error};
+use crate::output::{
+    AnyReport, Colour, Format, Printer, PrinterOptions, Verbosity, is_interactive, stdout_error,
+};
 use crate::session::Session;
 
 /// Prints the result of `command`, and returns the exit code of the process.
@@ -81,6 +83,11 @@ pub(super) fn with_session<T>(
             finish(&interrupt_printer, &command, Err(error));
         });
     let interrupt = interrupt.map_err(|error| thread_start_error(&error))?;
+
+    if is_interactive() {
+        let printer = printer.clone();
+        share_terminal(move |show| printer.show_bars(show));
+    }
 
     let session = Session::new(&cli.global, &cli.command.options(), environment, printer.clone())?;
     let runtime = build_runtime().map_err(|error| thread_start_error(&error))?;

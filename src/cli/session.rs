@@ -11,10 +11,9 @@ use provender_foundation::settings::Environment;
 use provender_mirror::MirrorContext;
 use provender_packages::context::{Console, Recursion, RunOptions, SourceArg};
 use provender_packages::report::Reporter;
-use provender_protocols::git::PromptTerminal;
 
 use crate::args::{GlobalArgs, KeyArgs, RootArgs, ToolName, VariableArgs};
-use crate::output::{Abbreviations, Format, Printer, ProgressReporter, is_interactive};
+use crate::output::{Abbreviations, Format, Printer, ProgressReporter};
 
 /// The settings and clients of a run, and its printer.
 pub(crate) struct Session<'e> {
@@ -78,11 +77,6 @@ impl Console for Printer {
 
     fn reporter(&self, tool: Tool, is_recursive: bool) -> Box<dyn Reporter> {
         Box::new(ProgressReporter::new(self.clone(), tool, is_recursive))
-    }
-
-    fn prompt_terminal(&self) -> Option<PromptTerminal> {
-        let printer = self.clone();
-        is_interactive().then(|| PromptTerminal::new(move |show| printer.show_bars(show)))
     }
 
     fn set_only_tool(&self, tool: Option<Tool>) {

@@ -6,6 +6,7 @@
 mod foreground;
 #[cfg(unix)]
 mod signals;
+mod terminal;
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
@@ -15,6 +16,7 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::process::{Child, Command};
 
 pub use foreground::{has_foreground_command, run_and_exit};
+pub use terminal::{TerminalGuard, acquire_terminal, has_controlling_terminal, share_terminal};
 
 use crate::diagnostic::{Diagnostic, ExitCode};
 

@@ -108,7 +108,6 @@ impl RunContext<'_> {
             http: self.is_online().then(|| sources.http.clone()),
             ssh_command: variable(environment::GIT_SSH_COMMAND).map(str::to_owned),
             secrets: secrets.collect(),
-            terminal: self.console.prompt_terminal(),
             mirrored_lfs_pointers: match variable(environment::GIT_LFS_SKIP_SMUDGE) {
                 Some("1" | "true") => LfsPointers::Warn,
                 _ => LfsPointers::Refuse,

@@ -1,7 +1,6 @@
 //! The interface through which a running command shows notes and progress.
 
 use provender_foundation::address::Tool;
-use provender_protocols::git::PromptTerminal;
 
 use crate::report::Reporter;
 
@@ -12,9 +11,6 @@ pub trait Console: Send + Sync {
 
     /// Shows the progress of one step until the reporter is dropped.
     fn reporter(&self, tool: Tool, is_recursive: bool) -> Box<dyn Reporter>;
-
-    /// The terminal on which git may ask for passwords; `None` if the run is not interactive.
-    fn prompt_terminal(&self) -> Option<PromptTerminal>;
 
     /// Names the tool whose default host messages may leave out; `None` if the run has several.
     fn set_only_tool(&self, tool: Option<Tool>);

@@ -9,12 +9,12 @@ use std::net::{IpAddr, Ipv4Addr};
 use url::Url;
 
 use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::process::{TerminalGuard, acquire_terminal};
 use provender_foundation::secret::{RedactedUrl, Secret};
 
 use crate::git::client::{GitClient, UrlRewrites};
 use crate::git::command::{CommandKind, GitInput};
 use crate::git::error::GitError;
-use crate::git::prompt::PromptGuard;
 use crate::git::remote::{FOREIGN_URL_MARKER, GitCredentials, GitRemote, is_http};
 use crate::git::source::{GitSource, SCHEMES};
 use crate::git::source_errors;
@@ -31,7 +31,7 @@ pub(crate) struct FetchAttempts<'g> {
     git: &'g GitClient,
     remote: GitRemote,
     redirects: usize,
-    prompt: Option<PromptGuard>,
+    prompt: Option<TerminalGuard>,
 }
 
 impl FetchAttempts<'_> {
@@ -46,17 +46,18 @@ impl FetchAttempts<'_> {
             return self.follow_redirect(error).await;
         }
 
-        match (self.remote.credentials, &self.git.terminal) {
-            (GitCredentials::User, Some(terminal)) if error.may_need_prompt() => {
-                self.prompt = Some(terminal.acquire().await);
+        match self.remote.credentials {
+            // Many clones run at once, so each first runs without the terminal.
+            GitCredentials::User if error.may_need_prompt() => {
+                self.prompt = Some(acquire_terminal().await.ok_or(error)?);
                 self.remote.credentials = GitCredentials::Interactive;
                 Ok(())
             }
-            (GitCredentials::Anonymous, _) if error.is_auth_error() => {
+            GitCredentials::Anonymous if error.is_auth_error() => {
                 let url = self.remote.source.fetch_url();
                 Err(url.map_or(error, |url| GitError::credentials_not_allowed(&url)))
             }
-            (GitCredentials::User | GitCredentials::Interactive | GitCredentials::Anonymous, _) => {
+            GitCredentials::User | GitCredentials::Interactive | GitCredentials::Anonymous => {
                 Err(error)
             }
         }

@@ -16,7 +16,6 @@ use crate::git::command::{
 };
 use crate::git::error::GitError;
 use crate::git::local_repository::create_sanitized_view;
-use crate::git::prompt::PromptTerminal;
 use crate::git::remote::{GitCredentials, GitRemote};
 use crate::git::user_config::{
     ConfigEntry, GitUserConfig, keep_url_config, parse_config_list, secrets_in_address,
@@ -43,7 +42,7 @@ pub enum UrlRewrites {
     Ignored,
 }
 
-/// Runs the `git` program. The default value is offline and never prompts.
+/// Runs the `git` program. The default value is offline.
 #[derive(Debug, Clone)]
 pub struct GitClient {
     /// The client whose access rules apply to git's servers; `None` with `--offline`.
@@ -56,8 +55,6 @@ pub struct GitClient {
     pub ssh_command: Option<String>,
     /// Passwords from `.netrc` and from the proxy variables, to mask in git's messages.
     pub secrets: Vec<Secret>,
-    /// `None` if git cannot prompt.
-    pub terminal: Option<PromptTerminal>,
     /// The user's git settings, loaded on first use. Clones share them.
     pub user_config: Arc<OnceCell<GitUserConfig>>,
     /// The directory for temporary repositories.
@@ -79,7 +76,6 @@ impl Default for GitClient {
             home: None,
             ssh_command: None,
             secrets: Vec::new(),
-            terminal: None,
             user_config: Arc::default(),
             temp_dir: std::env::temp_dir(),
             stall_timeout: Duration::from_secs(30),

@@ -11,7 +11,7 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::process::Command;
 
-use provender_foundation::process::ProcessTree;
+use provender_foundation::process::{ProcessTree, acquire_terminal, has_controlling_terminal};
 
 /// Far longer than any real output.
 const MAX_OUTPUT_SIZE: u64 = 1 << 20;
@@ -36,26 +36,37 @@ pub(crate) async fn run_helper(
 ) -> io::Result<HelperOutput> {
     let mut command = Command::new(program);
     command.args(arguments);
-    run_with_timeout(HELPER_TIMEOUT, &mut command, input).await
+
+    // A helper may ask for a passphrase. In a process group of its own, the system would stop it.
+    let _terminal = acquire_terminal().await;
+    let spawn = if has_controlling_terminal() {
+        ProcessTree::spawn_in_foreground
+    } else {
+        ProcessTree::spawn
+    };
+    with_timeout(HELPER_TIMEOUT, collect_output(spawn, &mut command, input)).await
 }
 
-async fn run_with_timeout(
+async fn with_timeout(
     timeout: Duration,
-    command: &mut Command,
-    input: Option<&str>,
+    output: impl Future<Output = io::Result<HelperOutput>>,
 ) -> io::Result<HelperOutput> {
-    let result = tokio::time::timeout(timeout, collect_output(command, input)).await;
+    let result = tokio::time::timeout(timeout, output).await;
     result.unwrap_or_else(|_| {
         let message = format!("it did not finish within {} seconds", timeout.as_secs());
         Err(io::Error::new(io::ErrorKind::TimedOut, message))
     })
 }
 
-async fn collect_output(command: &mut Command, input: Option<&str>) -> io::Result<HelperOutput> {
+async fn collect_output(
+    spawn: fn(&mut Command) -> io::Result<ProcessTree>,
+    command: &mut Command,
+    input: Option<&str>,
+) -> io::Result<HelperOutput> {
     command.stdin(if input.is_some() { Stdio::piped() } else { Stdio::null() });
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
 
-    let mut tree = ProcessTree::spawn(command)?;
+    let mut tree = spawn(command)?;
     let child = &mut tree.child;
     let stdin = child.stdin.take();
     let stdout = child.stdout.take();
@@ -102,7 +113,11 @@ mod tests {
 
     #[tokio::test]
     async fn silent_helper_times_out() {
-        let result = run_with_timeout(Duration::ZERO, &mut shell("sleep 999"), None).await;
+        let result = with_timeout(
+            Duration::ZERO,
+            collect_output(ProcessTree::spawn, &mut shell("sleep 999"), None),
+        )
+        .await;
         assert_eq!(result.unwrap_err().kind(), io::ErrorKind::TimedOut);
     }
 
@@ -123,7 +138,7 @@ mod tests {
             pipe
         };
         let mut pipe = tokio::select! {
-            result = collect_output(&mut helper, None) => panic!("{result:?}"),
+            result = collect_output(ProcessTree::spawn, &mut helper, None) => panic!("{result:?}"),
             pipe = started => pipe,
         };
 
@@ -133,7 +148,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_helper_with_endless_output_is_killed() {
-        let result = collect_output(&mut shell("yes; sleep 999"), None).await;
+        let result = collect_output(ProcessTree::spawn, &mut shell("yes; sleep 999"), None).await;
         assert_eq!(result.unwrap_err().to_string(), "it printed more than 1 MiB");
     }
 }
