@@ -8,11 +8,11 @@ use std::time::Duration;
 use tokio::runtime::{Builder, Runtime};
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::process::{kill_all, share_terminal};
+use provender_foundation::process::{kill_all, raise_open_file_limit, share_terminal};
 use provender_foundation::settings::{Environment, environment, find_invalid_duration_variable};
 
 use crate::args::{ColorChoice, GlobalArgs};
-use crate::definition::Cli;
+use crate::definition::{Cli, Command};
 use crate::interrupt::{InterruptListener, SHUTDOWN_TIMEOUT, ignore_file_size_signal};
 use crate::output::{
     AnyReport, Colour, Format, Printer, PrinterOptions, Verbosity, is_interactive, stdout_error,
@@ -84,7 +84,9 @@ pub(super) fn with_session<T>(
         });
     let interrupt = interrupt.map_err(|error| thread_start_error(&error))?;
 
-    if is_interactive() {
+    raise_open_file_limit();
+    // A server must not wait for a password while its clients wait for it.
+    if is_interactive() && !matches!(cli.command, Command::Serve(_)) {
         let printer = printer.clone();
         share_terminal(move |show| printer.show_bars(show));
     }

@@ -59,6 +59,27 @@ pub fn replace_with(command: std::process::Command) -> Diagnostic {
     run_and_exit(command, |_| None)
 }
 
+/// Raises the soft limit on open files. 24 downloads need 200 of them, and macOS starts with 256.
+#[cfg(unix)]
+pub fn raise_open_file_limit() {
+    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+
+    /// `OPEN_MAX` of macOS, which refuses more even if its hard limit is infinite.
+    const WANTED: u64 = 10_240;
+
+    let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
+    let wanted = maximum.map_or(WANTED, |maximum| maximum.min(WANTED));
+    if current.is_some_and(|current| current < wanted)
+        && let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), maximum })
+    {
+        tracing::debug!("cannot raise the limit on open files: {error}");
+    }
+}
+
+/// Other systems have no such limit.
+#[cfg(not(unix))]
+pub fn raise_open_file_limit() {}
+
 /// The path of this program.
 pub fn current_program() -> Result<std::path::PathBuf, Diagnostic> {
     std::env::current_exe().map_err(|error| {
