@@ -252,6 +252,9 @@ pub const SSH_CONNECTION: &str = "SSH_CONNECTION";
 /// The directories that are searched for programs.
 pub const PATH: &str = "PATH";
 
+/// The suffixes of programs on Windows.
+pub const PATHEXT: &str = "PATHEXT";
+
 /// The terminal type. `dumb` turns off colours and progress bars.
 pub const TERM: &str = "TERM";
 
@@ -349,11 +352,21 @@ impl Environment {
         self.get(name).filter(|value| !value.is_empty())
     }
 
-    /// The program `name` in the first directory of [`PATH`] that has it.
+    /// The program `name` in the first directory of [`PATH`] that has it. On Windows, it may have
+    /// any suffix in [`PATHEXT`].
     pub fn find_program(&self, name: &str) -> Option<PathBuf> {
-        let name = format!("{name}{}", std::env::consts::EXE_SUFFIX);
-        let mut files = std::env::split_paths(self.get(PATH)?).map(|dir| dir.join(&name));
-        files.find(|file| file.is_file())
+        let suffixes = if cfg!(windows) {
+            self.non_empty(PATHEXT).unwrap_or(".com;.exe;.bat;.cmd")
+        } else {
+            ""
+        };
+
+        std::env::split_paths(self.get(PATH)?).find_map(|dir| {
+            let mut files = suffixes
+                .split(';')
+                .map(|suffix| dir.join(format!("{name}{}", suffix.to_ascii_lowercase())));
+            files.find(|file| file.is_file())
+        })
     }
 
     /// All variables in the order of the process's environment. If a name is repeated, its last

@@ -15,7 +15,7 @@ use crate::git::command::{
     CLONE_DIR, CommandKind, GitInput, GitWorkspace, ServerAccess, write_private,
 };
 use crate::git::error::GitError;
-use crate::git::local_repository::create_sanitized_view;
+use crate::git::local_repository::{create_sanitized_view, view_url};
 use crate::git::remote::{GitCredentials, GitRemote};
 use crate::git::user_config::{
     ConfigEntry, GitUserConfig, keep_url_config, parse_config_list, secrets_in_address,
@@ -184,7 +184,7 @@ impl GitClient {
         let view = dir.join("view");
         provender_foundation::fs::remove_dir_all(&view)?;
         if create_sanitized_view(&remote.source, &view)? {
-            let url = format!("file://{}", view.unchecked().to_string_lossy().replace('%', "%25"));
+            let url = view_url(view.unchecked());
             config.push_str(&keep_url_config(&url));
             address = Secret::new(url);
         }

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use provender_foundation::address::unescape;
 use provender_foundation::diagnostic::ExitCode;
 use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, Durability, RootedPath};
+use provender_foundation::fs::{CopyOptions, DiskError, Durability, RootedPath, to_slash_string};
 
 use crate::git::error::GitError;
 use crate::git::git_dir::{bare_config, is_dir, is_file};
@@ -57,7 +57,7 @@ pub(crate) fn create_sanitized_view(
         // `info` is skipped, since it can include the objects of other repositories (promise 5).
         let relative = Path::new("objects").join(&name);
         if (name == "pack" || name.len() == 2) && is_dir(&repository.join(&relative)) {
-            fs::link_dir(&repository.join(&relative), &view.join(&relative))?;
+            share_dir(&repository.join(&relative), &view.join(&relative))?;
         }
     }
 
@@ -74,7 +74,7 @@ pub(crate) fn create_sanitized_view(
 
     if is_dir(&repository.join(LFS_OBJECTS_DIR)) {
         fs::create_dir_all(&view.join("lfs"))?;
-        fs::link_dir(&repository.join(LFS_OBJECTS_DIR), &view.join(LFS_OBJECTS_DIR))?;
+        share_dir(&repository.join(LFS_OBJECTS_DIR), &view.join(LFS_OBJECTS_DIR))?;
     }
 
     copy_loose_refs(&repository.join("refs"), &view.join("refs"))?;
@@ -91,6 +91,20 @@ pub(crate) fn create_sanitized_view(
 
     write_view_config(&repository, view)?;
     Ok(true)
+}
+
+/// Makes the files in `dir` appear in `link`. On Windows, most users may not create symlinks.
+fn share_dir(dir: &Path, link: &RootedPath) -> Result<(), DiskError> {
+    fs::link_dir(dir, link).or_else(|_| {
+        fs::create_dir_all(link)?;
+        fs::copy_tree(dir, link, CopyOptions::HARD_LINKED_OR_COPIED).map(drop)
+    })
+}
+
+/// The URL of the absolute path `view`.
+pub(super) fn view_url(view: &Path) -> String {
+    let path = to_slash_string(view).replace('%', "%25");
+    format!("file:///{}", path.trim_start_matches('/'))
 }
 
 /// Gives `view` the object format of `repository`, and none of its other settings.
@@ -137,6 +151,9 @@ fn find_git_dir(source: &GitSource) -> Option<(PathBuf, PathBuf)> {
     let path = source.url.get("file://".len()..)?;
     let path = path.strip_prefix("localhost").filter(|rest| rest.starts_with('/')).unwrap_or(path);
     let path = String::from_utf8(unescape(path)?).ok()?;
+    // `file:///C:/x` is `C:/x`.
+    let has_drive = cfg!(windows) && matches!(path.as_bytes(), [b'/', _, b':', ..]);
+    let path = if has_drive { &path[1..] } else { &path };
 
     SUFFIXES.iter().find_map(|suffix| {
         let dir = PathBuf::from(format!("{path}{suffix}"));

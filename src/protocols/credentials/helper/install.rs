@@ -42,12 +42,14 @@ pub(crate) fn install_helper(
     Ok(helper_path)
 }
 
-/// Whether `helper_path` is a link from an earlier run, even if it is broken now, or a copy of
-/// `program`.
+/// Whether an earlier run has installed `helper_path`. A link may be broken by now, and a copy may be
+/// that of another version.
 fn is_this_program(helper_path: &Path, program: &Path) -> bool {
-    if helper_path.is_symlink() {
-        let target = std::fs::read_link(helper_path).unwrap_or_default();
+    if let Ok(target) = std::fs::read_link(helper_path) {
         return target.file_stem() == program.file_stem();
+    }
+    if cfg!(windows) {
+        return helper_path.is_file();
     }
 
     let digest = |path: &Path| fs::sha256_file(path).ok();
