@@ -275,14 +275,14 @@ fn unknown_kind(address: &str, is_external: bool) -> Option<NotUnderstood> {
     // Known mistakes stay errors, such as a host with a port, or a repository without `git::`.
     let getter = module.getter();
     let has_kind = address.contains("://") || address.contains("::");
-    if module.has_getter(Tool::Tofu) || !has_kind || getter == "ssh" {
+    if module.has_getter(Tool::Tofu) || !has_kind || getter.name() == "ssh" {
         return None;
     }
 
     Some(NotUnderstood(if is_external {
         "its kind of source".to_owned()
     } else {
-        format!("the kind of source `{}`", escape_for_message(&getter))
+        format!("the kind of source `{}`", escape_for_message(getter.name()))
     }))
 }
 

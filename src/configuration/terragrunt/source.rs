@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use url::Url;
 
 use provender_foundation::address::{
-    ModuleSource, ModuleSourceError, RemoteModule, Tool, join_subdir, query_pairs, split_query,
-    split_subdir,
+    Getter, ModuleSource, ModuleSourceError, RemoteModule, Tool, join_subdir, query_pairs,
+    split_query, split_subdir,
 };
 use provender_foundation::fs::{ReadRoot, normalize_path};
 use provender_foundation::secret::redact_url;
@@ -128,7 +128,7 @@ impl UnitSource {
         let (path, query) = split_query(git_path.unwrap_or(package));
         let path = match remote(package) {
             _ if Path::new(path).is_absolute() => PathBuf::from(path),
-            Ok(module) if module.getter() == "file" => local_path(&module)?,
+            Ok(module) if module.getter() == Getter::File => local_path(&module)?,
             Err(ModuleSourceError::Unrecognised(_)) => context.unit_dir.join(path),
             module => return module.ok().map(from_remote),
         };

@@ -33,7 +33,7 @@ pub use go_url::{
 pub use hostname::{Hostname, HostnameError};
 pub(crate) use module::identifier_length;
 pub use module::{
-    CallKey, ModuleAddr, ModulePattern, ModuleRequest, ModuleSource, ModuleSourceError,
+    CallKey, Getter, ModuleAddr, ModulePattern, ModuleRequest, ModuleSource, ModuleSourceError,
     OutsidePackageError, PackageDir, RegistryModule, RemoteModule, clean_path, is_identifier,
     join_subdir, short_repository, short_source, split_subdir,
 };

@@ -6,7 +6,7 @@
 
 use url::Url;
 
-use crate::address::module::ModuleSource;
+use crate::address::module::{Getter, ModuleSource};
 
 /// Leading path segments that belong to the protocol: ssh on Azure DevOps, https on Bitbucket
 /// Server.
@@ -69,7 +69,7 @@ impl Organisation {
             ModuleSource::Registry(module) => {
                 module.addr.hostname().url(&format!("/{}/module", module.addr.namespace()))
             }
-            ModuleSource::Remote(module) if module.getter() == "git" => {
+            ModuleSource::Remote(module) if module.getter() == Getter::Git => {
                 module.url().parse().ok()?
             }
             ModuleSource::Remote(_) | ModuleSource::Local(_) => return None,

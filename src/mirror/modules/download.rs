@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use provender_foundation::address::{ModuleAddr, PackageDir, RemoteModule};
+use provender_foundation::address::{Getter, ModuleAddr, PackageDir, RemoteModule};
 use provender_foundation::archive::{check_size, pack_module};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::fs;
@@ -70,8 +70,8 @@ impl Downloader<'_> {
         module: &SpecifiedModule,
     ) -> Result<Download, ModuleInstallError> {
         let source = redact_known_secrets(&module.module.redacted());
-        let has_bytes =
-            module.module.getter() != "oci" && is_archive(&module.module, self.origins.tool());
+        let has_bytes = module.module.getter() != Getter::Oci
+            && is_archive(&module.module, self.origins.tool());
 
         let (files, (file, package)) = if has_bytes && self.origins.mirror.is_none() {
             let (files, file) = self.fetch_archive(module).await?;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
+use provender_foundation::address::Getter;
 use provender_foundation::diagnostic::{Diagnostic, Location};
 use provender_foundation::hash::CommitId;
 use provender_packages::module::{
@@ -223,7 +224,7 @@ impl<'r> ModulePackages<'r> {
 /// The commit that a call of a repository is locked at.
 fn locked_commit(call: &ResolvedModuleJob) -> Option<CommitId> {
     match &call.package {
-        ModulePackage::Remote(module) if module.module.getter() == "git" => {
+        ModulePackage::Remote(module) if module.module.getter() == Getter::Git => {
             call.job.locked.as_ref()?.identity.commit().cloned()
         }
         ModulePackage::Remote(_) | ModulePackage::Release(..) => None,

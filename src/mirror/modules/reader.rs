@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use url::Url;
 
-use provender_foundation::address::{RemoteModule, encode_pairs, query_pairs, split_query};
+use provender_foundation::address::{Getter, RemoteModule, encode_pairs, query_pairs, split_query};
 use provender_foundation::archive::{
     ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, unpack_module,
 };
@@ -74,7 +74,7 @@ impl ModuleReader {
         dest: &RootedPath,
     ) -> Result<PackageIdentity, Diagnostic> {
         let source = &module.module;
-        if source.getter() == "git" {
+        if source.getter() == Getter::Git {
             return self.check_out(GitSource::from_module(module)?.with_locked(locked), dest).await;
         }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use provender_foundation::address::{ModuleAddr, PackageDir};
+use provender_foundation::address::{Getter, ModuleAddr, PackageDir};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
 use provender_foundation::fs::{DiskError, RootedPath};
@@ -88,7 +88,7 @@ impl<'w> ModuleWriter<'w> {
             ModulePackage::Remote(module) if module.module.is_local_path() => {
                 return self.read_local(module, expected).await.map(Some);
             }
-            ModulePackage::Remote(module) if module.module.getter() == "git" => {
+            ModulePackage::Remote(module) if module.module.getter() == Getter::Git => {
                 return self.add_repository(module, expected).await;
             }
             ModulePackage::Remote(module) => (

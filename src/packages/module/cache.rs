@@ -7,7 +7,7 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use provender_foundation::address::split_query;
+use provender_foundation::address::{Getter, split_query};
 use provender_foundation::archive::ModuleChecksum;
 use provender_foundation::fs;
 use provender_foundation::fs::{FileLock, RootedPath, run_blocking};
@@ -197,14 +197,14 @@ async fn current_identity(
         return Some(latest);
     }
 
-    match source.getter().as_str() {
-        "git" => git_commit(module, getter).await,
+    match source.getter() {
+        Getter::Git => git_commit(module, getter).await,
         // With a checksum, any package that is cached for this source is the right one.
-        "http" | "https" | "s3" | "gcs" => {
+        Getter::Http | Getter::Https | Getter::S3 | Getter::Gcs => {
             ModuleChecksum::from_url(source.url()).is_some().then_some(latest)
         }
-        "oci" => split_query(source.url()).1.starts_with("digest=").then_some(latest),
-        _ => None,
+        Getter::Oci => split_query(source.url()).1.starts_with("digest=").then_some(latest),
+        Getter::Hg | Getter::File | Getter::Unknown(_) => None,
     }
 }
 

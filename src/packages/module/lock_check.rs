@@ -258,7 +258,7 @@ fn describe_unlocked(unlocked: &BTreeMap<CallKey, ModuleLockGap>) -> String {
 /// Whether the source may be a directory. A local archive is recognized by its name or by an
 /// `archive` argument.
 fn may_be_directory(module: &RemoteModule) -> bool {
-    if !module.getter().eq_ignore_ascii_case("file") {
+    if !module.getter().name().eq_ignore_ascii_case("file") {
         return false;
     }
 

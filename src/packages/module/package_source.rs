@@ -1,5 +1,6 @@
 //! The location of a module package, once the registry or the cache has been consulted.
 
+use provender_foundation::address::Getter;
 use provender_foundation::secret::{RedactedUrl, redact_known_secrets};
 use provender_protocols::registry::{DirectArchive, SpecifiedModule};
 
@@ -58,7 +59,7 @@ impl ModulePackageSource {
     /// Local files are not copied to the cache, but clones of local repositories are.
     pub(super) fn is_cacheable(&self) -> bool {
         match self {
-            Self::Source(module) => module.module.getter() != "file",
+            Self::Source(module) => module.module.getter() != Getter::File,
             Self::Direct(_) | Self::Mirrored(_) => true,
             Self::Cached { .. } => false,
         }

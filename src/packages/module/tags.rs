@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use provender_configuration::UnresolvedCall;
-use provender_foundation::address::{ModuleSource, short_repository};
+use provender_foundation::address::{Getter, ModuleSource, short_repository};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::redact_url;
@@ -23,7 +23,7 @@ impl GitModule {
         let ModuleSource::Remote(module) = &call.source else { return None };
 
         // Promise 5: a downloaded module may not name a repository on this machine.
-        if module.getter() != "git" || (module.is_local_path() && !call.is_first_party) {
+        if module.getter() != Getter::Git || (module.is_local_path() && !call.is_first_party) {
             return None;
         }
 

@@ -10,7 +10,7 @@
 use object_store::path::Path as Key;
 use url::Url;
 
-use provender_foundation::address::query_pairs;
+use provender_foundation::address::{Getter, query_pairs};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::secret::Secret;
 use provender_foundation::settings::environment;
@@ -55,7 +55,7 @@ pub enum InlineCredentials {
 impl ObjectAddress {
     /// Parses the URL after `s3::` or `gcs::`; `getter` is `s3` or `gcs`. Fails if the URL has no
     /// bucket and path, or an invalid region or generation.
-    pub fn parse(getter: &str, url: &Url) -> Result<Self, Diagnostic> {
+    pub fn parse(getter: &Getter, url: &Url) -> Result<Self, Diagnostic> {
         // The library panics if an address is too long for a request.
         if url.as_str().len() > MAX_URL_LEN {
             return Err(
@@ -63,10 +63,7 @@ impl ObjectAddress {
             );
         }
 
-        match getter {
-            "gcs" => Self::parse_gcs(url),
-            _ => Self::parse_s3(url),
-        }
+        if *getter == Getter::Gcs { Self::parse_gcs(url) } else { Self::parse_s3(url) }
     }
 
     fn parse_s3(url: &Url) -> Result<Self, Diagnostic> {
@@ -265,7 +262,7 @@ mod tests {
 
     fn parse(source: &str) -> Result<ObjectAddress, Diagnostic> {
         let (getter, url) = source.split_once("::").unwrap();
-        ObjectAddress::parse(getter, &url.parse().unwrap())
+        ObjectAddress::parse(&Getter::from_name(getter), &url.parse().unwrap())
     }
 
     /// The expected values, except for the last row, were observed in requests of `tofu` 1.12.6.

@@ -71,7 +71,7 @@ fn parts(source: &ModuleSource, tool: Tool, expected: &Value) -> Result<(), Stri
             check_eq(&"remote", &text(expected, "kind"))?;
             check_eq(&module.package(), &text(parts, "package"))?;
             check_eq(&module.subdir(), &text(parts, "subdir"))?;
-            check_eq(&module.getter().as_str(), &text(parts, "getter"))?;
+            check_eq(&module.getter().name(), &text(parts, "getter"))?;
 
             let supported = match tool {
                 Tool::Terraform => &parts["getter_supported_by_terraform"],

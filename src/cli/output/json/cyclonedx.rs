@@ -10,7 +10,7 @@ use url::Url;
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_foundation::address::{
-    CallKey, ModuleSource, PackageDir, ProviderAddr, RemoteModule, Tool, escape_component,
+    CallKey, Getter, ModuleSource, PackageDir, ProviderAddr, RemoteModule, Tool, escape_component,
 };
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::{CommitId, PackageIdentity, Sha256Digest};
@@ -223,7 +223,7 @@ impl Component {
         let Ok(mut url) = Url::parse(module.url()) else { return };
 
         match &locked.identity {
-            PackageIdentity::Commit(commit) if module.getter() == "git" => {
+            PackageIdentity::Commit(commit) if module.getter() == Getter::Git => {
                 let reference = url.query_pairs().find(|(key, _)| key == "ref");
                 self.version =
                     Some(reference.map_or_else(|| commit.to_string(), |(_, value)| value.into()));

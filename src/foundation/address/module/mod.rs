@@ -6,6 +6,7 @@
 
 mod call_key;
 mod detect;
+mod getter;
 mod package_dir;
 mod pattern;
 mod registry;
@@ -18,6 +19,7 @@ mod subdir;
 
 pub(crate) use call_key::identifier_length;
 pub use call_key::{CallKey, is_identifier};
+pub use getter::Getter;
 pub use package_dir::{OutsidePackageError, PackageDir};
 pub use pattern::ModulePattern;
 pub use registry::ModuleAddr;

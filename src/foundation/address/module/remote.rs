@@ -13,7 +13,7 @@ use crate::address::go_url::query_pairs;
 use crate::address::module::package_dir::PackageDir;
 use crate::address::module::source_error::ModuleSourceError;
 use crate::address::module::subdir::SplitSource;
-use crate::address::module::{detect, subdir};
+use crate::address::module::{Getter, detect, subdir};
 use crate::address::tool::Tool;
 use crate::secret::redact_url;
 
@@ -74,18 +74,17 @@ impl RemoteModule {
     }
 
     /// The getter: the prefix before `::`, or the lower-case scheme of the URL.
-    pub fn getter(&self) -> String {
+    pub fn getter(&self) -> Getter {
         match split_forced_getter(&self.package) {
-            (Some(getter), _) => getter.to_owned(),
-            (None, url) => go_url::scheme(url).unwrap_or_default(),
+            (Some(getter), _) => Getter::from_name(getter),
+            (None, url) => Getter::from_name(&go_url::scheme(url).unwrap_or_default()),
         }
     }
 
     /// Whether `tool` has this getter (facts/modules 1.4). If not, fetching the module fails.
     pub fn has_getter(&self, tool: Tool) -> bool {
         let getter = self.getter();
-        ["http", "https", "gcs", "s3", "git", "hg", "file"].contains(&getter.as_str())
-            || (tool == Tool::Tofu && getter == "oci")
+        !matches!(getter, Getter::Unknown(_)) && (getter != Getter::Oci || tool == Tool::Tofu)
     }
 
     /// Parses an address that must already have a scheme. Shorthands and absolute paths are
@@ -101,7 +100,7 @@ impl RemoteModule {
 
     /// Whether the package is on this machine's disk, whichever getter copies it.
     pub fn is_local_path(&self) -> bool {
-        self.getter().eq_ignore_ascii_case("file")
+        self.getter().name().eq_ignore_ascii_case("file")
             || go_url::scheme(self.url()).is_some_and(|scheme| scheme == "file")
     }
 
@@ -137,10 +136,16 @@ impl RemoteModule {
     /// Whether the source includes a hash that its getter checks: a full commit id or a checksum.
     fn is_pinned_by_hash(&self) -> bool {
         let (_, query) = go_url::split_query(self.url());
-        let (key, scheme, lengths) = match self.getter().as_str() {
-            "git" => ("ref", "", [40, 64]),
-            "http" => ("checksum", "sha256:", [64, 64]),
-            _ => return false,
+        let (key, scheme, lengths) = match self.getter() {
+            Getter::Git => ("ref", "", [40, 64]),
+            Getter::Http => ("checksum", "sha256:", [64, 64]),
+            Getter::Https
+            | Getter::Hg
+            | Getter::S3
+            | Getter::Gcs
+            | Getter::Oci
+            | Getter::File
+            | Getter::Unknown(_) => return false,
         };
 
         let pairs = query_pairs(query).unwrap_or_default();

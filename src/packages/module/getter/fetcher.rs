@@ -8,13 +8,12 @@
 //! - *A subdirectory that is a link to the outside, or contains `..`*: refused when it is resolved.
 //! - For attacks by archives, git and its servers see `unpack_module` and `git`.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
-use provender_foundation::address::{PackageDir, RemoteModule, Tool};
+use provender_foundation::address::{Getter, PackageDir, RemoteModule, Tool};
 use provender_foundation::archive::{ModuleLimits, unpack_module};
 use provender_foundation::diagnostic::ExitCode;
-use provender_foundation::fs::{DiskError, RootedPath, TempDir, TempFile, run_blocking};
+use provender_foundation::fs::{RootedPath, TempDir, TempFile, move_entries, run_blocking};
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 use provender_foundation::settings::Environment;
 use provender_protocols::git::{GitClient, GitSource, LockedCommit};
@@ -104,7 +103,7 @@ impl ModuleFetcher {
         module: &SpecifiedModule,
     ) -> Result<Option<SpecifiedModule>, ModuleFetchError> {
         let source = &module.module;
-        if !matches!(source.getter().as_str(), "http" | "https") {
+        if !source.getter().is_http() {
             return Ok(None);
         }
 
@@ -135,7 +134,7 @@ impl ModuleFetcher {
             for subdir in subdirs {
                 from = find_subdir(&from, &subdir)?.to_path(&from);
             }
-            Ok(provender_foundation::fs::move_entries(&RootedPath::new(&from), &dest)?)
+            move_entries(&RootedPath::new(&from), &dest).map_err(ModuleFetchError::from)
         })
         .await?;
 
@@ -149,31 +148,30 @@ impl ModuleFetcher {
         dest: &RootedPath,
     ) -> Result<FetchedModule, ModuleFetchError> {
         let source = &module.module;
-        let getter = source.getter();
-        match getter.as_str() {
-            "http" | "https" => {
+        match source.getter() {
+            Getter::Http | Getter::Https => {
                 let getter = self.http_getter(module.specified_by)?;
                 let digest = getter.fetch_and_unpack(source.url(), dest, self.tool).await?;
                 Ok(FetchedModule::Files(PackageIdentity::Archive(digest)))
             }
-            "s3" | "gcs" => {
+            Getter::S3 | Getter::Gcs => {
                 let getter = self.archive_getter(module).await?;
                 let digest = getter.fetch_objects(source.url(), dest, self.tool).await?;
                 Ok(FetchedModule::Files(PackageIdentity::Archive(digest)))
             }
-            "oci" => {
+            Getter::Oci => {
                 let registry = self.oci.as_ref().ok_or(ModuleFetchError::Offline)?;
                 let registry = registry.specified_by(module.specified_by);
                 let digest = oci::fetch(&registry, source.url(), dest, self.limits).await?;
                 Ok(FetchedModule::Files(PackageIdentity::Archive(digest)))
             }
-            "git" => {
+            Getter::Git => {
                 let source = GitSource::from_module(module)?.with_locked(locked);
                 let commit = self.git.fetch_module(source, dest, self.limits).await?;
                 Ok(FetchedModule::Files(PackageIdentity::Commit(commit)))
             }
-            "file" => self.fetch_local(source, dest).await,
-            getter => Err(unsupported_getter(getter)),
+            Getter::File => self.fetch_local(source, dest).await,
+            getter @ (Getter::Hg | Getter::Unknown(_)) => Err(unsupported_getter(&getter)),
         }
     }
 
@@ -241,7 +239,7 @@ impl ModuleFetcher {
         module: &SpecifiedModule,
     ) -> Result<HttpGetter, ModuleFetchError> {
         let mut getter = self.http_getter(module.specified_by)?;
-        if matches!(module.module.getter().as_str(), "s3" | "gcs") {
+        if matches!(module.module.getter(), Getter::S3 | Getter::Gcs) {
             getter.bucket =
                 Some(BucketGetter::open(module, &getter.http, &self.environment).await?);
         }
@@ -256,8 +254,8 @@ pub fn is_archive(module: &RemoteModule, tool: Tool) -> bool {
 }
 
 /// The error for a getter that is not supported.
-fn unsupported_getter(getter: &str) -> ModuleFetchError {
-    if getter == "hg" {
+fn unsupported_getter(getter: &Getter) -> ModuleFetchError {
+    if *getter == Getter::Hg {
         let hint =
             "convert the repository to git, or install this module with `terraform` or `tofu`";
         return ExitCode::Local.error("`hg` sources are not supported yet").hint(hint).into();

@@ -68,7 +68,7 @@ impl ModuleLocation {
     /// The checksum that the archive is verified with. Other getters would ignore it.
     fn checksum(&self) -> Option<ModuleChecksum> {
         let Self::Source(SpecifiedModule { module, .. }) = self else { return None };
-        if !matches!(module.getter().as_str(), "http" | "https") {
+        if !module.getter().is_http() {
             return None;
         }
 

@@ -1,0 +1,53 @@
+//! [`Getter`]: how a remote module is fetched.
+
+use std::fmt;
+
+/// The prefix of a source before `::`, or else the scheme of its URL (facts/modules 1.4).
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Getter {
+    Http,
+    Https,
+    Git,
+    Hg,
+    S3,
+    Gcs,
+    /// Only OpenTofu has it.
+    Oci,
+    File,
+    /// No tool has it. The names are case-sensitive, so `GIT` is unknown, too.
+    Unknown(String),
+}
+
+impl Getter {
+    const KNOWN: [Self; 8] =
+        [Self::Http, Self::Https, Self::Git, Self::Hg, Self::S3, Self::Gcs, Self::Oci, Self::File];
+
+    pub fn from_name(name: &str) -> Self {
+        let known = Self::KNOWN.into_iter().find(|getter| getter.name() == name);
+        known.unwrap_or_else(|| Self::Unknown(name.to_owned()))
+    }
+
+    pub fn name(&self) -> &str {
+        match self {
+            Self::Http => "http",
+            Self::Https => "https",
+            Self::Git => "git",
+            Self::Hg => "hg",
+            Self::S3 => "s3",
+            Self::Gcs => "gcs",
+            Self::Oci => "oci",
+            Self::File => "file",
+            Self::Unknown(name) => name,
+        }
+    }
+
+    pub fn is_http(&self) -> bool {
+        matches!(self, Self::Http | Self::Https)
+    }
+}
+
+impl fmt::Display for Getter {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
