@@ -422,7 +422,12 @@ mod tests {
             let call = "module \"m\" { source = \"git::file:///srv/a\" }";
             std::fs::write(dir.join("main.tf"), call).unwrap();
             let mut walk = crate::module_walk::ModuleWalk::start(&root, &root.inputs()).unwrap();
-            assert_eq!(walk.advance()[0].is_first_party, expected, "{}", dir.display());
+            assert_eq!(
+                walk.advance()[0].origin == provender_foundation::address::Origin::FirstParty,
+                expected,
+                "{}",
+                dir.display()
+            );
         }
     }
 

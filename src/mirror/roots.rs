@@ -95,11 +95,7 @@ impl RootOptions {
             limit: self.limit,
             except: version.clone(),
             required_by: Some(by.to_owned()),
-            specified_by: if call.is_user_named {
-                SpecifiedBy::User
-            } else {
-                SpecifiedBy::ThirdParty
-            },
+            specified_by: SpecifiedBy::from(call.origin),
         })
     }
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use provender_foundation::address::{ModuleSource, Organisation};
+use provender_foundation::address::{ModuleSource, Organisation, Origin};
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::secret::redact_url;
 
@@ -43,10 +43,17 @@ impl Ancestor {
         }
     }
 
-    /// Whether a `source` that this module calls counts as named by the user.
-    pub(super) fn is_user_named(&self, source: &ModuleSource) -> bool {
+    /// The origin of a `source` that this module calls.
+    pub(super) fn origin_of(&self, source: &ModuleSource) -> Origin {
         let both = self.organisation.as_ref().zip(Organisation::from_source(source));
-        self.is_first_party || both.is_some_and(|(own, other)| own.includes(&other))
+
+        if self.is_first_party {
+            Origin::FirstParty
+        } else if both.is_some_and(|(own, other)| own.includes(&other)) {
+            Origin::Organisation
+        } else {
+            Origin::ThirdParty
+        }
     }
 
     /// The root module as its tests see it. Calling it from them is not a cycle, because the tests

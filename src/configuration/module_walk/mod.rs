@@ -40,7 +40,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use provender_foundation::address::{
-    CallKey, Hostname, ModuleSource, ProviderAddr, Tool, clean_path, contains_git_dir,
+    CallKey, Hostname, ModuleSource, Origin, ProviderAddr, Tool, clean_path, contains_git_dir,
 };
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Location, UserDisplay};
 use provender_foundation::fs;
@@ -84,11 +84,7 @@ pub struct UnresolvedCall {
     /// `None` if the call has no `version`.
     pub constraints: Option<ModuleConstraints>,
     pub location: Location,
-    /// Whether the calling module is on the user's disk and was not downloaded.
-    pub is_first_party: bool,
-    /// Whether the source counts as named by the user: the caller is one of the user's own modules,
-    /// or a user-named package of the same organisation.
-    pub is_user_named: bool,
+    pub origin: Origin,
     /// Whether it is the source of a unit, and its text differs between checkouts.
     pub is_checkout_relative: bool,
 }
@@ -625,12 +621,11 @@ impl ModuleWalk {
         let (source, alias) = self.resolve_alias(source);
         let unresolved = UnresolvedCall {
             key: key.clone(),
-            is_user_named: parent.is_user_named(&source),
+            origin: parent.origin_of(&source),
             source,
             alias,
             constraints,
             location: location.clone(),
-            is_first_party: parent.is_first_party,
             is_checkout_relative: false,
         };
         parent.check_cycle(Some(&unresolved.call_id()), None)?;
@@ -710,8 +705,7 @@ impl UnresolvedCall {
             alias: None,
             constraints,
             location: Location::new("command line", 1),
-            is_first_party: true,
-            is_user_named: true,
+            origin: Origin::FirstParty,
             is_checkout_relative: false,
         }
     }

@@ -102,8 +102,7 @@ impl ModuleWalk {
             alias: None,
             constraints: version.map(str::parse).transpose().map_err(Diagnostic::from)?,
             location: walked.unit.source_location.clone(),
-            is_first_party: parent.is_first_party,
-            is_user_named: parent.is_user_named(source),
+            origin: parent.origin_of(source),
             is_checkout_relative,
         };
 

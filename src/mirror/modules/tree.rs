@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use provender_configuration::{ModuleWalk, PartKind, UnresolvedCall};
-use provender_foundation::address::{CallKey, ModuleAddr, ModuleSource, RegistryModule, Tool};
+use provender_foundation::address::{
+    CallKey, ModuleAddr, ModuleSource, Origin, RegistryModule, Tool,
+};
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::version::ModuleVersion;
@@ -63,8 +65,9 @@ impl MirrorTree {
         let source = ModuleSource::Registry(module.clone());
 
         let mut call = UnresolvedCall::from_command_line(self.seeds.len(), source, None);
-        call.is_user_named = self.specified_by == SpecifiedBy::User;
-        call.is_first_party = call.is_user_named;
+        if self.specified_by == SpecifiedBy::ThirdParty {
+            call.origin = Origin::ThirdParty;
+        }
         let key = call.key.clone();
 
         self.seeds.insert(key.clone(), module);

@@ -8,7 +8,7 @@ use url::Url;
 
 use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{
-    Hostname, ModuleAddr, ModuleSource, PackageDir, RegistryModule, Tool,
+    Hostname, ModuleAddr, ModuleSource, Origin, PackageDir, RegistryModule, Tool,
 };
 use provender_foundation::archive::ModuleLimits;
 use provender_foundation::diagnostic::{Citation, Diagnostic, ExitCode, hint};
@@ -134,12 +134,13 @@ impl ModuleResolver {
                 let version = self.version_for(job, addr, offline).await?;
                 Ok((ModulePackage::Release(addr.clone(), version), Subdir::Literal(dir)))
             }
-            ModuleSource::Remote(module) if module.is_local_path() && !call.is_first_party => {
+            ModuleSource::Remote(module)
+                if module.is_local_path() && call.origin != Origin::FirstParty =>
+            {
                 Err(ModuleFetchError::local_path_in_download().into())
             }
             ModuleSource::Remote(module) => {
-                let specified_by =
-                    if call.is_user_named { SpecifiedBy::User } else { SpecifiedBy::ThirdParty };
+                let specified_by = SpecifiedBy::from(call.origin);
                 let module = module.with_subdir("");
                 Ok((
                     ModulePackage::Remote(SpecifiedModule { module, specified_by }),
@@ -224,7 +225,7 @@ impl ModuleResolver {
             ModuleSource::Local(_) => None,
         };
         match (&self.getter.http, url) {
-            (Some(http), Some(url)) if call.is_first_party => {
+            (Some(http), Some(url)) if call.origin == Origin::FirstParty => {
                 http.access_rules().add_user_origin(&url);
             }
             (Some(http), Some(url)) => http.access_rules().add_third_party_registry(&url),

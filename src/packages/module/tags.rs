@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use provender_configuration::UnresolvedCall;
-use provender_foundation::address::{Getter, ModuleSource, short_repository};
+use provender_foundation::address::{Getter, ModuleSource, Origin, short_repository};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::redact_url;
@@ -23,13 +23,14 @@ impl GitModule {
         let ModuleSource::Remote(module) = &call.source else { return None };
 
         // Promise 5: a downloaded module may not name a repository on this machine.
-        if module.getter() != Getter::Git || (module.is_local_path() && !call.is_first_party) {
+        if module.getter() != Getter::Git
+            || (module.is_local_path() && call.origin != Origin::FirstParty)
+        {
             return None;
         }
 
         let mut source = GitSource::parse(module.url()).ok()?;
-        source.specified_by =
-            if call.is_user_named { SpecifiedBy::User } else { SpecifiedBy::ThirdParty };
+        source.specified_by = call.origin.into();
         Some(Self(source))
     }
 
@@ -75,8 +76,8 @@ impl GitModule {
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct RefsKey {
     url: String,
-    /// Whether the user's logins apply.
-    is_user_named: bool,
+    /// Decides whether the user's logins apply.
+    specified_by: SpecifiedBy,
     /// The memory address of the mirror that is asked, and whether it has to peel the tags.
     mirror: Option<(usize, bool)>,
 }
@@ -98,7 +99,7 @@ impl RefsCache {
         let mirror = if source.is_local() { None } else { resolver.mirror.as_ref() };
         let key = RefsKey {
             url: source.url_with_user(),
-            is_user_named: source.specified_by == SpecifiedBy::User,
+            specified_by: source.specified_by,
             mirror: mirror.map(|mirror| (Arc::as_ptr(mirror).addr(), source.commit().is_some())),
         };
 

@@ -63,7 +63,7 @@ pub async fn visit_modules(
 
         let fetching = stream::iter(packages.into_values()).map(|mut calls| {
             // Calls that the user names go first, since they may use the user's credentials.
-            calls.sort_by_key(|resolved| !resolved.job.call.is_user_named);
+            calls.sort_by_key(|resolved| resolved.job.call.origin);
             let span =
                 calls.first().map_or_else(Span::none, |resolved| module_span(&resolved.job.call));
             visitor.fetch(calls).instrument(span)

@@ -27,7 +27,7 @@ use std::str::FromStr;
 use parking_lot::Mutex;
 use url::Url;
 
-use provender_foundation::address::unescape;
+use provender_foundation::address::{Origin, unescape};
 
 /// The networks and credentials that a request may use. Each value includes the ones before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -43,12 +43,21 @@ pub enum AccessLevel {
 }
 
 /// Who chose a URL: the user or a third party.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub enum SpecifiedBy {
     #[default]
     User,
     /// A registry, a server, or a module from someone else.
     ThirdParty,
+}
+
+impl From<Origin> for SpecifiedBy {
+    fn from(origin: Origin) -> Self {
+        match origin {
+            Origin::FirstParty | Origin::Organisation => Self::User,
+            Origin::ThirdParty => Self::ThirdParty,
+        }
+    }
 }
 
 /// What happens to the downloaded files.

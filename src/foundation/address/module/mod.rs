@@ -7,6 +7,7 @@
 mod call_key;
 mod detect;
 mod getter;
+mod origin;
 mod package_dir;
 mod pattern;
 mod registry;
@@ -20,6 +21,7 @@ mod subdir;
 pub(crate) use call_key::identifier_length;
 pub use call_key::{CallKey, is_identifier};
 pub use getter::Getter;
+pub use origin::Origin;
 pub use package_dir::{OutsidePackageError, PackageDir};
 pub use pattern::ModulePattern;
 pub use registry::ModuleAddr;

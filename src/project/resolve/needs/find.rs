@@ -144,7 +144,7 @@ fn derive_needs(root: &RootModule, resolved: ResolvedRoot) -> (Needs, Vec<Unreac
 
 /// A job for the package of a lock entry, as if a call had named it.
 fn job_for_entry(root: &RootModule, module: UnreachedModule) -> Result<ModuleJob, Diagnostic> {
-    let UnreachedModule { key, entry, is_user_named } = module;
+    let UnreachedModule { key, entry, origin } = module;
 
     let Some(source) = parse_source(&entry.source, entry.version.is_some(), root.tool) else {
         let message = format!("the module lock has no usable source for module `{key}`");
@@ -158,8 +158,7 @@ fn job_for_entry(root: &RootModule, module: UnreachedModule) -> Result<ModuleJob
         alias: None,
         constraints: entry.version.as_ref().and_then(|version| version.to_string().parse().ok()),
         location,
-        is_first_party: is_user_named,
-        is_user_named,
+        origin,
         is_checkout_relative: false,
     };
     Ok(ModuleJob::new(call, Some(entry)))

@@ -2,7 +2,7 @@
 
 use provender_configuration::PartKind;
 use provender_configuration::lockfile::LockedModule;
-use provender_foundation::address::{CallKey, ProviderAddr};
+use provender_foundation::address::{CallKey, Origin, ProviderAddr};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::Prereleases;
 use provender_packages::module::find_lock_entry;
@@ -110,11 +110,11 @@ impl<'r> NeedsRules<'r> {
                 called.is_some_and(|called| find_lock_entry(lock, &called.call).is_some());
 
             if !is_reached && (self.is_stale() || resolved.required.unread.may_contain(key)) {
-                let is_user_named = !lock.calls.keys().any(|other| may_call(other, key));
+                let is_nested = lock.calls.keys().any(|other| may_call(other, key));
                 unreached.push(UnreachedModule {
                     key: key.clone(),
                     entry: entry.clone(),
-                    is_user_named,
+                    origin: if is_nested { Origin::ThirdParty } else { Origin::FirstParty },
                 });
             }
         }
@@ -161,7 +161,7 @@ pub(super) struct UnreachedModule {
     pub(super) key: CallKey,
     pub(super) entry: LockedModule,
     /// Whether its call is in the user's own files, and not in a downloaded package (promise 6).
-    pub(super) is_user_named: bool,
+    pub(super) origin: Origin,
 }
 
 /// Whether the call `key` may be in the package of `caller`.

@@ -2,7 +2,7 @@
 
 use provender_configuration::UnresolvedCall;
 use provender_configuration::lockfile::{Locks, ModuleLock};
-use provender_foundation::address::{ModuleSource, ProviderAddr, Tool};
+use provender_foundation::address::{ModuleSource, Origin, ProviderAddr, Tool};
 use provender_foundation::diagnostic::ExitCode;
 use provender_packages::provider::VersionChoice;
 
@@ -71,7 +71,10 @@ fn versions(root: &ResolvedRoot) -> Vec<String> {
 /// The keys of the unreached entries, and whether each counts as named by the user.
 fn unreached(root: &ResolvedRoot) -> Vec<String> {
     let modules = NeedsRules::new(root, true).unreached_modules();
-    modules.iter().map(|module| format!("{} {}", module.key, module.is_user_named)).collect()
+    modules
+        .iter()
+        .map(|module| format!("{} {}", module.key, module.origin == Origin::FirstParty))
+        .collect()
 }
 
 #[test]

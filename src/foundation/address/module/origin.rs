@@ -1,0 +1,13 @@
+//! [`Origin`]: who has written the source of a module call.
+
+/// Decides what the source of a call may reach (promises 5 and 6).
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Origin {
+    /// The user, in a module on this machine's disk. Only such a source may name a local path.
+    FirstParty,
+    /// A package that the user has named, and the source is in the same organisation. It gets the
+    /// user's logins.
+    Organisation,
+    /// Anybody else.
+    ThirdParty,
+}
