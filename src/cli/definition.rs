@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
+use clap::error::ErrorKind;
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 
-use crate::args::{GlobalArgs, SharedArgs, adjust_formats};
+use crate::args::{GlobalArgs, Group, SharedArgs, no_report, shared_options, third_format};
 use crate::commands::{
     AuthArgs, CacheArgs, CompletionsArgs, ExecArgs, ExplainArgs, InstallArgs, ListArgs, LockArgs,
     LoginArgs, LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, PublishArgs, ServeArgs, TreeArgs,
@@ -12,6 +13,7 @@ use crate::commands::{
 };
 use crate::interrupt::OnHangup;
 use crate::manual::ADDRESS_HELP;
+use crate::output::Format;
 use crate::session::CommandOptions;
 
 /// Vendor providers and modules for Terraform and OpenTofu
@@ -48,7 +50,7 @@ impl Parser for Cli {}
 
 impl CommandFactory for Cli {
     fn command() -> clap::Command {
-        complete_subcommands(DerivedCli::command(), "", &SharedArgs::definitions())
+        DerivedCli::command()
     }
 
     fn command_for_update() -> clap::Command {
@@ -61,8 +63,12 @@ impl FromArgMatches for Cli {
         let DerivedCli { mut global, command } = DerivedCli::from_arg_matches(matches)?;
         let (name, innermost) = innermost_command(matches);
 
-        global.resolve_format(&name, matches)?;
         global.shared = SharedArgs::from_command(innermost);
+        global.resolve_format(matches)?;
+        if global.format == Format::Json && !command.has_report() {
+            let message = format!("`{name}` has no JSON output");
+            return Err(clap::Error::raw(ErrorKind::ArgumentConflict, message));
+        }
 
         Ok(Self { global, command, name })
     }
@@ -71,21 +77,6 @@ impl FromArgMatches for Cli {
         *self = Self::from_arg_matches(matches)?;
         Ok(())
     }
-}
-
-/// Gives each command below `parent` its formats and its part of the `shared` options.
-fn complete_subcommands(
-    parent: clap::Command,
-    prefix: &str,
-    shared: &clap::Command,
-) -> clap::Command {
-    parent.mut_subcommands(|command| {
-        let name = format!("{prefix}{}", command.get_name());
-        let command = adjust_formats(command, &name);
-        let command = SharedArgs::add_to_command(command, &name, shared);
-
-        complete_subcommands(command, &format!("{name} "), shared)
-    })
 }
 
 /// The full name of the command, such as `cache gc`, and its matches. The name is empty if there is
@@ -116,6 +107,7 @@ pub(crate) enum Command {
     /// With provider addresses, installs the providers unpacked into a filesystem mirror directory.
     /// With a module address, installs the files of that module directly into `--dir`, which must
     /// be empty or not exist yet. Other modules in the same package are left out.
+    #[command(args = shared_options(Group::INSTALL))]
     Install(InstallArgs),
     /// Run a command in which `terraform init` and `tofu init` use `provender`
     ///
@@ -133,6 +125,7 @@ pub(crate) enum Command {
     /// warning, unless there is a module lock, a mirror, a release policy or `--offline`.
     ///
     /// Warns if the command bypasses the shims.
+    #[command(args = no_report(), args = shared_options(Group::INSTALL))]
     Exec(ExecArgs),
     /// Add providers and modules to a mirror, by address or for root modules
     ///
@@ -144,6 +137,7 @@ pub(crate) enum Command {
     /// can combine them. Without any of these, mirrors what the project file describes, and what
     /// all root modules in `--chdir` and below require. Without a project file, mirrors the root
     /// module in `--chdir`.
+    #[command(args = shared_options(Group::DOWNLOAD))]
     Mirror(Box<MirrorArgs>),
     /// Serve a mirror to unmodified `terraform`, `tofu` and `git`
     ///
@@ -155,6 +149,7 @@ pub(crate) enum Command {
     ///
     /// Every option has a variable, such as `PROVENDER_SERVE_TOKEN_FILE` for `--token-file`. Set a
     /// flag to `true` or `false`, and separate repeated values by commas.
+    #[command(args = no_report(), args = shared_options(&[Group::Tls, Group::MinAge, Group::Filenames, Group::Hosts]))]
     Serve(Box<ServeArgs>),
     /// Publish your own module or provider
     ///
@@ -165,6 +160,7 @@ pub(crate) enum Command {
     /// A module has the files that git tracks, or all files outside a repository, less those in
     /// `.terraformignore`. What is left out is named, except for state and `.terraform`. A provider
     /// needs its archives, SHA256SUMS and the signature, as goreleaser leaves them in `dist`.
+    #[command(args = shared_options(&[Group::Tls, Group::Jobs, Group::Hosts]))]
     Publish(PublishArgs),
     /// Lock providers, for several platforms at once, and modules
     ///
@@ -180,6 +176,7 @@ pub(crate) enum Command {
     /// `install` and `verify` refuse a module that no longer matches. Modules that are already
     /// locked are kept without asking their registries. Modules that are not installed as locked
     /// are downloaded to a temporary directory, because they may require providers.
+    #[command(args = shared_options(Group::DOWNLOAD))]
     Lock(LockArgs),
     /// Show which providers and modules have newer versions
     ///
@@ -187,6 +184,7 @@ pub(crate) enum Command {
     /// newest that the constraints allow, the compatible one that `upgrade` selects, and the newest
     /// of all. Says what holds a version back, and counts what cannot be checked. Works on a fresh
     /// clone, and changes nothing in it.
+    #[command(args = shared_options(Group::DOWNLOAD))]
     Outdated(OutdatedArgs),
     /// Upgrade the versions in the configuration, and lock them
     ///
@@ -194,6 +192,7 @@ pub(crate) enum Command {
     /// of Terragrunt units, and follows locked branches. Each constraint keeps its style, and nothing
     /// else in a file changes. Takes the versions that `outdated` shows as compatible, unless you pass
     /// `--major` or name a version. An obstacle holds back one dependency, and the others move.
+    #[command(arg = third_format(Format::Markdown), args = shared_options(Group::DOWNLOAD))]
     Upgrade(UpgradeArgs),
     /// Show the modules and providers of a root module as a tree
     ///
@@ -203,11 +202,13 @@ pub(crate) enum Command {
     ///
     /// With `--invert`, prints the modules that require one package, each with file and line, and
     /// marks the constraints that exclude its newest version.
+    #[command(arg = third_format(Format::Mermaid), args = shared_options(Group::RESOLVE))]
     Tree(TreeArgs),
     /// List what a root module has locked and installed, or print an SBOM
     ///
     /// Reads only names and lock files, without hashing packages. Use
     /// `verify` to check them. For an SBOM, it resolves the configuration as `tree` does.
+    #[command(arg = third_format(Format::Cyclonedx), args = shared_options(Group::RESOLVE))]
     List(ListArgs),
     /// Verify lock files and installed packages
     ///
@@ -215,17 +216,20 @@ pub(crate) enum Command {
     /// in `.terraform/providers`, and the module lock, if there is one, with `.terraform/modules`.
     /// Lists every problem with its kind, and the actual and expected values. Changes nothing
     /// without `--fix`. For a mirror, use `provender mirror verify`.
+    #[command(args = shared_options(Group::INSTALL))]
     Verify(VerifyArgs),
     /// List the available versions of a provider or module
     ///
     /// Prints one line per version, newest first, with plugin protocols and platforms. With a
     /// constraint, lists only matching versions; without one, prereleases are listed too.
+    #[command(args = shared_options(&[Group::Tls]))]
     Versions(VersionsArgs),
     /// Show where a provider would be downloaded from, and why
     ///
     /// Checks all installation methods of the CLI configuration. Shows which of them `install`
     /// would query, which one would supply the package, how the registry's host is discovered, and
     /// which credentials would be used.
+    #[command(args = shared_options(&[Group::Tls, Group::MinAge]))]
     Explain(ExplainArgs),
     /// Manage the package cache: `info`, `verify`, `gc`
     ///
@@ -238,6 +242,7 @@ pub(crate) enum Command {
     /// Logs in with the browser if the host supports it (`login.v1`). Otherwise, asks you to create
     /// a token on the host's web page and paste it. The token is stored by the credentials helper
     /// if one is configured, or else in `credentials.tfrc.json`. Does not ask for confirmation.
+    #[command(args = shared_options(&[Group::Tls]))]
     Login(LoginArgs),
     /// Remove the stored token of a host
     ///
@@ -248,9 +253,11 @@ pub(crate) enum Command {
     Auth(AuthArgs),
     /// Print the completion script for a shell
     #[command(hide = true)]
+    #[command(args = no_report())]
     Completions(CompletionsArgs),
     /// Print the manual page, or write all pages into a directory
     #[command(hide = true)]
+    #[command(args = no_report())]
     Man(ManArgs),
 }
 
@@ -280,6 +287,14 @@ impl Command {
             | Self::Logout(_)
             | Self::Auth(_) => CommandOptions::default(),
         }
+    }
+
+    /// `false` for the commands with [`no_report`].
+    fn has_report(&self) -> bool {
+        if let Self::Auth(args) = self {
+            return args.has_report();
+        }
+        !matches!(self, Self::Serve(_) | Self::Exec(_) | Self::Completions(_) | Self::Man(_))
     }
 
     /// How long the command may take to shut down after a signal; `None` if it is cancelled at once.

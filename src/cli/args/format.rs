@@ -1,14 +1,11 @@
 //! `--format` and `--json`. Every report has text and JSON, and some have a third format.
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use clap::{Arg, ArgAction, Command, ValueEnum as _};
+use clap::{Arg, ArgAction, ValueEnum as _};
 
 use crate::output::Format;
 
 pub(super) const FORMAT: &str = "format";
-
-/// Commands whose stdout is a token, a log, a file, or the output of another program.
-pub(super) const WITHOUT_REPORT: [&str; 5] = ["auth token", "serve", "completions", "man", "exec"];
 
 /// Accepts `text`, `json` and `extra`.
 pub(super) fn format_parser(extra: Option<Format>) -> impl TypedValueParser<Value = Format> {
@@ -18,25 +15,23 @@ pub(super) fn format_parser(extra: Option<Format>) -> impl TypedValueParser<Valu
     PossibleValuesParser::new(values).try_map(|name| Format::from_str(&name, false))
 }
 
-/// Replaces the global options if the command `name` has other formats than text and JSON.
-pub(crate) fn adjust_formats(command: Command, name: &str) -> Command {
-    let option = |extra| {
-        Arg::new(FORMAT)
-            .long(FORMAT)
-            .value_name("FORMAT")
-            .default_value("text")
-            .value_parser(format_parser(extra))
-            .help("Format of the result on stdout")
-    };
+/// Replaces the global `--format` of a command that has a third format.
+pub(crate) fn third_format(format: Format) -> Arg {
+    format_option(Some(format))
+}
 
-    match name {
-        "upgrade" => command.arg(option(Some(Format::Markdown))),
-        "tree" => command.arg(option(Some(Format::Mermaid))),
-        "list" => command.arg(option(Some(Format::Cyclonedx))),
-        _ if WITHOUT_REPORT.contains(&name) => {
-            let json = Arg::new("json").long("json").action(ArgAction::SetTrue);
-            command.arg(option(None).hide(true)).arg(json.hide(true))
-        }
-        _ => command,
-    }
+/// Hides `--format` and `--json` of a command whose stdout is a token, a log, a file, or the output
+/// of another program.
+pub(crate) fn no_report() -> [Arg; 2] {
+    let json = Arg::new("json").long("json").action(ArgAction::SetTrue);
+    [format_option(None).hide(true), json.hide(true)]
+}
+
+fn format_option(extra: Option<Format>) -> Arg {
+    Arg::new(FORMAT)
+        .long(FORMAT)
+        .value_name("FORMAT")
+        .default_value("text")
+        .value_parser(format_parser(extra))
+        .help("Format of the result on stdout")
 }

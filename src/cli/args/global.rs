@@ -8,7 +8,7 @@ use clap::{ArgMatches, Args, Error, ValueEnum};
 
 use provender_foundation::address::Tool;
 
-use crate::args::format::{FORMAT, WITHOUT_REPORT, format_parser};
+use crate::args::format::{FORMAT, format_parser};
 use crate::args::shared::SharedArgs;
 use crate::output::Format;
 
@@ -74,20 +74,15 @@ pub(crate) struct GlobalArgs {
 }
 
 impl GlobalArgs {
-    /// Applies `--json` to `format`. Fails if they contradict each other, or if the command `name`
-    /// has no JSON. Clap would miss both for an option that stands before the command.
-    pub(crate) fn resolve_format(&mut self, name: &str, matches: &ArgMatches) -> Result<(), Error> {
+    /// Applies `--json` to `format`. Fails if they contradict each other, which clap would miss
+    /// for an option that stands before the command.
+    pub(crate) fn resolve_format(&mut self, matches: &ArgMatches) -> Result<(), Error> {
         if self.json && self.format != Format::Json {
             if matches.value_source(FORMAT) == Some(ValueSource::CommandLine) {
                 let message = "`--json` cannot be used with another `--format`";
                 return Err(Error::raw(ErrorKind::ArgumentConflict, message));
             }
             self.format = Format::Json;
-        }
-
-        if self.format == Format::Json && WITHOUT_REPORT.contains(&name) {
-            let message = format!("`{name}` has no JSON output");
-            return Err(Error::raw(ErrorKind::ArgumentConflict, message));
         }
 
         Ok(())

@@ -1,7 +1,7 @@
 //! Arguments that several commands share.
 //!
-//! `global` has the options of all commands. `shared` and `format` say which commands have the
-//! options for downloads and further formats. The other modules are groups that commands
+//! `global` has the options of all commands. `shared` and `format` have the options for
+//! downloads and further formats, which a command declares by an attribute. The other modules are groups that commands
 //! flatten into their own arguments, which are in `cli::commands`.
 
 mod format;
@@ -15,13 +15,13 @@ mod shared;
 mod size;
 mod variables;
 
-pub(crate) use format::adjust_formats;
+pub(crate) use format::{no_report, third_format};
 pub(crate) use global::{ColorChoice, GlobalArgs, ToolName};
 pub(crate) use keys::KeyArgs;
 pub(crate) use mirror::{MirrorArg, SourceArgs};
 pub(crate) use missing_platform::MissingPlatform;
 pub(crate) use preview::PreviewArgs;
 pub(crate) use roots::RootArgs;
-pub(crate) use shared::SharedArgs;
+pub(crate) use shared::{Group, SharedArgs, shared_options};
 pub(crate) use size::{parse_positive, parse_size};
 pub(crate) use variables::VariableArgs;

@@ -2,9 +2,10 @@
 
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
+use std::sync::LazyLock;
 use std::time::Duration;
 
-use clap::{ArgMatches, Args, Command};
+use clap::{Arg, ArgMatches, Args, Command};
 
 use provender_foundation::settings::parse_duration;
 use provender_packages::cache::LinkMode;
@@ -75,56 +76,63 @@ pub(crate) struct SharedArgs {
     pub(crate) trust_filenames: bool,
 }
 
-/// Names of [`SharedArgs`] fields that are added to a command together.
-type Group = &'static [&'static str];
+/// Fields of [`SharedArgs`] that a command takes together.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Group {
+    Tls,
+    Jobs,
+    Cache,
+    /// The cache's directory alone, for commands that cannot do without a cache.
+    CacheDir,
+    Hosts,
+    MinAge,
+    Filenames,
+    LinkMode,
+}
 
-const TLS: Group = &["ca_file", "client_cert", "client_key"];
-const CACHE: Group = &["cache_dir", "no_cache"];
-const CACHE_DIR: Group = &["cache_dir"];
-const JOBS: Group = &["jobs"];
-const MIN_AGE: Group = &["min_age"];
-const FILENAMES: Group = &["trust_filenames"];
-const LINK_MODE: Group = &["link_mode"];
-const HOSTS: Group = &["allow_host"];
+impl Group {
+    /// For commands that select versions and read modules.
+    pub(crate) const RESOLVE: &[Self] =
+        &[Self::Tls, Self::Jobs, Self::Cache, Self::Hosts, Self::MinAge];
+    /// For commands that also download providers.
+    pub(crate) const DOWNLOAD: &[Self] =
+        &[Self::Tls, Self::Jobs, Self::Cache, Self::Hosts, Self::MinAge, Self::Filenames];
+    /// For commands that also install them.
+    pub(crate) const INSTALL: &[Self] = &[
+        Self::Tls,
+        Self::Jobs,
+        Self::Cache,
+        Self::Hosts,
+        Self::MinAge,
+        Self::Filenames,
+        Self::LinkMode,
+    ];
 
-/// The options of the command `name`, such as `cache gc`.
-fn groups(name: &str) -> &'static [Group] {
-    match name {
-        "install" | "exec" | "verify" => &[TLS, JOBS, CACHE, HOSTS, MIN_AGE, FILENAMES, LINK_MODE],
-        "lock" | "upgrade" | "outdated" | "mirror" => {
-            &[TLS, JOBS, CACHE, HOSTS, MIN_AGE, FILENAMES]
+    fn ids(self) -> &'static [&'static str] {
+        match self {
+            Self::Tls => &["ca_file", "client_cert", "client_key"],
+            Self::Jobs => &["jobs"],
+            Self::Cache => &["cache_dir", "no_cache"],
+            Self::CacheDir => &["cache_dir"],
+            Self::Hosts => &["allow_host"],
+            Self::MinAge => &["min_age"],
+            Self::Filenames => &["trust_filenames"],
+            Self::LinkMode => &["link_mode"],
         }
-        "tree" | "list" => &[TLS, JOBS, CACHE, HOSTS, MIN_AGE],
-        "mirror verify" => &[TLS, JOBS, CACHE, FILENAMES, HOSTS],
-        "mirror copy" => &[TLS, JOBS, CACHE, FILENAMES],
-        "mirror import" => &[TLS, JOBS, FILENAMES],
-        "mirror prune" | "mirror export" | "mirror receipt" => &[TLS, JOBS],
-        "serve" => &[TLS, MIN_AGE, FILENAMES, HOSTS],
-        "explain" => &[TLS, MIN_AGE],
-        "publish" => &[TLS, JOBS, HOSTS],
-        "mirror delete" | "mirror list" | "mirror settings" | "versions" | "login"
-        | "auth login" => &[TLS],
-        "cache info" | "cache gc" => &[CACHE_DIR],
-        "cache verify" => &[CACHE_DIR, JOBS],
-        _ => &[],
     }
 }
 
+/// The options of `groups`, for `#[command(args = …)]` on a command.
+pub(crate) fn shared_options(groups: &[Group]) -> impl Iterator<Item = Arg> {
+    static ALL: LazyLock<Command> =
+        LazyLock::new(|| SharedArgs::augment_args(Command::new("shared")));
+
+    let is_wanted =
+        |option: &&Arg| groups.iter().any(|group| group.ids().contains(&option.get_id().as_str()));
+    ALL.get_arguments().filter(is_wanted).cloned()
+}
+
 impl SharedArgs {
-    /// The definitions of all these options, for [`Self::add_to_command`].
-    pub(crate) fn definitions() -> Command {
-        Self::augment_args(Command::new("shared"))
-    }
-
-    /// Adds the options that affect the command `name`.
-    pub(crate) fn add_to_command(command: Command, name: &str, definitions: &Command) -> Command {
-        let ids = groups(name).concat();
-        let options =
-            definitions.get_arguments().filter(|option| ids.contains(&option.get_id().as_str()));
-
-        command.args(options)
-    }
-
     /// Reads the matches of the innermost command. The derived parser needs all options to exist.
     pub(crate) fn from_command(matches: &ArgMatches) -> Self {
         Self {

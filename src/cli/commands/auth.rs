@@ -7,6 +7,7 @@ use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_protocols::login::{auth_status, auth_token, install_as_helper};
 
+use crate::args::{Group, no_report, shared_options};
 use crate::commands::login::{LoginArgs, parse_host};
 use crate::commands::logout::LogoutArgs;
 use crate::output::AnyReport;
@@ -23,6 +24,7 @@ pub(crate) struct AuthArgs {
 pub(crate) enum AuthCommand {
     /// Same as `provender login`
     #[command(hide = true)]
+    #[command(args = shared_options(&[Group::Tls]))]
     Login(LoginArgs),
     /// Same as `provender logout`
     #[command(hide = true)]
@@ -38,6 +40,7 @@ pub(crate) enum AuthCommand {
         hosts: Vec<Hostname>,
     },
     /// Print the token for a host, for scripts
+    #[command(args = no_report())]
     Token {
         /// Host whose token to print
         #[arg(value_name = "HOST", value_parser = parse_host)]
@@ -52,6 +55,10 @@ pub(crate) enum AuthCommand {
 }
 
 impl AuthArgs {
+    pub(crate) fn has_report(&self) -> bool {
+        !matches!(self.command, AuthCommand::Token { .. })
+    }
+
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<AnyReport, Diagnostic> {
         match &self.command {
             AuthCommand::Login(args) => args.run(session).await.map(AnyReport::new),

@@ -10,7 +10,7 @@ use provender_packages::cache::{CacheDir, CacheGcRequest};
 use provender_packages::context::not_a_directory;
 use provender_packages::report::WriteMode;
 
-use crate::args::{PreviewArgs, parse_size};
+use crate::args::{Group, PreviewArgs, parse_size, shared_options};
 use crate::output::AnyReport;
 use crate::session::Session;
 
@@ -24,17 +24,20 @@ pub(crate) struct CacheArgs {
 #[derive(Debug, Subcommand)]
 pub(crate) enum CacheCommand {
     /// Show what the package cache contains, its location and its size
+    #[command(args = shared_options(&[Group::CacheDir]))]
     Info,
     /// Check every file in the package cache for damage
     ///
     /// Lists every problem and deletes the damaged files. They are restored or downloaded again
     /// the next time they are needed. Exits with 10 if contents differ, and with 11 if files are
     /// only missing.
+    #[command(args = shared_options(&[Group::CacheDir, Group::Jobs]))]
     Verify,
     /// Delete packages from the cache
     ///
     /// Without `--max-size` and `--unused-for`, deletes only leftovers of killed runs. Installed
     /// packages are not affected.
+    #[command(args = shared_options(&[Group::CacheDir]))]
     Gc(CacheGcArgs),
 }
 

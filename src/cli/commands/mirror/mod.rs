@@ -19,6 +19,7 @@ pub(crate) use address::mirror_address_hint;
 
 use provender_foundation::diagnostic::Diagnostic;
 
+use crate::args::{Group, shared_options};
 use crate::output::AnyReport;
 use crate::session::{CommandOptions, Session};
 
@@ -37,6 +38,7 @@ enum MirrorCommand {
     /// List the providers and modules in a mirror
     ///
     /// Reads only the catalogs. Use `mirror verify` to check the packages.
+    #[command(args = shared_options(&[Group::Tls]))]
     List(list::ListArgs),
     /// Verify a mirror, or check that it has what lock files need
     ///
@@ -46,6 +48,7 @@ enum MirrorCommand {
     /// With `--lock`, `--root` or `--recursive`, checks instead that the mirror has what `mirror`
     /// would store: each provider for each platform, and each module, with the locked hashes. This
     /// also works for the https URL of a network mirror.
+    #[command(args = shared_options(&[Group::Tls, Group::Jobs, Group::Cache, Group::Filenames, Group::Hosts]))]
     Verify(verify::VerifyArgs),
     /// Remove unused versions from a mirror
     ///
@@ -56,23 +59,30 @@ enum MirrorCommand {
     ///
     /// A removed version is no longer listed, but its files stay for two weeks. Until then, mirroring
     /// it again needs no download. Published versions always stay.
+    #[command(args = shared_options(&[Group::Tls, Group::Jobs]))]
     Prune(prune::PruneArgs),
     /// Delete a published version, such as one with a leaked secret
     ///
     /// Its digests stay in the catalog, so its number cannot be used again. Other mirrors keep
     /// their copies.
+    #[command(args = shared_options(&[Group::Tls]))]
     Delete(delete::DeleteArgs),
     /// Copy everything from one mirror to another
     ///
     /// Verifies each package on the way, and removes nothing from the destination.
+    #[command(args = shared_options(&[Group::Tls, Group::Jobs, Group::Cache, Group::Filenames]))]
     Copy(copy::CopyArgs),
     /// Write the contents of a mirror into one file, to carry it across an air gap
+    #[command(args = shared_options(&[Group::Tls, Group::Jobs]))]
     Export(export::ExportArgs),
     /// Verify an exported file, and add its contents to a mirror
+    #[command(args = shared_options(&[Group::Tls, Group::Jobs, Group::Filenames]))]
     Import(import::ImportArgs),
     /// Write a list of what a mirror has, for `export --since`
+    #[command(args = shared_options(&[Group::Tls, Group::Jobs]))]
     Receipt(receipt::ReceiptArgs),
     /// Print the settings for clients of a mirror on a web server
+    #[command(args = shared_options(&[Group::Tls]))]
     Settings(settings::SettingsArgs),
 }
 
