@@ -5,7 +5,8 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
 
 use super::fixture::{Fixture, HOST, module};
-use super::module_fixture::{ModuleFixture, call};
+use super::module_fixture::ModuleFixture;
+use crate::support::module::call;
 use crate::support::{Outcome, ProviderSpec};
 
 const PRINT_ARGS: &str = "echo \"$@\"";

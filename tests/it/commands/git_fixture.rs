@@ -3,7 +3,8 @@
 use std::fs;
 use std::path::PathBuf;
 
-use super::module_fixture::{ModuleFixture, Repository, git};
+use super::module_fixture::ModuleFixture;
+use crate::support::repository::{Repository, git};
 use crate::support::{Outcome, Reply};
 
 /// The pointer that a repository stores in place of a git-lfs file.

@@ -5,6 +5,8 @@ use std::path::{Path, PathBuf};
 
 use super::fixture::Fixture;
 use crate::support::archive::ArchiveEntry;
+use crate::support::module::call;
+use crate::support::repository::Repository;
 use crate::support::server::Transport;
 use crate::support::{Outcome, ProviderSpec, TestServer};
 
@@ -34,15 +36,8 @@ impl ModuleFixture {
     /// A repository with a branch `main` and no commit.
     pub(super) fn repository(&self, name: &str) -> Repository {
         let work = self.fixture.cx.path(&format!("work-{name}"));
-        fs::create_dir_all(&work).unwrap();
-        git(&work, &["init", "--quiet", "--initial-branch=main"]);
-
         let bare = self.root.join(format!("{name}.git"));
-        let init = ["init", "--quiet", "--bare", "--initial-branch=main"];
-        git(&work, &[&init[..], &[text(&bare)]].concat());
-
-        let url = format!("git::{}/{name}.git", self.server.base_url());
-        Repository { work, bare, url }
+        Repository::create(work, bare, &format!("{}/{name}.git", self.server.base_url()))
     }
 
     /// Installs the modules of the root module in `dir`, with further arguments.
@@ -81,73 +76,6 @@ impl ModuleFixture {
     }
 }
 
-/// A repository and its copy on the web server.
-pub(super) struct Repository {
-    pub(super) work: PathBuf,
-    pub(super) bare: PathBuf,
-    /// The module source address of the repository, without a query.
-    pub(super) url: String,
-}
-
-impl Repository {
-    /// Commits the files, then tags and publishes the commit. Returns the commit id.
-    pub(super) fn commit<const N: usize>(&self, files: [(&str, &str); N], tag: &str) -> String {
-        for (name, content) in files {
-            let path = self.work.join(name);
-            fs::create_dir_all(path.parent().unwrap()).unwrap();
-            fs::write(path, content).unwrap();
-        }
-
-        git(&self.work, &["add", "."]);
-        git(&self.work, &["commit", "--quiet", "-m", tag]);
-        git(&self.work, &["tag", "--force", tag]);
-        self.publish();
-
-        git(&self.work, &["rev-parse", "HEAD"])
-    }
-
-    /// Pushes to the web server's copy, and updates the index files of git's dumb HTTP protocol.
-    pub(super) fn publish(&self) {
-        let bare = text(&self.bare);
-        git(&self.work, &["push", "--quiet", "--force", "--all", bare]);
-        git(&self.work, &["push", "--quiet", "--force", "--tags", bare]);
-        git(&self.bare, &["update-server-info"]);
-    }
-
-    /// A source with a directory and a query.
-    pub(super) fn source(&self, dir_and_query: &str) -> String {
-        format!("{}{dir_and_query}", self.url)
-    }
-}
-
-/// Runs git, and returns its trimmed standard output.
-#[track_caller]
-pub(super) fn git(dir: &Path, arguments: &[&str]) -> String {
-    let base_arguments = [
-        "-c",
-        "user.name=t",
-        "-c",
-        "user.email=t@example.test",
-        "-c",
-        "protocol.file.allow=always",
-    ];
-    let command = crate::support::programs::git()
-        .env("GIT_CONFIG_NOSYSTEM", "1")
-        .args(base_arguments)
-        .args(arguments)
-        .current_dir(dir)
-        .output();
-
-    let output = command.unwrap();
-    let stderr = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{arguments:?}: {stderr}");
-    String::from_utf8_lossy(&output.stdout).trim().to_owned()
-}
-
-fn text(path: &Path) -> &str {
-    path.to_str().unwrap()
-}
-
 fn contains(dir: &Path, text: &str) -> bool {
     let Ok(entries) = fs::read_dir(dir) else {
         return false;
@@ -166,9 +94,4 @@ fn contains(dir: &Path, text: &str) -> bool {
 /// A file of an archive.
 pub(super) fn file(name: &str, content: &str) -> ArchiveEntry {
     ArchiveEntry { name: name.to_owned(), mode: 0o644, content: content.as_bytes().to_vec() }
-}
-
-/// A module call.
-pub(super) fn call(name: &str, source: &str) -> String {
-    format!("module \"{name}\" {{\n  source = \"{source}\"\n}}\n")
 }

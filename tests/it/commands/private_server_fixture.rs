@@ -4,10 +4,11 @@ use std::fs;
 use std::path::PathBuf;
 
 use super::fixture::{Fixture, HOST};
-use super::module_fixture::call;
 use crate::commands::mirror::modules::{
-    commit, git, locate, mirror_dir, publish, registry_with_modules,
+    commit, locate, mirror_dir, publish, registry_with_modules,
 };
+use crate::support::module::call;
+use crate::support::repository::git;
 use crate::support::{Outcome, Reply, TestServer, tree};
 
 /// A registry, and a server that requires a login below `/private`. The login is in `.netrc`.

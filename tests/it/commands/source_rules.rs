@@ -2,7 +2,9 @@
 
 use super::fixture::{HOST, LINUX, module};
 use super::install::modules::{far, registry_with_modules};
-use super::module_fixture::{ModuleFixture, call};
+use super::module_fixture::ModuleFixture;
+
+use crate::support::module::call;
 
 const DENY_ALL: &str = "deny \"**\" { reason = \"not approved\" }\n";
 

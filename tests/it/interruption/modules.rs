@@ -11,6 +11,7 @@ use super::campaign::CAMPAIGNS;
 use super::fixture::Fixture;
 use super::invariants::{Verdict, ensure};
 use super::random::{self, KillPoint};
+use crate::support::repository::create_tagged;
 use crate::support::tree;
 
 /// The number of module calls. The first call gets the clone, and the others get copies.
@@ -63,13 +64,7 @@ fn fill(dir: &Path) {
             .expect("the temporary directory can be filled");
     }
 
-    for arguments in [&["init", "--quiet"][..], &["add", "."], &["commit", "--quiet", "-m", "all"]]
-    {
-        let usual = ["-c", "user.name=t", "-c", "user.email=t@example.test"];
-        let mut git = crate::support::programs::git();
-        let status = git.args(usual).args(arguments).current_dir(dir).status();
-        assert!(status.expect("there is git").success(), "{arguments:?}");
-    }
+    create_tagged(dir, &[]);
 }
 
 fn prepare(fixture: &Fixture, repository: &Path) {

@@ -6,13 +6,17 @@ use std::path::{Path, PathBuf};
 
 use crate::support::archive::{ArchiveEntry, zip};
 use crate::support::external_store::ExternalStore;
+use crate::support::module::versioned_call;
+use crate::support::repository::create_tagged;
 use crate::support::serve::MirrorServer;
 use crate::support::server::Transport;
 use crate::support::terraform::{self, RealTool};
-use crate::support::{ProviderSpec, Reply, TestContext, TestRegistry, TestServer, programs};
+use crate::support::{
+    ProviderSpec, Reply, TestContext, TestRegistry, TestServer, programs, repository,
+};
 
 use super::fixture::{HOST, current_platform};
-use super::modules::{call, file, publish, repository, services};
+use super::modules::{file, publish, services};
 
 /// Names a directory with unpacked providers, `registry.terraform.io/hashicorp/TYPE/VERSION/OS_ARCH`.
 pub(super) const REAL_PROVIDERS: &str = "PROVENDER_REAL_PROVIDERS";
@@ -52,16 +56,13 @@ fn resource(provider: &str, ty: &str) -> String {
 }
 
 fn git(dir: &Path, arguments: &str) {
-    let user = ["-c", "user.name=t", "-c", "user.email=t@example.test"];
-    let mut command = crate::support::programs::git();
-    let output = command.args(user).args(arguments.split(' ')).current_dir(dir).output().unwrap();
-    assert!(output.status.success(), "{arguments}: {output:?}");
+    repository::git(dir, &Vec::from_iter(arguments.split(' ')));
 }
 
 /// Serves `net.git`, whose module calls another module in a git submodule.
 fn start_repositories(dir: &Path) -> TestServer {
-    repository(&dir.join("lib"), &[("main.tf", &resource("null", "resource"))]);
-    repository(&dir.join("net"), &[("main.tf", &call("lib", "./lib", ""))]);
+    create_tagged(&dir.join("lib"), &[("main.tf", &resource("null", "resource"))]);
+    create_tagged(&dir.join("net"), &[("main.tf", &versioned_call("lib", "./lib", ""))]);
 
     let publish = |name: &str| {
         git(dir, &format!("clone --quiet --bare {name} served/{name}.git"));
@@ -102,9 +103,13 @@ impl Delivery {
         connected.config(&services(&registry));
         connected.env("HTTP_PROXY", archives.base_url());
         connected.env("NO_PROXY", "localhost");
-        let root = call("app", &format!("{HOST}/acme/app/any"), "~> 1.0")
-            + &call("net", &format!("git::{}?ref=v2&depth=1", repositories.url("/net.git")), "")
-            + &call("archive", &format!("{ARCHIVE_URL}//sub"), "");
+        let root = versioned_call("app", &format!("{HOST}/acme/app/any"), "~> 1.0")
+            + &versioned_call(
+                "net",
+                &format!("git::{}?ref=v2&depth=1", repositories.url("/net.git")),
+                "",
+            )
+            + &versioned_call("archive", &format!("{ARCHIVE_URL}//sub"), "");
         connected.write("main.tf", root);
 
         connected.env("PROVENDER_MIRROR", "mirror");

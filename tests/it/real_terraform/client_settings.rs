@@ -1,12 +1,14 @@
 //! The tools and Terragrunt, set up by the commands that a pull-through server shows.
 
+use crate::support::module::versioned_call;
+use crate::support::repository::create_tagged;
 use crate::support::serve::{MirrorServer, TOKEN};
 use crate::support::terraform::{self, RealTool};
 use crate::support::tls::Authority;
 use crate::support::{TestContext, TestRegistry, TestServer, programs};
 
 use super::fixture::{HOST, configuration, provider};
-use super::modules::{call, file, publish, repository, services};
+use super::modules::{file, publish, services};
 
 /// A server with TLS, and its origins.
 struct ServerFixture {
@@ -27,7 +29,10 @@ impl ServerFixture {
         let names = ["registry.terraform.io", "registry.opentofu.org"];
         host.config(&names.map(|name| services(&registry).replace(HOST, name)).concat());
 
-        repository(&host.path("net"), &[("main.tf", &call("app", "acme/app/any", "1.0.0"))]);
+        create_tagged(
+            &host.path("net"),
+            &[("main.tf", &versioned_call("app", "acme/app/any", "1.0.0"))],
+        );
         host.run_program("git".as_ref(), ["-C", "../net", "update-server-info"]).expect_code(0);
         let git = TestServer::serve_directory(&host.path(""));
         host.env("GIT_SSL_CAINFO", git.ca_file());
@@ -65,7 +70,7 @@ impl ServerFixture {
 
     fn assert_installs(&self, tool: &RealTool) {
         let client = self.client(tool);
-        client.write("root/main.tf", call("net", &self.git_source(), ""));
+        client.write("root/main.tf", versioned_call("net", &self.git_source(), ""));
         let init = client.run_program(&tool.program, ["-chdir=root", "init", "-no-color"]);
         assert!(init.code == 0 && init.stdout.contains("signed, key ID"), "{init}");
 

@@ -5,11 +5,12 @@ use std::os::unix::fs::symlink;
 use provender_configuration::lockfile::Locks;
 use provender_foundation::address::Tool;
 
+use crate::support::module::versioned_call;
 use crate::support::serve::MirrorServer;
 use crate::support::{Reply, TestRegistry, programs, terraform};
 
 use super::fixture::{Fixture, HOST, configuration, provider};
-use super::modules::{call, file, publish, services};
+use super::modules::{file, publish, services};
 
 const DEFAULT_HOST: &str = "registry.terraform.io";
 
@@ -40,7 +41,7 @@ fn behind_mirror(tool: &terraform::RealTool) -> Fixture {
 }
 
 fn app_call() -> String {
-    call("app", &format!("{HOST}/acme/app/any"), "1.0.0")
+    versioned_call("app", &format!("{HOST}/acme/app/any"), "1.0.0")
 }
 
 #[test]

@@ -1,23 +1,15 @@
 //! `provender install` and the tools install the same module tree, and `init` accepts our modules
 //! without a module registry.
 
-use std::path::Path;
-
 use crate::support::archive::{ArchiveEntry, zip};
+use crate::support::module::versioned_call;
+use crate::support::repository::create_tagged;
 use crate::support::{Reply, TestRegistry, terraform, tree};
 
 use super::fixture::{Fixture, HOST, configuration, package_requests, provider};
 
 pub(super) fn file(name: &str, content: &str) -> ArchiveEntry {
     ArchiveEntry { name: name.to_owned(), mode: 0o644, content: content.as_bytes().to_vec() }
-}
-
-pub(super) fn call(name: &str, source: &str, version: &str) -> String {
-    let version = match version {
-        "" => String::new(),
-        version => format!("  version = \"{version}\"\n"),
-    };
-    format!("module \"{name}\" {{\n  source = \"{source}\"\n{version}}}\n")
 }
 
 /// Publishes one version of a module, with its archive on the registry's own server.
@@ -47,33 +39,13 @@ pub(super) fn services(registry: &TestRegistry) -> String {
     )
 }
 
-/// A repository with one commit and a tag `v1`.
-pub(super) fn repository(dir: &Path, files: &[(&str, &str)]) {
-    for (name, content) in files {
-        let path = dir.join(name);
-        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-        std::fs::write(path, content).unwrap();
-    }
-
-    let steps: [&[&str]; 4] = [
-        &["init", "--quiet", "--initial-branch=main"],
-        &["add", "."],
-        &["-c", "user.name=t", "-c", "user.email=t@example.test", "commit", "--quiet", "-m", "x"],
-        &["tag", "v1"],
-    ];
-    for step in steps {
-        let status = crate::support::programs::git().args(step).current_dir(dir).status();
-        assert!(status.expect("git is there").success(), "{step:?}");
-    }
-}
-
 /// Fills a registry, a repository and an archive, and writes root modules `mine` and `theirs` that call modules from all
 /// of them.
 fn arrange(fixture: &mut Fixture, registry: &TestRegistry) {
     let provider = configuration(&[(&format!("{HOST}/acme/deep"), "~> 1.0")]);
     publish(registry, "acme/inner/any", "1.0.0", &[file("main.tf", &provider)]);
-    let outer =
-        call("inner", &format!("{HOST}/acme/inner/any"), "~> 1") + &call("near", "./near", "");
+    let outer = versioned_call("inner", &format!("{HOST}/acme/inner/any"), "~> 1")
+        + &versioned_call("near", "./near", "");
     let members = [
         file("main.tf", ""),
         file("modules/x/main.tf", &outer),
@@ -87,23 +59,27 @@ fn arrange(fixture: &mut Fixture, registry: &TestRegistry) {
     );
 
     let git = fixture.context.path("git");
-    repository(&git, &[("main.tf", ""), ("a/main.tf", &call("up", "../", "")), ("run.sh", "x")]);
+    create_tagged(
+        &git,
+        &[("main.tf", ""), ("a/main.tf", &versioned_call("up", "../", "")), ("run.sh", "x")],
+    );
     fixture.context.config(&services(registry));
 
     let archive = registry.url("/plain/mod.zip");
     let git = format!("git::file://{}", git.display());
-    let root = call("outer", &format!("{HOST}/acme/outer/any//modules/x"), ">= 2.0, < 3.0")
-        + &call("Again", &format!("{HOST}/acme/outer/any//modules/x"), "2.1.0")
-        + &call("archive", &format!("{archive}//sub?archive=zip"), "")
-        + &call("archive_too", &format!("{archive}//sub?archive=zip"), "")
-        + &call("glob", &format!("{archive}//s*?archive=zip"), "")
-        + &call("git", &format!("{git}//a?ref=v1"), "")
-        + &call("whole-git", &git, "")
-        + &call("local", "./local", "");
+    let root =
+        versioned_call("outer", &format!("{HOST}/acme/outer/any//modules/x"), ">= 2.0, < 3.0")
+            + &versioned_call("Again", &format!("{HOST}/acme/outer/any//modules/x"), "2.1.0")
+            + &versioned_call("archive", &format!("{archive}//sub?archive=zip"), "")
+            + &versioned_call("archive_too", &format!("{archive}//sub?archive=zip"), "")
+            + &versioned_call("glob", &format!("{archive}//s*?archive=zip"), "")
+            + &versioned_call("git", &format!("{git}//a?ref=v1"), "")
+            + &versioned_call("whole-git", &git, "")
+            + &versioned_call("local", "./local", "");
 
     for dir in ["mine", "theirs"] {
         fixture.context.write(&format!("{dir}/main.tf"), &root);
-        fixture.context.write(&format!("{dir}/local/main.tf"), call("deep", &git, ""));
+        fixture.context.write(&format!("{dir}/local/main.tf"), versioned_call("deep", &git, ""));
         let test = "run \"setup\" {\n  module {\n    source = \"./local\"\n  }\n}\n";
         fixture.context.write(&format!("{dir}/tests/t.tftest.hcl"), test);
     }
@@ -181,7 +157,7 @@ fn sixty_calls_of_one_repository_are_one_fetch() {
     arrange(&mut fixture, &registry);
     let archive = registry.url("/plain/mod.zip");
     let calls: String =
-        (0..60).map(|n| call(&format!("m{n}"), &format!("{archive}//sub"), "")).collect();
+        (0..60).map(|n| versioned_call(&format!("m{n}"), &format!("{archive}//sub"), "")).collect();
     for dir in ["mine", "theirs"] {
         fixture.context.write(&format!("{dir}/main.tf"), &calls);
     }
@@ -204,7 +180,9 @@ fn sources_may_have_variables_where_the_tool_allows_them() {
         let variable =
             "variable \"name\" {\n  type    = string\n  const   = true\n  default = \"near\"\n}\n";
         fixture.context.write("a/near/main.tf", provider);
-        fixture.context.write("a/main.tf", variable.to_owned() + &call("m", "./${var.name}", ""));
+        fixture
+            .context
+            .write("a/main.tf", variable.to_owned() + &versioned_call("m", "./${var.name}", ""));
 
         fixture.install("a");
         let before = manifest(&fixture, "a");

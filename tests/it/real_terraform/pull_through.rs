@@ -3,13 +3,15 @@
 use std::env;
 use std::time::Duration;
 
+use crate::support::module::versioned_call;
 use crate::support::registry::paths;
+use crate::support::repository::create_tagged;
 use crate::support::serve::MirrorServer;
 use crate::support::terraform::{self, RealTool};
 use crate::support::{Fault, Reply, Request, TestContext, TestRegistry, TestServer};
 
 use super::fixture::{HOST, configuration, current_platform, provider};
-use super::modules::{call, publish, repository, services};
+use super::modules::{publish, services};
 
 /// The size of the provider in megabytes. If it is set, each connection to it has 4 MB/s.
 const SLOW_MEGABYTES: &str = "PROVENDER_TEST_SLOW_MEGABYTES";
@@ -41,7 +43,7 @@ fn assert_pulls_through(tool: &RealTool) {
     let megabytes = env::var(SLOW_MEGABYTES).ok().map(|value| value.parse::<usize>().unwrap());
     let mut host = context();
 
-    repository(&host.path("net"), &[("main.tf", ""), ("sub/main.tf", "# sub")]);
+    create_tagged(&host.path("net"), &[("main.tf", ""), ("sub/main.tf", "# sub")]);
     let mut publish_refs = crate::support::programs::git();
     publish_refs.arg("update-server-info").current_dir(host.path("net"));
     assert!(publish_refs.status().unwrap().success());
@@ -57,8 +59,8 @@ fn assert_pulls_through(tool: &RealTool) {
     host.config(&services(&registry));
     host.env("GIT_SSL_CAINFO", git.ca_file());
     let root = configuration(&[(&format!("{HOST}/acme/net"), "~> 1.0")])
-        + &call("app", &format!("{HOST}/acme/app/any"), "~> 1.0")
-        + &call("net", &source, "");
+        + &versioned_call("app", &format!("{HOST}/acme/app/any"), "~> 1.0")
+        + &versioned_call("net", &source, "");
     let direct = init(&host, tool, &root);
 
     let package = paths::archive("acme/net", "1.0.0", &current_platform());

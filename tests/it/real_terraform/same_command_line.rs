@@ -1,9 +1,10 @@
 //! `provender providers` takes the command lines of `terraform providers`, with the same result.
 
+use crate::support::module::versioned_call;
 use crate::support::{Outcome, TestRegistry, tree};
 
 use super::fixture::{FOREIGN, Fixture, HOST, configuration, current_platform, provider};
-use super::modules::{call, file, publish};
+use super::modules::{file, publish};
 
 /// Root modules `ours` and `theirs`, each with a provider, an installed module and its provider.
 fn fixture(registry: &TestRegistry) -> Option<Fixture> {
@@ -17,8 +18,8 @@ fn fixture(registry: &TestRegistry) -> Option<Fixture> {
     ));
 
     let root = configuration(&[(&format!("{HOST}/acme/net"), ">= 1.0")])
-        + &call("site", &format!("{HOST}/acme/site/any"), "1.2.0")
-        + &call("local", "./local", "");
+        + &versioned_call("site", &format!("{HOST}/acme/site/any"), "1.2.0")
+        + &versioned_call("local", "./local", "");
     for dir in ["ours", "theirs"] {
         fixture.context.write(&format!("{dir}/main.tf"), &root);
         fixture.context.write(&format!("{dir}/local/main.tf"), "");

@@ -3,12 +3,13 @@
 use std::fs;
 use std::net::TcpListener;
 
+use crate::support::module::versioned_call;
 use crate::support::nginx::Nginx;
 use crate::support::serve::{MirrorServer, RawResponse, TOKEN};
 use crate::support::{Reply, TestContext, TestRegistry, programs, terraform};
 
 use super::fixture::{Fixture, HOST, configuration, provider};
-use super::modules::{call, file, publish, services};
+use super::modules::{file, publish, services};
 
 /// Mirrors `acme/net` 1.1.0 and the modules `app` and `deep`, which is in a subdirectory. Also
 /// mirrors and then denies `acme/net` 1.0.0 and the module `old`.
@@ -37,7 +38,7 @@ fn filled_mirror() -> Option<Fixture> {
 }
 
 fn module(name: &str) -> String {
-    call(name, &format!("{HOST}/acme/{name}/any"), "1.0.0")
+    versioned_call(name, &format!("{HOST}/acme/{name}/any"), "1.0.0")
 }
 
 #[test]

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use crate::support::archive::{ArchiveEntry, zip};
+use crate::support::repository::git;
 use crate::support::{Outcome, Reply, TestRegistry, programs, symlink, tree};
 
 use super::fixture::{Fixture, HOST, configuration, provider};
@@ -68,11 +69,7 @@ impl Live {
     }
 
     fn git(&self, arguments: &[&str]) {
-        let identity = ["-c", "user.name=t", "-c", "user.email=t@example.test"];
-        let mut git = programs::git();
-        git.env("GIT_CONFIG_NOSYSTEM", "1").env("GIT_CONFIG_GLOBAL", "/dev/null");
-        git.args(identity).args(arguments).current_dir(self.fixture.context.work_dir());
-        assert!(git.status().unwrap().success());
+        git(&self.fixture.context.work_dir(), arguments);
     }
 
     /// Commits a module that requires `acme/net`, and a unit with that module at `reference`.

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use super::origins::{GIT_URL, HOST, TAGS};
 use super::step::{Constraint, Dependency, Root};
 
+use crate::support::module::call;
+
 /// The two calls of the registry module, and the file in `path.module` to which each appends. Only
 /// the second file is part of the package.
 const FIRST_CALLS: [(&str, &str); 2] = [("blue", "built.txt"), ("green", "shipped.txt")];
@@ -118,10 +120,6 @@ pub(super) fn required_providers(providers: &[(&str, Constraint)]) -> String {
     let entries: Vec<_> = providers.iter().map(entry).collect();
 
     format!("terraform {{\n  required_providers {{\n{}  }}\n}}\n", entries.concat())
-}
-
-fn call(name: &str, source: &str) -> String {
-    format!("module \"{name}\" {{\n  source = \"{source}\"\n}}\n")
 }
 
 fn registry_call(root: Root, (name, file): (&str, &str), version: &str) -> String {

@@ -11,8 +11,9 @@ use super::configuration::required_providers;
 use super::plugin::PluginServer;
 use super::step::{Constraint, Package};
 use crate::support::archive::{ArchiveEntry, zip};
+use crate::support::repository::git;
 use crate::support::terraform::RealTool;
-use crate::support::{Dialect, ProviderSpec, Reply, TestRegistry, programs};
+use crate::support::{Dialect, ProviderSpec, Reply, TestRegistry};
 
 pub(super) const HOST: &str = "registry.example.test";
 pub(super) const GIT_URL: &str = "https://git.example.test/vpc";
@@ -68,12 +69,7 @@ pub(super) struct GitRepository(TempDir);
 impl GitRepository {
     pub(super) fn create() -> Self {
         let dir = TempDir::new().unwrap();
-        let git = |arguments: &[&str]| {
-            let mut git = programs::git();
-            git.env("GIT_CONFIG_NOSYSTEM", "1").env("GIT_CONFIG_GLOBAL", "/dev/null");
-            git.args(["-c", "user.name=t", "-c", "user.email=t@example.test"]);
-            assert!(git.args(arguments).current_dir(&dir).status().unwrap().success());
-        };
+        let git = |arguments: &[&str]| git(dir.path(), arguments);
 
         git(&["init", "--quiet", "--initial-branch=main"]);
         for (tag, constraint) in TAGS.into_iter().zip([Constraint::FirstMajor, Constraint::Any]) {

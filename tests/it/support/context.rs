@@ -260,7 +260,7 @@ fn link_other_programs(from: &Path, to: &Path) {
     }
 }
 
-fn write(path: &Path, content: &[u8]) -> PathBuf {
+pub(super) fn write(path: &Path, content: &[u8]) -> PathBuf {
     let directory = path.parent().expect("a file of the test has a directory");
     fs::create_dir_all(directory).expect("the temporary directory can be filled");
     fs::write(path, content).expect("the temporary directory can be filled");

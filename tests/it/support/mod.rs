@@ -13,6 +13,7 @@
 //! | `directory` | a directory served as a plain web server would |
 //! | `archive`, `signing` | provider zips with their hashes; throw-away OpenPGP keys |
 //! | `provider`, `release`, `registry` | provider specs, their signed files, the registry |
+//! | `module`, `repository` | `module` blocks; git repositories |
 //! | `module_origins` | a registry module, an archive and a git repository |
 //! | `vectors` | registries described by the conformance vectors |
 //! | `bucket` | an object store that speaks the protocol of S3 |
@@ -41,6 +42,7 @@ pub mod fault;
 pub mod filter;
 pub mod interactive;
 pub mod keyring_session;
+pub mod module;
 pub mod module_origins;
 #[cfg(unix)]
 pub mod nginx;
@@ -53,6 +55,7 @@ pub mod provider;
 pub mod registry;
 pub mod release;
 pub mod reply;
+pub mod repository;
 pub mod request;
 pub mod script;
 pub mod serve;

@@ -7,6 +7,8 @@ use serde_json::json;
 use tempfile::TempDir;
 
 use super::archive::{ArchiveEntry, zip};
+use super::module::call;
+use super::repository::create_tagged;
 use super::{Reply, TestContext, TestRegistry};
 
 /// The path of the registry module's package on the registry.
@@ -42,7 +44,7 @@ impl ModuleOrigins {
             ("network", registry.url(ARCHIVE)),
             ("vpc", "git::https://git.example.test/vpc?ref=v1".to_owned()),
         ]
-        .map(|(name, source)| format!("module \"{name}\" {{\n  source = \"{source}\"\n}}\n"));
+        .map(|(name, source)| call(name, &source));
 
         Self { repositories: create_repository(), host_block, calls: calls.concat() }
     }
@@ -69,16 +71,6 @@ pub fn package(main: &str) -> Bytes {
 
 fn create_repository() -> TempDir {
     let repositories = TempDir::new().expect("a temporary directory can be made");
-    let dir = repositories.path().join("vpc");
-    fs::create_dir(&dir).expect("the temporary directory can be filled");
-    fs::write(dir.join("main.tf"), "# vpc\n").expect("the temporary directory can be filled");
-
-    for arguments in ["init --quiet", "add .", "commit --quiet -m all", "tag v1"] {
-        let mut git = super::programs::git();
-        git.args(["-c", "user.name=t", "-c", "user.email=t@example.test"]);
-        let status = git.args(arguments.split(' ')).current_dir(&dir).status();
-        assert!(status.expect("git is installed").success(), "{arguments}");
-    }
-
+    create_tagged(&repositories.path().join("vpc"), &[("main.tf", "# vpc\n")]);
     repositories
 }

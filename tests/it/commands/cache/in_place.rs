@@ -4,10 +4,11 @@ use std::fs;
 use std::path::PathBuf;
 
 use crate::commands::fixture::{Fixture, module};
-use crate::commands::install::modules::{call, far, file, registry_with_modules};
+use crate::commands::install::modules::{far, file, registry_with_modules};
 use crate::commands::lock::modules::{LOCK, lock};
 use crate::support::Reply;
 use crate::support::archive::zip;
+use crate::support::module::call;
 
 const ARCHIVE: &str = "/v1/modules/acme/far/any/1.0.0/module.zip";
 

@@ -1,8 +1,9 @@
 //! A hint names the real cause.
 
 use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::commands::install::modules::{call, file};
+use crate::commands::install::modules::file;
 use crate::support::archive::zip;
+use crate::support::module::call;
 
 #[test]
 fn provider_without_a_source_is_explained() {

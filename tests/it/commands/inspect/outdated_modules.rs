@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use crate::commands::fixture::{Fixture, HOST};
 use crate::commands::upgrade::publish_module;
+use crate::support::module::versioned_call;
 use crate::support::{ProviderSpec, Reply};
 
 /// A registry of `acme/net` and of modules: `acme/far/any` up to 2.0.0 and `acme/deep/any`, which has a prerelease, too.
@@ -39,7 +40,7 @@ fn versions_path(name: &str) -> String {
 
 fn call(name: &str, module: &str, constraint: &str) -> String {
     let source = format!("{HOST}/acme/{module}");
-    format!("module \"{name}\" {{\n  source  = \"{source}\"\n  version = \"{constraint}\"\n}}\n")
+    versioned_call(name, &source, constraint)
 }
 
 /// Fakes installed modules. Each tuple has the key, module, version and configuration.

@@ -4,7 +4,8 @@ use insta::assert_snapshot;
 use serde_json::json;
 
 use crate::commands::git_fixture::mirror;
-use crate::commands::module_fixture::{ModuleFixture, git};
+use crate::commands::module_fixture::ModuleFixture;
+use crate::support::repository::git;
 
 #[test]
 fn tags_are_compared_with_those_of_their_pattern_at_the_origin_or_in_a_mirror() {

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::commands::inspect::tree;
-use crate::commands::module_fixture::call;
+use crate::support::module::call;
 
 const H1: &str = "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=";
 

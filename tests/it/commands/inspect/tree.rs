@@ -4,8 +4,9 @@ use insta::assert_snapshot;
 use serde_json::json;
 
 use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::install::modules::{call, file, registry_with_modules};
+use crate::commands::install::modules::{file, registry_with_modules};
 use crate::support::archive::zip;
+use crate::support::module::call;
 use crate::support::{ProviderSpec, Reply, tree};
 
 /// Publishes these versions of `acme/far/any`, which all require `acme/net` below 2.0.

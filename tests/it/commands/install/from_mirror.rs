@@ -7,11 +7,13 @@ use insta::assert_snapshot;
 
 use crate::commands::fixture::{Fixture, HOST, LINUX, change, only_file};
 use crate::commands::mirror::modules::{
-    GIT, app, commit, git, mirror_dir, registry_with_modules, repository,
+    GIT, app, commit, mirror_dir, registry_with_modules, repository,
 };
-use crate::commands::module_fixture::{call, file};
+use crate::commands::module_fixture::file;
 use crate::support::archive::zip;
+use crate::support::module::call;
 use crate::support::oci::{OciAuth, TestOciRegistry};
+use crate::support::repository::git;
 use crate::support::{Outcome, Reply, TestBucket, TestServer, tree};
 
 /// A root module that calls a registry module, an archive, and a repository with a submodule.

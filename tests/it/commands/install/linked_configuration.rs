@@ -2,8 +2,9 @@
 
 use std::os::unix::fs::symlink;
 
-use super::modules::{call, far, registry_with_modules};
+use super::modules::{far, registry_with_modules};
 use crate::commands::fixture::module;
+use crate::support::module::call;
 
 #[test]
 fn all_commands_follow_links_with_or_without_git() {

@@ -7,7 +7,7 @@ use std::os::unix::fs::symlink;
 
 use super::modules::{far, registry_with_modules};
 use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::module_fixture::call;
+use crate::support::module::call;
 
 /// Asserts that `install --locked` and `lock --check` both fail with `reason`.
 fn is_refused_by_checks(fixture: &Fixture, reason: &str) {

@@ -4,7 +4,9 @@ use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::PathBuf;
 
-use crate::commands::module_fixture::{ModuleFixture, Repository, call, git};
+use crate::commands::module_fixture::ModuleFixture;
+use crate::support::module::call;
+use crate::support::repository::{Repository, git};
 use crate::support::{Outcome, tree};
 
 /// The root module `a`, with the locked and installed calls `x` and `y` of one package.

@@ -4,16 +4,14 @@ use insta::assert_snapshot;
 
 use crate::commands::fixture::{Fixture, HOST, module};
 use crate::support::archive::{ArchiveEntry, zip};
+use crate::support::module::call;
+use crate::support::repository::git;
 use crate::support::{ProviderSpec, Reply};
 
 pub(crate) const MANIFEST: &str = ".terraform/modules/modules.json";
 
 pub(crate) fn file(name: &str, content: &str) -> ArchiveEntry {
     ArchiveEntry { name: name.to_owned(), mode: 0o644, content: content.as_bytes().to_vec() }
-}
-
-pub(crate) fn call(name: &str, source: &str) -> String {
-    format!("module \"{name}\" {{\n  source = \"{source}\"\n}}\n")
 }
 
 /// A registry of providers and modules: `acme/far/any` 1.0.0, which requires `acme/net`.
@@ -167,15 +165,7 @@ fn repository_is_cloned_at_its_ref_without_password_prompts() {
     let fixture = registry_with_modules();
     let dir = fixture.cx.path("repository");
     std::fs::create_dir_all(&dir).unwrap();
-    let git = |arguments: &[&str]| {
-        let base_arguments = ["-c", "user.name=t", "-c", "user.email=t@example.test"];
-        let status = crate::support::programs::git()
-            .args(base_arguments)
-            .args(arguments)
-            .current_dir(&dir)
-            .status();
-        assert!(status.unwrap().success(), "{arguments:?}");
-    };
+    let git = |arguments: &[&str]| git(&dir, arguments);
 
     git(&["init", "--quiet", "--initial-branch=main"]);
     for (content, tag) in [("# one\n", "v1"), ("# two\n", "v2")] {

@@ -5,8 +5,9 @@ use std::fs;
 use insta::assert_snapshot;
 
 use crate::commands::fixture::HOST;
-use crate::commands::module_fixture::{ModuleFixture, Repository, file};
+use crate::commands::module_fixture::{ModuleFixture, file};
 use crate::support::archive::zip;
+use crate::support::repository::Repository;
 use crate::support::tree::names;
 use crate::support::{Outcome, Reply};
 

@@ -2,8 +2,9 @@
 
 use insta::assert_snapshot;
 
-use super::modules::{MANIFEST, call, far, registry_with_modules};
+use super::modules::{MANIFEST, far, registry_with_modules};
 use crate::commands::fixture::Fixture;
+use crate::support::module::call;
 
 /// Two local modules, and a call that selects one of them by a variable.
 fn write_variable_source(declaration: &str, source: &str) -> Fixture {

@@ -5,7 +5,9 @@ use std::fs;
 use super::modules::LOCK;
 use crate::commands::fixture::HOST;
 use crate::commands::git_fixture::add_submodule;
-use crate::commands::module_fixture::{ModuleFixture, Repository, call, git};
+use crate::commands::module_fixture::ModuleFixture;
+use crate::support::module::call;
+use crate::support::repository::{Repository, git};
 use crate::support::server::Transport;
 use crate::support::{Outcome, Reply};
 

@@ -2,7 +2,7 @@
 
 use crate::commands::fixture::{Fixture, LINUX};
 use crate::commands::install::modules::{far, registry_with_modules};
-use crate::commands::module_fixture::git;
+use crate::support::repository::git;
 
 /// A repository with two root modules that need both lock files.
 fn repository(gitignore: &str) -> Fixture {

@@ -3,7 +3,8 @@
 use super::modules::{lock, locked_value, publish_versions};
 use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::commands::install::modules::{far, registry_with_modules};
-use crate::commands::module_fixture::{ModuleFixture, git};
+use crate::commands::module_fixture::ModuleFixture;
+use crate::support::repository::git;
 
 /// A root module that has locked `acme/net` at `version`, and now has `constraint`.
 fn edited(version: &str, constraint: &str) -> Fixture {

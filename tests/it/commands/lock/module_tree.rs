@@ -7,10 +7,11 @@ use insta::assert_snapshot;
 
 use super::modules::{LOCK, change_archive, lock, locked_value, module_lock};
 use crate::commands::fixture::{Fixture, HOST, module};
-use crate::commands::install::modules::{call, far, file, registry_with_modules};
+use crate::commands::install::modules::{far, file, registry_with_modules};
 use crate::commands::module_fixture::ModuleFixture;
 use crate::support::Outcome;
 use crate::support::archive::zip;
+use crate::support::module::call;
 
 fn uninstall(fixture: &Fixture) {
     fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();

@@ -6,8 +6,10 @@ use std::path::{Path, PathBuf};
 use insta::assert_snapshot;
 
 use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::install::modules::{call, far, file, registry_with_modules};
+use crate::commands::install::modules::{far, file, registry_with_modules};
 use crate::support::archive::{ArchiveEntry, zip};
+use crate::support::module::call;
+use crate::support::repository::{commit_all, git};
 use crate::support::{Outcome, ProviderSpec, Reply, tree};
 
 pub(crate) const LOCK: &str = ".provender.lock.hcl";
@@ -83,20 +85,7 @@ fn repository(fixture: &Fixture) -> PathBuf {
 
 fn commit(dir: &Path, content: &str) {
     fs::write(dir.join("main.tf"), content).unwrap();
-    git(dir, &["add", "."]);
-    git(dir, &["commit", "--quiet", "--allow-empty", "-m", "x"]);
-}
-
-fn git(dir: &Path, arguments: &[&str]) -> String {
-    let base_arguments = ["-c", "user.name=t", "-c", "user.email=t@example.test"];
-    let output = crate::support::programs::git()
-        .args(base_arguments)
-        .args(arguments)
-        .current_dir(dir)
-        .output()
-        .unwrap();
-    assert!(output.status.success(), "{arguments:?}");
-    String::from_utf8(output.stdout).unwrap().trim().to_owned()
+    commit_all(dir, "x");
 }
 
 #[test]

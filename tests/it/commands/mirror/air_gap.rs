@@ -6,11 +6,13 @@ use insta::assert_snapshot;
 use serde_json::Value;
 
 use super::buckets::LARGE;
-use super::modules::{app, commit, git, locate, publish, registry_with_modules, repository};
+use super::modules::{app, commit, locate, publish, registry_with_modules, repository};
 use crate::commands::fixture::{Fixture, HOST, LINUX, change, without_digests};
-use crate::commands::module_fixture::{call, file};
+use crate::commands::module_fixture::file;
 use crate::support::archive::zip;
+use crate::support::module::call;
 use crate::support::oci::{OciAuth, TestOciRegistry};
+use crate::support::repository::git;
 use crate::support::{Outcome, ProviderSpec, Reply, TestBucket, TestContext, tree};
 
 pub(crate) const NET: &str = "registry.example.test/acme/net";

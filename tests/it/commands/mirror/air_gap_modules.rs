@@ -7,8 +7,10 @@ use std::path::PathBuf;
 use super::modules::{commit, locate, publish, registry_with_modules, repository};
 use crate::commands::fixture::{Fixture, HOST};
 use crate::commands::lock::modules::LOCK;
-use crate::commands::module_fixture::{call, file, git};
+use crate::commands::module_fixture::file;
 use crate::support::archive::{ArchiveEntry, zip};
+use crate::support::module::call;
+use crate::support::repository::git;
 use crate::support::server::Transport;
 use crate::support::{Outcome, Reply, TestContext, TestServer};
 

@@ -2,11 +2,13 @@
 
 use std::fs;
 
-use super::modules::{GIT, app, commit, git, publish, registry_with_modules, repository};
+use super::modules::{GIT, app, commit, publish, registry_with_modules, repository};
 use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::commands::module_fixture::{call, file};
+use crate::commands::module_fixture::file;
 use crate::support::archive::zip;
 use crate::support::external_store::ExternalStore;
+use crate::support::module::call;
+use crate::support::repository::git;
 use crate::support::{Fault, Outcome, Reply, TestBucket};
 
 /// A root module that calls a registry module and a git module. The repository has a branch and a

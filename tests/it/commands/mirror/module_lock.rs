@@ -2,11 +2,13 @@
 
 use std::fs;
 
-use super::modules::{app, git, mirror_dir, registry_with_modules, repository, repository_catalog};
+use super::modules::{app, mirror_dir, registry_with_modules, repository, repository_catalog};
 use crate::commands::fixture::{Fixture, HOST};
 use crate::commands::lock::modules::LOCK;
-use crate::commands::module_fixture::{call, file};
+use crate::commands::module_fixture::file;
 use crate::support::archive::zip;
+use crate::support::module::call;
+use crate::support::repository::git;
 use crate::support::{Outcome, Reply, tree};
 
 const CHANGED: &str = "has changed since it was locked: ";

@@ -7,8 +7,9 @@ use serde_json::Value;
 use super::modules::{self as mirror_modules, app, repository};
 use super::prune::{expire_requests, prune};
 use crate::commands::fixture::Fixture;
-use crate::commands::module_fixture::{call, file};
+use crate::commands::module_fixture::file;
 use crate::support::archive::zip;
+use crate::support::module::{call, versioned_call};
 use crate::support::{Outcome, Reply};
 
 const NET: &str = "registry.example.test/acme/net";
@@ -132,9 +133,7 @@ fn prune_keeps_the_listed_version_if_a_newer_one_is_pruned() {
     let fixture = mirrored();
     expire_requests(&fixture);
 
-    let pinned = |name: &str, version: &str| {
-        format!("module \"{name}\" {{\n  source = \"{}\"\n  version = \"{version}\"\n}}\n", app())
-    };
+    let pinned = |name: &str, version: &str| versioned_call(name, &app(), version);
     let any = call("app", &app());
     for calls in [pinned("app", "0.9.0"), any.clone(), any + &pinned("new", "1.0.0")] {
         fixture.cx.write("main.tf", calls);

@@ -7,8 +7,10 @@ use insta::assert_snapshot;
 
 use super::prune::{expire_requests, prune};
 use crate::commands::fixture::{Fixture, HOST, module};
-use crate::commands::module_fixture::{call, file};
+use crate::commands::module_fixture::file;
 use crate::support::archive::{ArchiveEntry, zip};
+use crate::support::module::call;
+use crate::support::repository::git;
 use crate::support::{Outcome, ProviderSpec, Reply, TestContext, tree};
 
 /// Publishes a module whose archive is the same in all versions.
@@ -70,20 +72,6 @@ pub(crate) fn app() -> String {
 
 pub(crate) fn mirror_dir(fixture: &Fixture) -> PathBuf {
     fixture.cx.work_dir().join("mirror")
-}
-
-pub(crate) fn git(dir: &Path, arguments: &[&str]) {
-    let usual = [
-        "-c",
-        "user.name=t",
-        "-c",
-        "user.email=t@example.test",
-        "-c",
-        "protocol.file.allow=always",
-    ];
-    let mut command = crate::support::programs::git();
-    let status = command.args(usual).args(arguments).current_dir(dir).status();
-    assert!(status.expect("git is there").success(), "{arguments:?}");
 }
 
 /// The server in all repository URLs. The user's git settings rewrite it to a local directory.
@@ -324,7 +312,7 @@ fn links_that_lead_out_of_a_module_are_not_followed_and_reported() {
         .transport(crate::support::server::Transport::Plain)
         .directory(&dir)
         .start();
-    let commit = crate::commands::module_fixture::git(&dir, &["rev-parse", "HEAD"]);
+    let commit = git(&dir, &["rev-parse", "HEAD"]);
     let location = format!("git::http://127.0.0.1:{}/.git?ref={commit}", served.port());
     locate(&fixture, "acme/link/any", "1.0.0", &location);
 

@@ -7,8 +7,9 @@ use super::modules::{app, registry_with_modules, repository};
 use super::prune::{expire_requests, prune};
 use crate::commands::fixture::{Fixture, HOST, LINUX, module};
 use crate::commands::lock::modules::LOCK;
-use crate::commands::module_fixture::{call, file};
+use crate::commands::module_fixture::file;
 use crate::support::archive::zip;
+use crate::support::module::call;
 use crate::support::{Outcome, Reply};
 
 fn lock(fixture: &Fixture, more: &[&str]) {

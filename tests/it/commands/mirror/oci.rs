@@ -7,9 +7,10 @@ use serde_json::{Value, json};
 
 use super::buckets::is_read_like_a_directory;
 use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::commands::module_fixture::{call, file};
+use crate::commands::module_fixture::file;
 use crate::support::archive::{release_entries, zip};
 use crate::support::external_store::ExternalStore;
+use crate::support::module::call;
 use crate::support::oci::{OciAuth, TestOciRegistry};
 use crate::support::server::Transport;
 use crate::support::{Fault, Outcome, ProviderSpec, Reply, TestServer};

@@ -3,11 +3,12 @@
 use std::fs;
 
 use super::modules::{
-    commit, git, install_from_mirror, mirror_dir, mirror_source, mirrored_file,
-    registry_with_modules, repository, repository_catalog,
+    commit, install_from_mirror, mirror_dir, mirror_source, mirrored_file, registry_with_modules,
+    repository, repository_catalog,
 };
 use crate::commands::fixture::{Fixture, module};
-use crate::commands::module_fixture::{self, call};
+use crate::support::module::call;
+use crate::support::repository::git;
 use crate::support::tree;
 
 /// Commits a new `main.tf` in the repository `net`, and returns the commit.
@@ -15,7 +16,7 @@ fn change(fixture: &Fixture, text: &str) -> String {
     let dir = fixture.cx.path("net");
     fs::write(dir.join("main.tf"), text).unwrap();
     commit(&dir);
-    module_fixture::git(&dir, &["rev-parse", "HEAD"])
+    git(&dir, &["rev-parse", "HEAD"])
 }
 
 fn bundle_count(fixture: &Fixture) -> usize {

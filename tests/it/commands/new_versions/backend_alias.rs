@@ -1,9 +1,10 @@
 //! `localterraform.com`, which stands for the host of a root module's backend.
 
 use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::install::modules::{call, registry_with_modules};
+use crate::commands::install::modules::registry_with_modules;
 use crate::commands::module_fixture::file;
 use crate::support::archive::zip;
+use crate::support::module::call;
 use crate::support::{ProviderSpec, Reply, TestRegistry};
 
 const ALIAS: &str = "localterraform.com";

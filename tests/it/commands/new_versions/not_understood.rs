@@ -3,8 +3,9 @@
 
 use crate::commands::exec::write_program;
 use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::install::modules::{call, far, registry_with_modules};
+use crate::commands::install::modules::{far, registry_with_modules};
 use crate::support::Outcome;
+use crate::support::module::call;
 
 const MANIFEST: &str = ".terraform/modules/modules.json";
 

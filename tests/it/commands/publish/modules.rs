@@ -4,8 +4,9 @@ use insta::assert_snapshot;
 use serde_json::{Value, json};
 
 use crate::commands::git_fixture::LFS_POINTER;
-use crate::commands::module_fixture::{call, git};
 use crate::commands::publish_fixture::{HOST, NET, VPC, context, expect_error, run};
+use crate::support::module::call;
+use crate::support::repository::git;
 use crate::support::serve::MirrorServer;
 use crate::support::{TestContext, symlink};
 

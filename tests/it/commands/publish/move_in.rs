@@ -3,10 +3,10 @@
 use serde_json::json;
 
 use crate::commands::fixture::{Fixture, HOST, LINUX, module, with_compromised_registry};
-use crate::commands::module_fixture::call;
 use crate::commands::publish_fixture::{NET, VPC, expect_error, run};
 use crate::commands::serve::modules::{origins, publish};
 use crate::support::ProviderSpec;
+use crate::support::module::call;
 
 #[test]
 fn module_moves_without_its_broken_versions_and_old_locks_still_install() {

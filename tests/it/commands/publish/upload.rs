@@ -2,10 +2,10 @@
 
 use insta::assert_snapshot;
 
-use crate::commands::module_fixture::call;
 use crate::commands::publish_fixture::{
     HOST, READER, VPC, context, expect_error, run, start_server, write_dist,
 };
+use crate::support::module::call;
 use crate::support::serve::{MirrorServer, TOKEN};
 use crate::support::signing::Signer;
 use crate::support::tls::Authority;

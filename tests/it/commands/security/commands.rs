@@ -7,8 +7,9 @@ use serde_json::json;
 
 use crate::commands::fixture::{Fixture, HOST, LINUX, change, only_file};
 use crate::commands::git_fixture::{marker_file, mirror};
-use crate::commands::module_fixture::{ModuleFixture, file, git};
+use crate::commands::module_fixture::{ModuleFixture, file};
 use crate::support::archive::zip;
+use crate::support::repository::git;
 use crate::support::{Outcome, ProviderSpec, Reply};
 
 /// Text that imitates CI commands and one of our hints. HCL and JSON read `\n` as a line end.

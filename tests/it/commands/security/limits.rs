@@ -8,8 +8,9 @@ use std::time::Duration;
 use crate::commands::git_fixture::mirror;
 use crate::commands::install::modules::registry_with_modules;
 use crate::commands::login_fixture::{LoginFixture, with_token_response};
-use crate::commands::module_fixture::{ModuleFixture, git};
+use crate::commands::module_fixture::ModuleFixture;
 use crate::support::oauth::{TOKEN_PATH, browse};
+use crate::support::repository::git;
 use crate::support::{Fault, Reply, tree};
 
 #[test]

@@ -11,10 +11,12 @@ use crate::commands::git_fixture::mirror;
 use crate::commands::install::modules::{self as install_modules, far, registry_with_modules};
 use crate::commands::lock::modules::{LOCK as MODULE_LOCK, lock};
 use crate::commands::mirror::modules::{commit, repository};
-use crate::commands::module_fixture::{ModuleFixture, Repository, call, file, git};
+use crate::commands::module_fixture::{ModuleFixture, file};
 use crate::commands::security::providers::verify;
 use crate::support::archive::zip;
+use crate::support::module::call;
 use crate::support::reply::hex;
+use crate::support::repository::{Repository, git};
 use crate::support::{Outcome, Reply};
 
 const MODULE_ARCHIVE: &str = "/v1/modules/acme/far/any/1.0.0/module.zip";

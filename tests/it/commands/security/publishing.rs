@@ -9,9 +9,10 @@ use crate::commands::mirror::from::{archives as copied_archives, copy, mirrored}
 use crate::commands::mirror::modules::{
     locate, mirror_dir, publish, registry_with_modules, repository_catalog,
 };
-use crate::commands::module_fixture::{ModuleFixture, call, file};
+use crate::commands::module_fixture::{ModuleFixture, file};
 use crate::commands::private_server_fixture::PrivateServerFixture;
 use crate::support::archive::zip;
+use crate::support::module::call;
 use crate::support::registry::paths;
 use crate::support::{ProviderSpec, Reply, TestRegistry, TestServer, tree};
 

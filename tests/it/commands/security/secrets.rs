@@ -16,13 +16,14 @@ use crate::commands::install::modules::{MANIFEST, far, registry_with_modules as 
 use crate::commands::login_fixture::{
     LoginFixture, NET, TOKEN, assert_no_token_shown, net, registry_with_token, with_token_response,
 };
-use crate::commands::mirror::modules::{commit, git as run_git, publish, registry_with_modules};
-use crate::commands::module_fixture::{ModuleFixture, call, file};
+use crate::commands::mirror::modules::{commit, publish, registry_with_modules};
+use crate::commands::module_fixture::{ModuleFixture, file};
 use crate::support::archive::zip;
+use crate::support::module::call;
 use crate::support::oauth::{TOKEN_PATH, browse, redirect_target};
 use crate::support::registry::paths;
 use crate::support::server::Transport;
-use crate::support::{Fault, Reply, TestRegistry, TestServer, tree};
+use crate::support::{Fault, Reply, TestRegistry, TestServer, repository, tree};
 
 // Each secret contains a unique word, so that a search finds only real leaks.
 const PLANTED_TOKEN: &str = "token-quokka";
@@ -51,12 +52,12 @@ fn server(fixture: &mut Fixture) -> TestServer {
     let work = fixture.cx.path("work");
     fs::create_dir_all(&work).unwrap();
     fs::write(work.join("main.tf"), "").unwrap();
-    run_git(&work, &["init", "--quiet", "--initial-branch=main"]);
+    repository::git(&work, &["init", "--quiet", "--initial-branch=main"]);
     commit(&work);
 
     let bare = web.join("git/net.git");
-    run_git(&work, &["clone", "--quiet", "--bare", ".", bare.to_str().unwrap()]);
-    run_git(&bare, &["update-server-info"]);
+    repository::git(&work, &["clone", "--quiet", "--bare", ".", bare.to_str().unwrap()]);
+    repository::git(&bare, &["update-server-info"]);
 
     let server = TestServer::builder().directory(&web).start();
     server.route("/files/mod.zip", Reply::body(zip(&[file("main.tf", "")])));

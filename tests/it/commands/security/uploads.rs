@@ -6,11 +6,12 @@ use std::net::TcpStream;
 use serde_json::json;
 
 use crate::commands::fixture::Fixture;
-use crate::commands::module_fixture::{call, file};
+use crate::commands::module_fixture::file;
 use crate::commands::publish_fixture::{
     HOST, READER, VPC, bearer, context, digest, get, run, start_server,
 };
 use crate::support::archive::zip;
+use crate::support::module::call;
 use crate::support::serve::{MirrorServer, RawResponse, TOKEN};
 use crate::support::{ProviderSpec, tree};
 

@@ -12,8 +12,8 @@ use crate::commands::install::modules::{MANIFEST, far, registry_with_modules};
 use crate::commands::install::provider_archives::{
     NET, assert_rejected_by_install_and_mirror, entry, with_archive,
 };
-use crate::commands::module_fixture::call;
 use crate::support::archive::{ArchiveEntry, release_entries, zip};
+use crate::support::module::call;
 use crate::support::{Outcome, tree};
 
 const REFUSED: &str = "it is a symbolic link, which could point elsewhere";

@@ -8,8 +8,10 @@ use serde_json::json;
 
 use crate::commands::fixture::{Fixture, HOST, module};
 use crate::commands::git_fixture::{LFS_POINTER, add_submodule, require_password};
-use crate::commands::module_fixture::{ModuleFixture, call, file, git};
+use crate::commands::module_fixture::{ModuleFixture, file};
 use crate::support::archive::zip;
+use crate::support::module::call;
+use crate::support::repository::git;
 use crate::support::serve::MirrorServer;
 use crate::support::server::Transport;
 use crate::support::{Fault, Outcome, ProviderSpec, Reply, TestContext, TestServer, tree};

@@ -11,9 +11,10 @@ use url::Url;
 
 use super::{NET, archive_path, large_fixture, mirror_module, mirror_to};
 use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::commands::module_fixture::{ModuleFixture, file, git};
+use crate::commands::module_fixture::{ModuleFixture, file};
 use crate::support::archive::zip;
 use crate::support::oci::{OciAuth, TestOciRegistry};
+use crate::support::repository::git;
 use crate::support::serve::{MirrorServer, RawResponse, TOKEN};
 use crate::support::{ProviderSpec, Reply, Signing, TestBucket, tree};
 

@@ -7,9 +7,10 @@ use provender_foundation::hash::PackageHash;
 use crate::commands::fixture::{Fixture, HOST, module};
 use crate::commands::lock::modules::locked_value;
 use crate::commands::mirror::modules::{locate, publish, registry_with_modules};
-use crate::commands::module_fixture::{call, file};
+use crate::commands::module_fixture::file;
 use crate::support::archive::zip;
 use crate::support::external_store::{ACCESS_KEY, ExternalStore, SECRET_KEY};
+use crate::support::module::call;
 use crate::support::{
     Fault, Outcome, Reply, Request, TestBucket, TestServer, When, terraform, tree,
 };

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::methods::mirrored;
 use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::commands::mirror::modules::registry_with_modules;
-use crate::commands::module_fixture::call;
+use crate::support::module::call;
 use crate::support::registry::paths;
 use crate::support::serve::MirrorServer;
 use crate::support::{Fault, ProviderSpec, Reply, TestServer, When};

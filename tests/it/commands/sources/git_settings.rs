@@ -6,9 +6,11 @@ use std::path::Path;
 
 use crate::commands::git_fixture::{add_submodule, mirror, require_password};
 use crate::commands::mirror::modules::{locate, publish};
-use crate::commands::module_fixture::{ModuleFixture, Repository, call, git};
+use crate::commands::module_fixture::ModuleFixture;
 use crate::commands::private_server_fixture::PrivateServerFixture;
 use crate::support::Reply;
+use crate::support::module::call;
+use crate::support::repository::{Repository, git};
 
 /// `ci:hunter2`
 const HEADER: &str = "Basic Y2k6aHVudGVyMg==";

@@ -9,11 +9,13 @@ use bytes::Bytes;
 
 use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::commands::mirror::modules::{
-    self as mirror_modules, commit, git, locate, publish, repository,
+    self as mirror_modules, commit, locate, publish, repository,
 };
-use crate::commands::module_fixture::{call, file};
+use crate::commands::module_fixture::file;
 use crate::support::archive::{ArchiveEntry, release_entries, zip};
+use crate::support::module::call;
 use crate::support::oci::{OciAuth, TestOciRegistry};
+use crate::support::repository::git;
 use crate::support::{ProviderSpec, Reply, TestBucket, TestContext, TestServer};
 
 const SIZE: usize = 12 << 20;

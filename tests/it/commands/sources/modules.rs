@@ -5,8 +5,9 @@ use std::os::unix::fs::PermissionsExt;
 
 use crate::commands::fixture::HOST;
 use crate::commands::git_fixture::{add_submodule, mirror};
-use crate::commands::module_fixture::{ModuleFixture, file, git};
+use crate::commands::module_fixture::{ModuleFixture, file};
 use crate::support::archive::{zh, zip};
+use crate::support::repository::git;
 use crate::support::{Reply, Request, TestServer, tree};
 
 #[test]

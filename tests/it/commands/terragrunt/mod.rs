@@ -6,8 +6,8 @@ mod stacks;
 mod units;
 
 use crate::commands::fixture::{Fixture, LINUX};
-use crate::commands::module_fixture::git;
 use crate::support::Outcome;
+use crate::support::repository::git;
 
 const LOCK: &str = ".terraform.lock.hcl";
 

@@ -5,8 +5,9 @@ use std::fs;
 use insta::assert_snapshot;
 
 use crate::commands::fixture::{Fixture, HOST, LINUX, copy, module};
-use crate::commands::install::modules::{call, far, registry_with_modules};
+use crate::commands::install::modules::{far, registry_with_modules};
 use crate::commands::module_fixture::ModuleFixture;
+use crate::support::module::call;
 use crate::support::{Outcome, Reply};
 
 const LOCK: &str = "unit/.terraform.lock.hcl";

@@ -1,8 +1,9 @@
 //! Commit pins and branches.
 
 use crate::commands::git_fixture::mirror;
-use crate::commands::module_fixture::{ModuleFixture, git};
+use crate::commands::module_fixture::ModuleFixture;
 use crate::commands::upgrade::upgrade_as_announced;
+use crate::support::repository::git;
 
 #[test]
 fn commit_pin_moves_only_if_its_comment_names_its_tag() {

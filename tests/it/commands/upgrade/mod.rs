@@ -10,8 +10,9 @@ use insta::assert_snapshot;
 use serde_json::{Value, json};
 
 use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::install::modules::{call, file, registry_with_modules};
+use crate::commands::install::modules::{file, registry_with_modules};
 use crate::support::archive::zip;
+use crate::support::module::call;
 use crate::support::signing::Signer;
 use crate::support::{Outcome, ProviderSpec, Reply, Signing};
 

@@ -3,11 +3,12 @@
 use insta::assert_snapshot;
 
 use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::install::modules::{call, registry_with_modules};
+use crate::commands::install::modules::registry_with_modules;
 use crate::commands::upgrade::{
     far, is_locked, net, publish_module, upgrade, upgrade_as_announced, with_module,
 };
 use crate::support::Reply;
+use crate::support::module::call;
 use crate::support::registry::paths;
 
 #[test]

@@ -4,9 +4,10 @@ use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
 
 use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::commands::install::modules::{self as install_modules, call, far};
+use crate::commands::install::modules::{self as install_modules, far};
 use crate::commands::lock::modules::lock;
 use crate::support::Outcome;
+use crate::support::module::call;
 
 const LOCK: &str = ".terraform.lock.hcl";
 

@@ -5,8 +5,9 @@ use std::path::{Path, PathBuf};
 
 use crate::commands::fixture::{Fixture, HOST, LINUX, module};
 use crate::commands::mirror::modules::{mirror_dir, registry_with_modules, repository};
-use crate::commands::module_fixture::{call, file};
+use crate::commands::module_fixture::file;
 use crate::support::archive::zip;
+use crate::support::module::call;
 use crate::support::{Reply, tree};
 
 const APP: &str = "modules/registry.example.test/acme/app/any";

@@ -5,9 +5,11 @@ use std::fs;
 use crate::commands::fixture::{Fixture, HOST};
 use crate::commands::install::modules::MANIFEST;
 use crate::commands::lock::modules::{LOCK, lock};
-use crate::commands::mirror::modules::{git, locate, publish, registry_with_modules, repository};
-use crate::commands::module_fixture::{call, file};
+use crate::commands::mirror::modules::{locate, publish, registry_with_modules, repository};
+use crate::commands::module_fixture::file;
 use crate::support::Outcome;
+use crate::support::module::call;
+use crate::support::repository::git;
 
 const PACKAGE: &str = "/v1/modules/acme/deep/any/1.0.0/module.zip";
 

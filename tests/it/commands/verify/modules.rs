@@ -4,9 +4,10 @@ use std::fs;
 use std::path::PathBuf;
 
 use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::install::modules::{MANIFEST, call, far, file, registry_with_modules};
+use crate::commands::install::modules::{MANIFEST, far, file, registry_with_modules};
 use crate::commands::lock::modules::{LOCK, change_archive, lock, locked_value, module_lock};
 use crate::support::archive::zip;
+use crate::support::module::call;
 use crate::support::{Outcome, Reply, tree};
 
 /// A root module with `far` and, in a module of another registry package, `outer.far`, locked and installed.
