@@ -151,6 +151,11 @@ fn no_pair_of_mutations_gets_other_files_accepted() {
     let lock = fs::read_to_string(dir(&fixture, "a").join(LOCK)).unwrap();
     let expected = module(&fixture);
 
+    // A command that refuses everything would pass every pair.
+    fixture.fixture.cx.run(["verify", "-C", "a"]).expect_code(0);
+    fixture.fixture.cx.run(["lock", "--check", "--modules-only", "-C", "a"]).expect_code(0);
+    fixture.install("a", ["--locked"]).expect_code(0);
+
     let pairs = (0..CHANGES.len()).flat_map(|one| (0..=one).map(move |other| [other, one]));
     let mut faults = Vec::new();
     for pair in pairs {
@@ -188,5 +193,7 @@ fn no_pair_of_mutations_gets_other_files_accepted() {
         }
     }
 
+    // The copies that each pair starts from are accepted, too.
+    fixture.fixture.cx.run(["verify", "-C", "a"]).expect_code(0);
     assert!(faults.is_empty(), "{}", faults.join("\n"));
 }

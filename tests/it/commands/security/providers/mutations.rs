@@ -189,5 +189,9 @@ fn no_pair_of_mutations_gets_other_files_accepted() {
         remove(&fixture.cx.work_dir().join("evil"));
     }
 
+    // A command that refuses everything would pass every pair.
+    fixture.run(["verify", "--platform", LINUX, "-C", "a"]).expect_code(0);
+    fixture.run(["verify", "--registry", "--platform", LINUX, "-C", "a"]).expect_code(0);
+    fixture.install_in("a", ["--locked"]).expect_code(0);
     assert!(faults.is_empty(), "{}", faults.join("\n"));
 }
