@@ -244,6 +244,10 @@ const ENVIRONMENT: &[(&str, &str)] = &[
         "How often to retry the download of a package. Default 3. Must be a whole number above 0.",
     ),
     (
+        "PROVENDER_RETRY_DELAY",
+        "The wait before the first retry of a request. It doubles with each retry. Default `1s`.",
+    ),
+    (
         "PROVENDER_STALL_TIMEOUT",
         "The time without any data after which a connection is closed. `git` may take ten times as long \
          for a small repository. Default `30s`.",

@@ -41,8 +41,7 @@ fn build_factory(
 ) -> OriginFactory {
     let template = context.module_resolver(&sources, None);
     template.trust_hosts(trusted.hosts());
-    let mut getter = template.getter;
-    getter.git.terminal = None;
+    let getter = template.getter;
 
     let policy = OriginPolicy {
         // Only OpenTofu's registry may omit signatures, whichever tool this machine has.
@@ -51,7 +50,7 @@ fn build_factory(
         file_names: context.settings.file_names,
         revoked_keys: sources.revocations.clone(),
     };
-    let discovery_retry = RetryPolicy::for_discovery(context.settings.retry.discovery_retries);
+    let discovery_retry = RetryPolicy::for_discovery(&context.settings.retry);
     let expired_keys = context.expired_keys(context.tool);
     let PackageSources { config, http, credentials, retry, tool, remote, .. } = sources;
 

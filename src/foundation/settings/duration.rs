@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// Parses `30s`, `10m`, `2h`, `90d` or `2w`. Only `0` needs no unit.
+/// Parses `500ms`, `30s`, `10m`, `2h`, `90d` or `2w`. Only `0` needs no unit.
 pub fn parse_duration(text: &str) -> Result<Duration, String> {
     if text == "0" {
         return Ok(Duration::ZERO);
@@ -11,17 +11,18 @@ pub fn parse_duration(text: &str) -> Result<Duration, String> {
     let invalid =
         || "expected a whole number with a unit, e.g. `30s`, `10m`, `2h` or `7d`".to_owned();
     let digits = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
-    let seconds = match &text[digits.len()..] {
-        "s" => 1,
-        "m" => 60,
-        "h" => 60 * 60,
-        "d" => 24 * 60 * 60,
-        "w" => 7 * 24 * 60 * 60,
+    let unit = match &text[digits.len()..] {
+        "ms" => Duration::from_millis(1),
+        "s" => Duration::from_secs(1),
+        "m" => Duration::from_secs(60),
+        "h" => Duration::from_secs(60 * 60),
+        "d" => Duration::from_secs(24 * 60 * 60),
+        "w" => Duration::from_secs(7 * 24 * 60 * 60),
         _ => return Err(invalid()),
     };
 
     let number: u32 = digits.parse().map_err(|_| invalid())?;
-    Ok(Duration::from_secs(u64::from(number) * seconds))
+    Ok(unit * number)
 }
 
 #[cfg(test)]
@@ -30,9 +31,15 @@ mod tests {
 
     #[test]
     fn durations_need_a_unit() {
-        for (text, hours) in
-            [("0", 0), ("3600s", 1), ("120m", 2), ("3h", 3), ("2d", 48), ("1w", 168)]
-        {
+        for (text, hours) in [
+            ("0", 0),
+            ("3600000ms", 1),
+            ("3600s", 1),
+            ("120m", 2),
+            ("3h", 3),
+            ("2d", 48),
+            ("1w", 168),
+        ] {
             assert_eq!(parse_duration(text), Ok(Duration::from_secs(hours * 3600)), "{text}");
         }
 

@@ -88,6 +88,9 @@ pub(crate) const TF_REGISTRY_CLIENT_TIMEOUT: &str = "TF_REGISTRY_CLIENT_TIMEOUT"
 /// Number of retries of package downloads. Only positive integers are accepted.
 pub(crate) const TF_PROVIDER_DOWNLOAD_RETRY: &str = "TF_PROVIDER_DOWNLOAD_RETRY";
 
+/// The wait before the first retry of a request, e.g. `1s`.
+pub(crate) const PROVENDER_RETRY_DELAY: &str = "PROVENDER_RETRY_DELAY";
+
 /// The time without any data after which a transfer is stopped, e.g. `30s`.
 pub(crate) const PROVENDER_STALL_TIMEOUT: &str = "PROVENDER_STALL_TIMEOUT";
 

@@ -15,6 +15,8 @@ pub struct RetrySettings {
     pub registry_retries: u32,
     /// Retries of a package download.
     pub package_retries: u32,
+    /// The wait before the first retry.
+    pub retry_delay: Duration,
     /// The total time that a registry request may take.
     pub registry_timeout: Duration,
     /// The time without any data after which a transfer is stopped.
@@ -33,21 +35,24 @@ impl RetrySettings {
             registry_retries: positive(environment::TF_REGISTRY_DISCOVERY_RETRY, 2),
             package_retries: positive(environment::TF_PROVIDER_DOWNLOAD_RETRY, 3),
             registry_timeout: seconds(environment::TF_REGISTRY_CLIENT_TIMEOUT, 10),
-            stall_timeout: stall_timeout(environment).unwrap_or(Duration::from_secs(30)),
+            retry_delay: duration(environment, environment::PROVENDER_RETRY_DELAY)
+                .unwrap_or(Duration::from_secs(1)),
+            stall_timeout: duration(environment, environment::PROVENDER_STALL_TIMEOUT)
+                .unwrap_or(Duration::from_secs(30)),
         }
     }
 }
 
 /// The name of a `PROVENDER_*` timeout whose value is not a duration above 0.
 pub fn find_invalid_duration_variable(environment: &Environment) -> Option<&'static str> {
-    let name = environment::PROVENDER_STALL_TIMEOUT;
-    let is_invalid = environment.non_empty(name).is_some() && stall_timeout(environment).is_none();
-    is_invalid.then_some(name)
+    let names = [environment::PROVENDER_RETRY_DELAY, environment::PROVENDER_STALL_TIMEOUT];
+    names
+        .into_iter()
+        .find(|name| environment.non_empty(name).is_some() && duration(environment, name).is_none())
 }
 
-fn stall_timeout(environment: &Environment) -> Option<Duration> {
-    let text = environment.get(environment::PROVENDER_STALL_TIMEOUT)?;
-
+fn duration(environment: &Environment, name: &str) -> Option<Duration> {
+    let text = environment.get(name)?;
     parse_duration(text.trim()).ok().filter(|timeout| !timeout.is_zero())
 }
 

@@ -93,7 +93,7 @@ impl RunContext<'_> {
             credentials.into(),
             config.hosts.clone(),
             tool,
-            RetryPolicy::for_discovery(self.settings.retry.discovery_retries),
+            RetryPolicy::for_discovery(&self.settings.retry),
         )
     }
 }

@@ -60,7 +60,7 @@ impl RemoteAccess {
 
     /// The retry policy for package downloads, as the environment sets it.
     pub fn retry(&self) -> RetryPolicy {
-        RetryPolicy::new(RetrySettings::from_environment(&self.environment).package_retries)
+        RetryPolicy::for_packages(&RetrySettings::from_environment(&self.environment))
     }
 
     pub fn temp_dir(&self) -> &Path {

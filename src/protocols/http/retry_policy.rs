@@ -8,6 +8,7 @@ use std::time::{Duration, SystemTime};
 use url::Url;
 
 use provender_foundation::secret::RedactedUrl;
+use provender_foundation::settings::RetrySettings;
 
 /// How often to retry after a transient failure, with exponential backoff.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,10 +39,19 @@ impl RetryPolicy {
         }
     }
 
-    /// Retries after 0.5 s, 1 s, 2 s and so on. The waits are shorter because the host name may be
-    /// misspelled.
-    pub const fn for_discovery(retries: u32) -> Self {
-        Self { base_delay: Duration::from_millis(500), ..Self::new(retries) }
+    /// For requests to a registry.
+    pub fn for_registry(settings: &RetrySettings) -> Self {
+        Self { base_delay: settings.retry_delay, ..Self::new(settings.registry_retries) }
+    }
+
+    /// For downloads.
+    pub fn for_packages(settings: &RetrySettings) -> Self {
+        Self { base_delay: settings.retry_delay, ..Self::new(settings.package_retries) }
+    }
+
+    /// The waits are half as long, because the host name may be misspelled.
+    pub fn for_discovery(settings: &RetrySettings) -> Self {
+        Self { base_delay: settings.retry_delay / 2, ..Self::new(settings.discovery_retries) }
     }
 
     /// Whether a server asks for a longer wait than is reasonable. Retrying earlier would only

@@ -77,6 +77,7 @@ impl TestContext {
         self.env("CHECKPOINT_DISABLE", "1");
         // A busy machine may exceed the tools' default timeout of ten seconds.
         self.env("TF_REGISTRY_CLIENT_TIMEOUT", "60");
+        self.env("PROVENDER_RETRY_DELAY", "100ms");
         self.env("PATH", self.search_path());
     }
 
