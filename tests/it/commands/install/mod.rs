@@ -3,6 +3,7 @@
 mod directory;
 #[cfg(unix)]
 mod from_mirror;
+mod git_history;
 #[cfg(unix)]
 mod linked_configuration;
 mod locked;

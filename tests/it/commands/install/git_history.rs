@@ -1,0 +1,82 @@
+//! Git modules are fetched without their history, and names resolve as in a complete clone.
+
+use std::fs;
+
+use crate::commands::module_fixture::ModuleFixture;
+use crate::support::repository::{Repository, git};
+
+/// A repository on the disk, which can send single commits.
+fn local_repository(fixture: &ModuleFixture) -> Repository {
+    let repository = fixture.repository("net");
+    let url = url::Url::from_file_path(&repository.work).unwrap();
+    Repository { url: format!("git::{url}"), ..repository }
+}
+
+#[track_caller]
+fn assert_installs(fixture: &ModuleFixture, repository: &Repository, query: &str, content: &str) {
+    fixture.root("a", [("x", &repository.source(query))]);
+    fixture.install("a", ["--no-cache"]).expect_code(0);
+    assert_eq!(fixture.content("a", "x/main.tf"), content, "{query}");
+}
+
+#[test]
+fn tags_branches_and_their_commits_need_no_history() {
+    let fixture = ModuleFixture::new();
+    let net = local_repository(&fixture);
+    net.commit([("main.tf", "# lost")], "v0");
+    let lost = git(&net.work, &["rev-parse", "HEAD:main.tf"]);
+    let tagged = net.commit([("main.tf", "# one")], "v1");
+    git(&net.work, &["tag", "--annotate", "-m", "x", "annotated"]);
+    git(&net.work, &["branch", "release/1"]);
+    net.commit([("main.tf", "# two")], "v2");
+
+    // A complete clone fails without this file.
+    fs::remove_file(net.work.join(".git/objects").join(&lost[..2]).join(&lost[2..])).unwrap();
+
+    for reference in ["v1", "annotated", "refs/tags/v1", "release/1", &tagged] {
+        assert_installs(&fixture, &net, &format!("?ref={reference}"), "# one");
+    }
+    assert_installs(&fixture, &net, "", "# two");
+
+    fixture.root("b", [("x", &net.source("?ref=v2~1"))]);
+    assert_ne!(fixture.install("b", []).code, 0);
+}
+
+#[test]
+fn ambiguous_names_resolve_as_in_a_complete_clone() {
+    let fixture = ModuleFixture::new();
+    let net = local_repository(&fixture);
+    let first = net.commit([("main.tf", "# one")], "both");
+    let untagged = net.commit([("main.tf", "# two")], "gone");
+    git(&net.work, &["tag", "--delete", "gone"]);
+    fs::write(net.work.join("main.tf"), "# three").unwrap();
+    git(&net.work, &["commit", "--quiet", "--all", "-m", "three"]);
+    for branch in ["both", &first[..8]] {
+        git(&net.work, &["branch", branch]);
+    }
+    git(&net.work, &["tag", "main", &first]);
+
+    for (reference, content) in [
+        ("both", "# one"),
+        ("refs/tags/both", "# one"),
+        ("origin/both", "# three"),
+        ("main", "# three"),
+        (&first[..8], "# one"),
+        (&untagged, "# two"),
+    ] {
+        assert_installs(&fixture, &net, &format!("?ref={reference}"), content);
+    }
+}
+
+#[test]
+fn locked_commit_of_a_moved_branch_is_installed() {
+    let fixture = ModuleFixture::new();
+    let net = local_repository(&fixture);
+    net.commit([("main.tf", "# one")], "v1");
+    fixture.root("a", [("x", &net.source("?ref=main"))]);
+    fixture.fixture.cx.run(["lock", "-C", "a", "--no-cache"]).expect_code(0);
+
+    net.commit([("main.tf", "# two")], "v2");
+
+    assert_installs(&fixture, &net, "?ref=main", "# one");
+}
