@@ -184,6 +184,16 @@ mod tests {
         fs::write(path.join(file), "").unwrap();
     }
 
+    #[cfg(unix)]
+    #[test]
+    fn file_that_cannot_be_synced_is_no_error() {
+        let (_reader, writer) = io::pipe().unwrap();
+        let file = File::from(std::os::fd::OwnedFd::from(writer));
+
+        file.sync_all().unwrap_err();
+        sync_file(&file).unwrap();
+    }
+
     #[test]
     fn replaces_a_whole_directory() {
         for replace in REPLACEMENTS {

@@ -230,7 +230,8 @@ impl TestContext {
             .wait()
     }
 
-    fn isolated_command<S: AsRef<OsStr>>(
+    /// Another program, ready to run here.
+    pub fn isolated_command<S: AsRef<OsStr>>(
         &self,
         program: &Path,
         arguments: impl IntoIterator<Item = S>,

@@ -145,9 +145,9 @@ fn entry_that_matches_the_lock_file_is_linked_without_a_request() {
     let lock_file = |root: &str| fixture.cx.read(&format!("{root}/.terraform.lock.hcl"));
     assert_eq!(lock_file("a"), lock_file("b"));
 
-    // Two hashes were recorded: one for this entry, and one for the files in the package cache.
+    // The hash of the entry is recorded once.
     let records = tree::names(&fixture.cx.cache().join("v1/installed"));
-    assert_eq!(records.len(), 2, "{records:?}");
+    assert_eq!(records.len(), 1, "{records:?}");
 }
 
 #[test]
@@ -464,5 +464,28 @@ fn concurrent_runs_share_one_plugin_cache() {
                 assert_linked(&fixture, root);
             }
         }
+    }
+}
+
+#[test]
+fn package_is_unpacked_only_into_the_plugin_cache() {
+    // The larger one is unpacked during its download.
+    for size in [1 << 10, 12 << 20] {
+        let net = ProviderSpec::new("acme/net").payload_size(size).version("1.0.0");
+        let mut fixture = Fixture::with_providers([net]);
+        fs::create_dir(plugins(&fixture)).unwrap();
+        fixture.cx.env("TF_PLUGIN_CACHE_DIR", plugins(&fixture));
+        fixture.root_in("a", [("acme/net", "1.0.0")]);
+
+        fixture.install_in("a", []).expect_code(0);
+
+        assert_eq!(entry(&fixture).join(EXECUTABLE).metadata().unwrap().nlink(), 1);
+        let cached = tree::tree_with_digests(&fixture.cx.cache());
+        assert!(!cached.iter().any(|file| file.contains(EXECUTABLE)), "{cached:?}");
+
+        // The archive alone restores the entry.
+        fs::remove_dir_all(entry(&fixture)).unwrap();
+        fixture.install_in("a", ["--offline"]).expect_code(0);
+        assert!(entry(&fixture).join(EXECUTABLE).is_file());
     }
 }

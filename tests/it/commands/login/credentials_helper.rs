@@ -367,3 +367,23 @@ fn helper_that_fails_is_reported_before_the_login() {
     let failure = status["credentials"][0]["failure"].as_str().unwrap();
     assert!(failure.contains("error: no keyring"), "{failure}");
 }
+
+#[cfg(target_os = "linux")]
+#[test]
+fn helper_can_ask_on_the_terminal() {
+    use crate::support::{programs, terminal};
+
+    let Some(setsid) = programs::find("setsid") else { return };
+    let fixture = LoginFixture::new();
+    install(
+        &fixture,
+        "#!/bin/sh\nread -r word </dev/tty\necho \"{\\\"token\\\":\\\"$word\\\"}\"\n",
+    );
+
+    // `setsid` makes the terminal the controlling one.
+    let binary = fixture.cx.binary.to_str().unwrap();
+    let arguments = ["--ctty", "--wait", binary, "auth", "token", "example.test"];
+    let command = fixture.cx.isolated_command(&setsid, arguments);
+
+    assert_eq!(terminal::run_with_input(command, "typed").expect_code(0).stdout, "typed\n");
+}
