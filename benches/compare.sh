@@ -15,7 +15,7 @@ set -eu
 here=$(cd "$(dirname "$0")" && pwd)/compare
 [ $# -ge 1 ] || { sed -n '2,/^set/{/^#/s/^# \?//p}' "$0" >&2; exit 2; }
 
-proxy='' own='' results=${RESULTS:+$(realpath "$RESULTS")}
+servers=() own='' results=${RESULTS:+$(realpath "$RESULTS")}
 if [ -n "${WORKDIR:-}" ]; then mkdir -p "$WORKDIR"; dir=$(realpath "$WORKDIR"); else dir=$(mktemp -d); own=$dir; fi
 chmod 755 "$dir" # The web server's worker may be another user.
 reg=$dir/registry run=$dir/run
@@ -23,7 +23,7 @@ rm -rf "$run"
 mkdir -p "$run/bin" "$run/roots"
 stop() {
   [ ! -f "$reg/nginx.pid" ] || "$here/nginx.sh" stop "$reg"
-  [ -z "$proxy" ] || kill "$proxy"
+  [ ${#servers[@]} -eq 0 ] || kill "${servers[@]}"
   cd /
   rm -rf "${own:-$run}"
 }
@@ -55,10 +55,21 @@ if [ ! -f "$reg/complete" ] || ! cmp -s "$spec" "$reg/spec.json"; then
 fi
 ports=$("$here/nginx.sh" start "$reg")
 host=localhost:${ports% *}
-python3 "$here/delay.py" "${ports#* }" 25 "$run/port" &
-proxy=$!
-until [ -f "$run/port" ]; do kill -0 "$proxy"; sleep 0.05; done
+
+# delay PORT FILE: starts a line of 25 ms to PORT, and writes its own port to FILE.
+delay() {
+  python3 "$here/delay.py" "$1" 25 "$2" &
+  servers+=($!)
+  until [ -f "$2" ]; do kill -0 $!; sleep 0.05; done
+}
+delay "${ports#* }" "$run/port"
 slow=localhost:$(cat "$run/port")
+
+git_port=$(python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])')
+mkdir "$run/repositories"
+"$(git --exec-path)/git-daemon" --listen=127.0.0.1 --port="$git_port" --base-path="$run/repositories" --export-all &
+servers+=($!)
+delay "$git_port" "$run/git-port"
 
 platforms=(linux_amd64 linux_arm64 darwin_arm64 windows_amd64)
 
@@ -93,6 +104,7 @@ done
 cp -r "$run/roots/tree" "$run/roots/units"
 for unit in "$run"/roots/units/*; do touch "$unit/terragrunt.hcl"; done
 python3 "$here/mkmodules.py" "$run/repository.git" "$run/roots/modules"
+python3 "$here/mkmodules.py" "$run/repositories" "$run/roots/history" "git://127.0.0.1:$(cat "$run/git-port")"
 large_roots=${ROOTS:-200}
 python3 "$here/mkmonorepo.py" "$run/large" "$large_roots" "$reg/www" "$host"
 
@@ -209,8 +221,8 @@ install_large() {
 
 install_modules() {
   case $tool in
-  terraform | tofu) run "$tool" -chdir=modules get ;;
-  provender*) run "$tool" -C modules install --modules-only ;;
+  terraform | tofu) run "$tool" -chdir="$1" get ;;
+  provender*) run "$tool" -C "$1" install --modules-only ;;
   esac
 }
 
@@ -270,7 +282,8 @@ for _ in $(seq "${ROUNDS:-3}"); do
   job "install, 1 GiB" "" install huge
   job "install, 1 GiB behind a slow line" "" install huge-slow
   job "install, 20 root modules" "same fresh" install_tree
-  job "install, 60 calls of modules" "same fresh" install_modules
+  job "install, 60 calls of modules" "same fresh" install_modules modules
+  job "install, 12 calls of 5 repositories with history" "" install_modules history
   job "install, $large_roots root modules, fresh checkout, warm cache" "" install_large
   job "mirror, 4 platforms" "same" mirror usual
   job "mirror, 4 platforms, registry states h1" "" mirror usual-opentofu --digests
