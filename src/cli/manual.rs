@@ -291,7 +291,7 @@ const ENVIRONMENT: &[(&str, &str)] = &[
          Windows). With `--tool tofu`, `install` uses it for modules only, as `tofu` does.",
     ),
     (
-        "BROWSER, DISPLAY, WAYLAND_DISPLAY, SSH_CONNECTION, PATH",
+        "BROWSER, DISPLAY, WAYLAND_DISPLAY, SSH_CONNECTION, PATH, PATHEXT",
         "`BROWSER` is the command that opens a browser for `login`, unless that browser runs in the terminal. If it is unset, `login` \
          opens the default browser, but not over SSH or without a display.",
     ),

@@ -79,6 +79,15 @@ impl TestContext {
         self.env("TF_REGISTRY_CLIENT_TIMEOUT", "60");
         self.env("PROVENDER_RETRY_DELAY", "100ms");
         self.env("PATH", self.search_path());
+
+        if cfg!(windows) {
+            self.env("USERPROFILE", self.home());
+            self.env("APPDATA", self.home().join("Roaming"));
+            self.env("LOCALAPPDATA", self.home().join("Local"));
+            self.env("TEMP", self.path("tmp"));
+            // Sockets do not work without it.
+            self.env("SystemRoot", env::var_os("SystemRoot").unwrap_or_default());
+        }
     }
 
     /// The value of `PATH`: the context's `bin`, then all installed programs except `terraform` and

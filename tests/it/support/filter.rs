@@ -1,6 +1,6 @@
 //! Makes output reproducible by replacing paths, ports and durations with placeholders.
 
-use std::path::Path;
+use std::path::{MAIN_SEPARATOR, Path};
 
 /// The hosts of the test servers, as they appear before a port.
 const LOOPBACK: [&str; 2] = ["localhost:", "127.0.0.1:"];
@@ -21,13 +21,27 @@ impl Filters {
             self.add(&resolved.to_string_lossy(), placeholder);
         }
         self.add(&path.to_string_lossy(), placeholder);
+        for separator in ["/", r"\\"] {
+            self.add(&path.to_string_lossy().replace(MAIN_SEPARATOR, separator), placeholder);
+        }
     }
 
     /// `text` with everything replaced.
     pub fn apply(&self, text: &str) -> String {
         let text = self.0.iter().fold(text.to_owned(), |text, (from, to)| text.replace(from, to));
-        let text = without_durations(&text);
+        let text = without_durations(&with_slashes(text));
         LOOPBACK.iter().fold(text, |text, name| without_ports(&text, name))
+    }
+}
+
+/// `text` with `/` in its paths. JSON keeps its escapes, and has two backslashes for a separator.
+fn with_slashes(text: String) -> String {
+    if MAIN_SEPARATOR == '/' {
+        text
+    } else if text.starts_with('{') {
+        text.replace(r"\\", "/")
+    } else {
+        text.replace(MAIN_SEPARATOR, "/")
     }
 }
 
