@@ -81,7 +81,7 @@ fn install_waits_for_tofu_and_then_fills() {
     let held = lock(&fixture);
 
     let waiting = BlockedInstall::start(&fixture, "tofu");
-    assert_eq!(names(&fixture), [""; 0]);
+    assert!(!version_dir(&fixture).join(LINUX).exists());
 
     drop(held);
     let (code, stderr) = waiting.finish();

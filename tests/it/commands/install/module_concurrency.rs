@@ -5,13 +5,18 @@ use std::fs::{self, File};
 use crate::commands::module_fixture::ModuleFixture;
 use crate::support::tree;
 
+/// How often the server has sent the object of `commit`.
+fn downloads(fixture: &ModuleFixture, commit: &str) -> usize {
+    fixture.requests().iter().filter(|line| line.contains(&commit[2..])).count()
+}
+
 #[test]
 fn concurrent_runs_in_one_root_module_give_the_same_result_as_one() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     let names = ["a", "b", "c", "d"].map(|name| format!("m/{name}.tf"));
     let files = names.each_ref().map(|name| (name.as_str(), "# x\n"));
-    repository.commit(files, "v1");
+    let commit = repository.commit(files, "v1");
 
     let source = repository.source("//m?ref=v1");
     let calls = ["c1", "c2", "c3", "c4", "c5", "c6"].map(|name| (name, source.as_str()));
@@ -36,9 +41,7 @@ fn concurrent_runs_in_one_root_module_give_the_same_result_as_one() {
     assert_eq!(fixture.content("many", "modules.json"), fixture.content("one", "modules.json"));
 
     // Only the first process cloned; the others found the modules installed.
-    let clones = fixture.requests();
-    let clones = clones.iter().filter(|line| line.contains("/info/refs"));
-    assert_eq!(clones.count(), 1);
+    assert_eq!(downloads(&fixture, &commit), 1);
 }
 
 #[test]
@@ -62,7 +65,7 @@ fn concurrent_runs_in_separate_root_modules_share_one_cache() {
     }
 
     // One process has downloaded the module, and the others have waited for it.
-    assert_eq!(fixture.requests().iter().filter(|line| line.contains("/info/refs")).count(), 1);
+    assert_eq!(downloads(&fixture, &commit), 1);
 
     fixture.fixture.run(["cache", "verify"]).expect_code(0);
     let names = tree::names(&fixture.fixture.cx.cache());

@@ -16,10 +16,9 @@ fn open_package_reaches_no_private_location_whoever_asks() {
 
     let fixture = &mut private.fixture;
     let modules = fixture.registry.url("/v1/modules/");
-    let private_host = fixture.registry.host_block(HOST);
-    fixture.cx.config(&format!(
-        "{private_host}host \"{PUBLIC}\" {{ services = {{ \"modules.v1\" = \"{modules}\" }} }}"
-    ));
+    let block =
+        |host| format!("host \"{host}\" {{ services = {{ \"modules.v1\" = \"{modules}\" }} }}\n");
+    fixture.cx.config(&[HOST, PUBLIC].map(block).concat());
     let versions = ["1.0.0", "2.0.0", "3.0.0"];
     publish(fixture, "acme/evil/any", &versions, &[]);
     locate(fixture, "acme/evil/any", "1.0.0", &secret);
