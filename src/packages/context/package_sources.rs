@@ -8,13 +8,14 @@ use url::Url;
 
 use provender_foundation::address::{Hostname, ProviderAddr, RepositoryTemplate, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::secret::RedactedUrl;
 use provender_foundation::settings::{
     Checkout, CliConfig, Environment, InstallationMethod, InstallationMethodKind,
     ProviderInstallation, implied_mirror_dirs,
 };
 use provender_protocols::credentials::Credentials;
 use provender_protocols::git::UrlRewrites;
-use provender_protocols::http::{Client, RetryPolicy};
+use provender_protocols::http::{Client, DownloadPurpose, RetryPolicy};
 use provender_protocols::registry::{
     DiscoveryClient, ModuleRegistryClient, NetworkMirrorClient, ProviderRegistryClient,
 };
@@ -156,6 +157,28 @@ impl PackageSources {
         !methods.is_empty() && methods.iter().all(is_mirror)
     }
 
+    /// Names the network mirror of the CLI configuration, if this command asks registries instead.
+    fn unused_mirror_hint(&self) -> Option<String> {
+        if self.kind != SourceKind::Registries {
+            return None;
+        }
+
+        let option = match self.http.access_rules().purpose() {
+            DownloadPurpose::LocalUse => "--mirror",
+            DownloadPurpose::Publish => "--from",
+            DownloadPurpose::PublishOnRequest => return None,
+        };
+        self.installation()?.methods.iter().find_map(|method| {
+            let InstallationMethodKind::NetworkMirror { url, .. } = &method.kind else {
+                return None;
+            };
+            let url = RedactedUrl::new(url);
+            Some(format!(
+                "this command asks the registry; to use your network mirror, pass `{option} {url}`"
+            ))
+        })
+    }
+
     /// Providers under development, with the directories of their plugins.
     pub fn dev_overrides(&self) -> BTreeMap<ProviderAddr, PathBuf> {
         self.installation().map_or_else(BTreeMap::new, |block| block.dev_overrides.clone())
@@ -177,7 +200,8 @@ impl PackageSources {
         }
 
         let discovery = Arc::clone(&self.discovery);
-        let registry = ProviderRegistryClient::new(self.http.clone(), discovery, self.retry);
+        let registry = ProviderRegistryClient::new(self.http.clone(), discovery, self.retry)
+            .with_alternative(self.unused_mirror_hint());
         let rules = OriginPolicy {
             tool: self.tool,
             enforcement: self.enforcement,

@@ -7,12 +7,12 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, Hint, UserDisplay, hint};
 use provender_foundation::secret::Secret;
 use provender_foundation::settings::{CliConfig, Environment, SettingLocation};
 
 use crate::credentials::helper::CredentialsHelper;
-use crate::credentials::token_variable::parse_token_variable;
+use crate::credentials::token_variable::{parse_token_variable, token_variable_name};
 use crate::http::SingleFlightCache;
 
 /// Where a token comes from. Displays as a phrase for messages.
@@ -48,6 +48,8 @@ pub struct HostCredentials {
 #[derive(Debug, Clone, Default)]
 pub struct Credentials {
     entries: BTreeMap<Hostname, Entry>,
+    /// The `credentials` blocks, also those that a variable replaces.
+    blocks: BTreeMap<Hostname, SettingLocation>,
     /// By host, the file with a token that is ignored because `TF_CLI_CONFIG_FILE` is set. The
     /// tools ignore these files, too.
     ignored_token_files: BTreeMap<Hostname, PathBuf>,
@@ -76,7 +78,14 @@ impl Credentials {
         });
 
         let ignored_token_files = config.ignored_token_files.clone();
-        Self { entries: blocks.chain(variables).collect(), ignored_token_files, ..Self::default() }
+        let locations =
+            config.credentials.iter().map(|(host, entry)| (host.clone(), entry.location.clone()));
+        Self {
+            entries: blocks.chain(variables).collect(),
+            blocks: locations.collect(),
+            ignored_token_files,
+            ..Self::default()
+        }
     }
 
     /// Uses `helper` for hosts without an entry in variables and files.
@@ -165,11 +174,47 @@ impl Credentials {
         })
     }
 
-    /// How to renew the token of `host`, if it is from the settings that a server has handed out.
-    pub(crate) fn renewal_hint(&self, host: &Hostname) -> Option<String> {
-        match &self.entries.get(host)?.source {
-            CredentialsSource::File(location) => CliConfig::renewal_hint(&location.file),
-            CredentialsSource::Variable(_) | CredentialsSource::Helper(_) => None,
+    /// What to do if `host` refuses a request, by where its token comes from.
+    pub fn refusal_hint(&self, host: &Hostname) -> Hint {
+        let log_in = hint!("log in with ", ["login", host]);
+
+        match self.entries.get(host).map(|entry| &entry.source) {
+            Some(CredentialsSource::Variable(name)) => self.variable_hint(host, name),
+            Some(source @ CredentialsSource::File(location)) => CliConfig::renewal_hint(
+                &location.file,
+            )
+            .map_or_else(
+                || {
+                    hint!("the token in {source} may have expired or lack access to this address")
+                        .and(log_in)
+                },
+                Hint::from,
+            ),
+            Some(CredentialsSource::Helper(_)) | None => match token_variable_name(host) {
+                Some(name) => log_in.or(format!("set `{name}` to a token")),
+                None => log_in
+                    .or(format!("add a `credentials \"{host}\"` block to the CLI configuration")),
+            },
+        }
+    }
+
+    /// A login would not help, since the variable `name` replaces every other token.
+    fn variable_hint(&self, host: &Hostname, name: &str) -> Hint {
+        let problem = match self.configured_token(host) {
+            Some(_) => {
+                hint!("the token in `{name}` may have expired or lack access to this address")
+            }
+            None => hint!("`{name}` is set, but has no usable token"),
+        };
+
+        match (self.blocks.get(host), &self.helper) {
+            (Some(location), _) => {
+                problem.and(format!("unset it to use the token in `{location}`, which it hides"))
+            }
+            (None, Some(helper)) => {
+                problem.and(format!("unset it to use the credentials helper `{}`", helper.name()))
+            }
+            (None, None) => problem.and("set it to a new token"),
         }
     }
 

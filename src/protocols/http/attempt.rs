@@ -16,7 +16,9 @@ use crate::http::basic_auth::url_secrets;
 use crate::http::client::{Client, Pool};
 use crate::http::encoding::GzipDecoder;
 use crate::http::error::HttpError;
+use crate::http::evidence::{Evidence, starts_like_web_page};
 use crate::http::origin;
+use crate::http::proxy::ProxyUrl;
 use crate::http::request_body::RequestBody;
 use crate::http::response::header_str;
 use crate::http::retry_policy::{is_transient_status, parse_retry_after};
@@ -65,7 +67,12 @@ pub(crate) struct ResponseStream {
     pub(crate) token_sent: bool,
     /// Who chose the final URL.
     pub(crate) specified_by: SpecifiedBy,
+    pub(crate) evidence: Evidence,
     decoder: Option<GzipDecoder>,
+    /// The start of the body, if it has been looked at.
+    peeked: Option<Bytes>,
+    /// As announced. The library counts down while the body is read.
+    length: Option<u64>,
 }
 
 impl ResponseStream {
@@ -74,11 +81,14 @@ impl ResponseStream {
         let decoder = GzipDecoder::for_headers(response.headers());
         Self {
             redirect_chain: vec![RedactedUrl::new(&url)],
+            length: response.content_length(),
+            evidence: Evidence::new(response.status().as_u16(), response.headers(), &url),
             response,
             url,
             token_sent: false,
             specified_by,
             decoder,
+            peeked: None,
         }
     }
 
@@ -89,7 +99,23 @@ impl ResponseStream {
 
     /// The length of the decoded body, if it is known in advance.
     pub(crate) fn content_length(&self) -> Option<u64> {
-        if self.is_compressed() { None } else { self.response.content_length() }
+        if self.is_compressed() { None } else { self.length }
+    }
+
+    /// Fails if the body is a web page. Some servers call every file HTML, so its start decides.
+    pub(crate) async fn reject_web_page(
+        &mut self,
+        stall_timeout: Duration,
+    ) -> Result<(), AttemptError> {
+        if !self.evidence.is_html {
+            return Ok(());
+        }
+
+        self.peeked = self.chunk(stall_timeout).await?;
+        if self.peeked.as_deref().is_some_and(starts_like_web_page) {
+            return Err(HttpError::web_page(&self.url, &self.evidence).into());
+        }
+        Ok(())
     }
 
     /// The next part of the decoded body, which may be empty. Waits for at most `stall_timeout`.
@@ -97,6 +123,10 @@ impl ResponseStream {
         &mut self,
         stall_timeout: Duration,
     ) -> Result<Option<Bytes>, AttemptError> {
+        if let Some(peeked) = self.peeked.take() {
+            return Ok(Some(peeked));
+        }
+
         let next = receive_with_timeout(
             self.response.chunk(),
             &self.url,
@@ -127,16 +157,26 @@ pub(crate) enum AttemptError {
     /// A retry may help, depending on the kind.
     Transport { url: RedactedUrl, source: TransportError },
     /// An unexpected status, and the wait that the server requests.
-    Status { url: RedactedUrl, status: u16, retry_after: Option<Duration> },
+    Status { url: RedactedUrl, status: u16, evidence: Box<Evidence>, retry_after: Option<Duration> },
     /// A retry would fail in the same way.
     Permanent(HttpError),
 }
 
 impl AttemptError {
-    /// The error for a response with `status` and this `Retry-After` header.
-    pub(crate) fn from_status(url: &Url, status: u16, retry_after_header: Option<&str>) -> Self {
+    /// The error for a response with an unexpected status and this `Retry-After` header.
+    pub(crate) fn from_status(
+        url: &Url,
+        evidence: &Evidence,
+        retry_after_header: Option<&str>,
+    ) -> Self {
+        let status = evidence.status;
         let retry_after = parse_retry_after(status, retry_after_header, SystemTime::now());
-        Self::Status { url: RedactedUrl::new(url), status, retry_after }
+        Self::Status {
+            url: RedactedUrl::new(url),
+            status,
+            evidence: Box::new(evidence.clone()),
+            retry_after,
+        }
     }
 
     pub(crate) fn is_transient(&self) -> bool {
@@ -174,8 +214,8 @@ impl AttemptError {
     pub(crate) fn into_error(self, attempts: u32) -> HttpError {
         match self {
             Self::Transport { url, source } => HttpError::Transport { url, attempts, source },
-            Self::Status { url, status, .. } => {
-                HttpError::UnexpectedStatus { url, status, attempts }
+            Self::Status { url, status, evidence, .. } => {
+                HttpError::UnexpectedStatus { url, status, evidence, attempts }
             }
             Self::Permanent(error) => error,
         }
@@ -213,14 +253,17 @@ pub(crate) async fn send_following_redirects(
     loop {
         let http_client = client.client_for(pool, &url, specified_by).await?;
         let timeout = client.timeouts().response_head + request.upload_timeout();
-        let response = send(request, &http_client, &url, bearer, timeout).await?;
+        let proxy = client.proxy_for(&url);
+        let response = match (send(request, &http_client, &url, bearer, timeout).await, proxy) {
+            (Err(error), Some(proxy)) => return Err(name_proxy(error, proxy, &url).await),
+            (response, _) => response?,
+        };
 
         let Some(target) = redirect_location(&response, &url, &request.method)? else {
-            return Ok(ResponseStream {
-                redirect_chain,
-                token_sent: bearer.is_some(),
-                ..ResponseStream::new(response, url, specified_by)
-            });
+            let mut stream = ResponseStream::new(response, url, specified_by);
+            stream.evidence.is_redirected = !origin::is_same_origin(request.url, &stream.url);
+            stream.evidence.proxy = proxy.map(ProxyUrl::address);
+            return Ok(ResponseStream { redirect_chain, token_sent: bearer.is_some(), ..stream });
         };
 
         redirect_chain.push(RedactedUrl::new(&target));
@@ -240,6 +283,18 @@ pub(crate) async fn send_following_redirects(
         }
         url = target;
     }
+}
+
+/// Adds to a network error that the request went through `proxy`, and why that has refused it.
+async fn name_proxy(error: AttemptError, proxy: &ProxyUrl, target: &Url) -> AttemptError {
+    const TIMEOUT: Duration = Duration::from_secs(5);
+    let AttemptError::Transport { url, source } = error else { return error };
+
+    let mut status = None;
+    if source.kind() == TransportErrorKind::Proxy {
+        status = tokio::time::timeout(TIMEOUT, proxy.tunnel_status(target)).await.ok().flatten();
+    }
+    AttemptError::Transport { url, source: source.through_proxy(proxy.address(), status) }
 }
 
 /// The target of a redirect. `None` for other responses, for a redirect without `Location`, and for

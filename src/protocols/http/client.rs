@@ -267,6 +267,11 @@ impl Client {
         pool.client(PoolKey { access, proxy: options.proxies.for_url(url).cloned() }, options)
     }
 
+    /// The proxy that a request for `url` goes through.
+    pub(crate) fn proxy_for(&self, url: &Url) -> Option<&ProxyUrl> {
+        self.inner.options.proxies.for_url(url)
+    }
+
     /// The pool for small responses.
     pub(crate) fn document_pool(&self) -> &Pool {
         &self.inner.document_pool

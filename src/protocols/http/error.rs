@@ -4,12 +4,15 @@ use std::collections::BTreeSet;
 use std::error::Error;
 use std::path::PathBuf;
 
+use url::Url;
+
 use provender_foundation::diagnostic::{
     Classification, Classify, Diagnostic, ExitCode, UserDisplay,
 };
 use provender_foundation::fs::DiskError;
 use provender_foundation::secret::RedactedUrl;
 
+use crate::http::evidence::{Evidence, Resource, proxy_login_hint};
 use crate::http::renewal::may_be_expired;
 use crate::http::retry_policy::is_permanent_status;
 use crate::http::transport_error::{TransportError, TransportErrorKind};
@@ -32,8 +35,12 @@ pub enum HttpError {
         url: RedactedUrl,
         /// The status of the last attempt.
         status: u16,
+        evidence: Box<Evidence>,
         attempts: u32,
     },
+    /// The status says success, but somebody else than the server has probably written the body.
+    #[error("`{url}` responded with a web page instead of the file")]
+    WebPage { url: RedactedUrl, evidence: Box<Evidence> },
     /// The URL was refused, and its source gave no usable new one.
     #[error(transparent)]
     Renewal(Diagnostic),
@@ -112,6 +119,10 @@ pub enum HttpError {
 }
 
 impl HttpError {
+    pub(crate) fn web_page(url: &Url, evidence: &Evidence) -> Self {
+        Self::WebPage { url: RedactedUrl::new(url), evidence: Box::new(evidence.clone()) }
+    }
+
     /// Whether the server may have refused the URL because its signature has expired.
     pub(crate) fn may_be_expired(&self) -> bool {
         matches!(self, Self::UnexpectedStatus { status, .. } if may_be_expired(*status))
@@ -148,8 +159,9 @@ impl Classify for HttpError {
         match self {
             Self::Disk(error) => error.classify(),
             Self::Renewal(error) => error.classify(),
-            Self::Transport { source, .. } => ExitCode::Remote.hints(transport_hint(source.kind())),
-            Self::UnexpectedStatus { status, .. } => classify_status(*status),
+            Self::Transport { source, .. } => ExitCode::Remote.hints(transport_hint(source)),
+            Self::UnexpectedStatus { evidence, .. } => classify_status(evidence),
+            Self::WebPage { evidence, .. } => ExitCode::Remote.hint(evidence.web_page_hint()),
             Self::SizeMismatch { .. } => ExitCode::Verification
                 .hint("a proxy or an artifact store may have changed the package; if it keeps failing, contact the operator of the source"),
             Self::ContentEncoding { .. } => ExitCode::Remote
@@ -183,8 +195,27 @@ pub(crate) fn allow_host_hint(host: &str) -> String {
     )
 }
 
-fn transport_hint(kind: TransportErrorKind) -> Option<&'static str> {
+fn transport_hint(error: &TransportError) -> Option<String> {
+    use TransportErrorKind::{ConnectTimeout, ConnectionRefused, Dns, ProxyRefused, Unreachable};
+
+    match (error.kind(), error.proxy()) {
+        // The proxy looks up the host and connects to it, so these are about the proxy itself.
+        (Dns | ConnectionRefused | Unreachable, Some(proxy)) => {
+            Some(format!("the proxy `{proxy}` cannot be reached; check `HTTPS_PROXY`"))
+        }
+        (ConnectTimeout | ProxyRefused(500..), Some(proxy)) => Some(format!(
+            "the proxy `{proxy}` does not reach the host; check the host name, or add it to `NO_PROXY`"
+        )),
+        (kind, _) => direct_hint(kind).map(str::to_owned),
+    }
+}
+
+fn direct_hint(kind: TransportErrorKind) -> Option<&'static str> {
     match kind {
+        TransportErrorKind::ProxyRefused(407) => Some(proxy_login_hint()),
+        TransportErrorKind::ProxyRefused(_) => {
+            Some("ask the operator of the proxy to allow this host, or add the host to `NO_PROXY`")
+        }
         TransportErrorKind::Dns => Some("check the spelling of the host name and the DNS settings"),
         TransportErrorKind::ConnectionRefused
         | TransportErrorKind::Unreachable
@@ -219,25 +250,9 @@ fn transport_hint(kind: TransportErrorKind) -> Option<&'static str> {
     }
 }
 
-fn classify_status(status: u16) -> Classification {
+fn classify_status(evidence: &Evidence) -> Classification {
+    let status = evidence.status;
     let exit_code =
         if matches!(status, 401 | 403 | 407) { ExitCode::Authentication } else { ExitCode::Remote };
-    exit_code.hint(status_hint(status)).with_permanence(is_permanent_status(status))
-}
-
-/// The hint for a status other than 200.
-fn status_hint(status: u16) -> &'static str {
-    match status {
-        401 | 403 => {
-            "the server requires a user name and password: add `machine HOST login NAME password WORD` to `.netrc`, with `HOST:PORT` if the port is not the default"
-        }
-        407 => "the proxy needs a user name and password: add them to its URL in `HTTPS_PROXY`",
-        404 | 410 => {
-            "the source refers to a file that its server does not have; contact their operators"
-        }
-        429 => "the server limits requests: try again later, or use fewer `--jobs`",
-        500..=599 => "the server has a problem; try again later",
-        100..=399 => "the server responded with an unexpected status; contact its operator",
-        _ => "the server refuses a file that the source refers to; contact their operators",
-    }
+    exit_code.hints(evidence.hints(Resource::Package)).with_permanence(is_permanent_status(status))
 }

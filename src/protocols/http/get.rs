@@ -130,7 +130,7 @@ impl Client {
                     let retry_after = response.header("retry-after");
                     let error = AttemptError::from_status(
                         &response.final_url,
-                        response.status,
+                        &response.evidence,
                         retry_after,
                     );
                     attempts.record_failure(&error)
@@ -232,6 +232,7 @@ fn response_without_body(stream: &ResponseStream) -> Response {
         headers: header_pairs(headers),
         body: Vec::new(),
         token_sent: stream.token_sent,
+        evidence: stream.evidence.clone(),
     }
 }
 

@@ -1,12 +1,18 @@
 //! Chooses the proxy for a request as Go does, from `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`.
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::net::TcpStream;
 use url::Url;
 
 use provender_foundation::address::{escape_component, unescape};
 use provender_foundation::secret::Secret;
 
+use crate::http::access::host_and_port;
 use crate::http::loopback::is_loopback;
 use crate::http::no_proxy::NoProxy;
+
+const MAX_STATUS_LINE: u64 = 1024;
 
 /// The proxies by the scheme of a request. The default is none.
 #[derive(Debug, Clone, Default)]
@@ -56,6 +62,43 @@ impl ProxyUrl {
 
         let url = Url::parse(&format!("{scheme}://{userinfo}{server}")).ok()?;
         url.has_host().then(|| Self(Secret::new(url)))
+    }
+
+    /// The host and the port, for messages.
+    pub(crate) fn address(&self) -> String {
+        self.url().as_ref().and_then(host_and_port).unwrap_or_default()
+    }
+
+    /// Asks the proxy for a tunnel to the host of `target`, and returns its status. The HTTP library
+    /// only says that a tunnel has failed. `None` for other proxies than plain http ones.
+    pub(crate) async fn tunnel_status(&self, target: &Url) -> Option<u16> {
+        let proxy = self.url().filter(|url| url.scheme() == "http")?;
+        let authority =
+            |url: &Url| Some(format!("{}:{}", url.host_str()?, url.port_or_known_default()?));
+
+        let host = authority(target)?;
+        let mut lines = vec![format!("CONNECT {host} HTTP/1.1"), format!("Host: {host}")];
+        if !proxy.username().is_empty() {
+            let login = unescape(&format!(
+                "{}:{}",
+                proxy.username(),
+                proxy.password().unwrap_or_default()
+            ))?;
+            lines.push(format!("Proxy-Authorization: Basic {}", BASE64_STANDARD.encode(login)));
+        }
+
+        let mut stream = TcpStream::connect(authority(&proxy)?).await.ok()?;
+        stream.write_all((lines.join("\r\n") + "\r\n\r\n").as_bytes()).await.ok()?;
+
+        let mut line = Vec::new();
+        BufReader::new(stream.take(MAX_STATUS_LINE)).read_until(b'\n', &mut line).await.ok()?;
+        let mut response = httparse::Response::new(&mut []);
+        response.parse(&line).ok()?;
+        response.code
+    }
+
+    fn url(&self) -> Option<Url> {
+        Url::parse(self.0.expose()).ok()
     }
 
     pub(crate) fn to_proxy(&self) -> reqwest::Result<reqwest::Proxy> {

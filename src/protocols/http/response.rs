@@ -5,6 +5,9 @@ use url::Url;
 
 use provender_foundation::secret::RedactedUrl;
 
+use crate::http::error::HttpError;
+use crate::http::evidence::{Evidence, starts_like_web_page};
+
 /// A response with any status, after following redirects. The body is complete and within the size
 /// limit.
 #[derive(Debug, Clone)]
@@ -24,12 +27,22 @@ pub struct Response {
     pub body: Vec<u8>,
     /// Whether the token was sent to the final URL.
     pub(crate) token_sent: bool,
+    /// For the hints of an error about this response.
+    pub evidence: Evidence,
 }
 
 impl Response {
     /// The first value of the header `name`, which must be in lower case.
     pub fn header(&self, name: &str) -> Option<&str> {
         self.headers.iter().find(|(other, _)| other == name).map(|(_, value)| value.as_str())
+    }
+
+    /// Fails if the body is a web page, which is none of the documents that this program reads.
+    pub fn reject_web_page(&self) -> Result<(), HttpError> {
+        if starts_like_web_page(&self.body) {
+            return Err(HttpError::web_page(&self.final_url, &self.evidence));
+        }
+        Ok(())
     }
 
     /// Whether the status is 200 to 299.

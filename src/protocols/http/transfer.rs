@@ -254,16 +254,19 @@ impl<'a> Transfer<'a> {
 
         let outgoing =
             OutgoingRequest::get(&self.url, headers, self.bearer(), self.request.max_redirects);
-        let stream =
+        let mut stream =
             send_following_redirects(self.client, self.client.package_pool(), &outgoing).await?;
 
         match stream.response.status().as_u16() {
-            200 => self.accept_full_response(&stream).await?,
+            200 => {
+                stream.reject_web_page(self.client.timeouts().stall).await?;
+                self.accept_full_response(&stream).await?;
+            }
             206 if is_range_request => self.accept_partial_response(&stream)?,
             416 if is_range_request => return Err(self.reject_range(&stream.url)),
-            status => {
+            _ => {
                 let retry_after = header_str(stream.response.headers(), "retry-after");
-                return Err(AttemptError::from_status(&stream.url, status, retry_after));
+                return Err(AttemptError::from_status(&stream.url, &stream.evidence, retry_after));
             }
         }
 

@@ -14,6 +14,8 @@ pub(crate) enum TransportErrorKind {
     Unreachable,
     /// The proxy did not establish a connection.
     Proxy,
+    /// The proxy has answered the request for a tunnel with this status.
+    ProxyRefused(u16),
     /// The server's certificate was not issued by a trusted authority.
     UnknownIssuer,
     /// The server's certificate has another problem: expired, wrong host name, ...
@@ -41,7 +43,8 @@ impl TransportErrorKind {
     pub(crate) fn is_transient(self) -> bool {
         !matches!(
             self,
-            Self::UnknownIssuer
+            Self::ProxyRefused(400..=407)
+                | Self::UnknownIssuer
                 | Self::Certificate
                 | Self::UnsupportedCertificate
                 | Self::ClientCertificateRequired
@@ -54,7 +57,7 @@ impl TransportErrorKind {
             Self::Dns => "the host name could not be resolved",
             Self::ConnectionRefused => "the connection was refused",
             Self::Unreachable => "the host is unreachable",
-            Self::Proxy => "cannot connect through the proxy",
+            Self::Proxy | Self::ProxyRefused(_) => "cannot connect through the proxy",
             Self::UnknownIssuer => {
                 "the server's certificate was issued by an authority that is not trusted"
             }
@@ -79,6 +82,8 @@ pub struct TransportError {
     kind: TransportErrorKind,
     detail: Option<Detail>,
     is_unexpected_eof: bool,
+    /// The proxy that the request went through, with its port.
+    proxy: Option<String>,
 }
 
 /// The innermost message of the libraries.
@@ -90,12 +95,30 @@ impl TransportError {
         self.kind
     }
 
+    pub(crate) fn proxy(&self) -> Option<&str> {
+        self.proxy.as_deref()
+    }
+
+    fn with_detail(kind: TransportErrorKind, detail: String) -> Self {
+        Self { kind, detail: Some(Detail(detail)), is_unexpected_eof: false, proxy: None }
+    }
+
+    /// The same error of a request through `proxy`, which may have refused the tunnel with `status`.
+    pub(crate) fn through_proxy(self, proxy: String, status: Option<u16>) -> Self {
+        let error = status.filter(|status| *status != 200).map_or(self, |status| {
+            let detail = format!("`{proxy}` responded with status {status}");
+            Self::with_detail(TransportErrorKind::ProxyRefused(status), detail)
+        });
+        Self { proxy: Some(proxy), ..error }
+    }
+
     /// Converts an error of the HTTP library.
     pub(crate) fn from_reqwest(error: &reqwest::Error) -> Self {
         Self {
             kind: classify(error),
             detail: innermost_detail(error),
             is_unexpected_eof: is_unexpected_eof(error),
+            proxy: None,
         }
     }
 
@@ -105,37 +128,33 @@ impl TransportError {
     }
 
     pub(crate) fn no_address() -> Self {
-        Self { kind: TransportErrorKind::Dns, detail: None, is_unexpected_eof: false }
+        Self { kind: TransportErrorKind::Dns, detail: None, is_unexpected_eof: false, proxy: None }
     }
 
     /// One of our own timeouts, after `limit`.
     pub(crate) fn timeout(kind: TransportErrorKind, limit: Duration) -> Self {
-        Self {
-            kind,
-            detail: Some(Detail(format!("the limit is {limit:?}"))),
-            is_unexpected_eof: false,
-        }
+        Self::with_detail(kind, format!("the limit is {limit:?}"))
     }
 
     /// A body that ended early without a connection error.
     pub(crate) fn truncated(got: u64, expected: u64) -> Self {
-        let detail = Detail(format!("got {got} of {expected} bytes"));
-        Self { kind: TransportErrorKind::Truncated, detail: Some(detail), is_unexpected_eof: false }
+        Self::with_detail(TransportErrorKind::Truncated, format!("got {got} of {expected} bytes"))
     }
 
     /// A body that arrives so slowly that it would take forever.
     pub(crate) fn too_slow() -> Self {
-        Self {
-            kind: TransportErrorKind::Stalled,
-            detail: Some(Detail("receiving only a few bytes per second".to_owned())),
-            is_unexpected_eof: false,
-        }
+        Self::with_detail(
+            TransportErrorKind::Stalled,
+            "receiving only a few bytes per second".to_owned(),
+        )
     }
 
     /// A partial response that does not continue the existing part.
     pub(crate) fn wrong_range() -> Self {
-        let detail = Detail("the server did not send the requested range".to_owned());
-        Self { kind: TransportErrorKind::Truncated, detail: Some(detail), is_unexpected_eof: false }
+        Self::with_detail(
+            TransportErrorKind::Truncated,
+            "the server did not send the requested range".to_owned(),
+        )
     }
 }
 

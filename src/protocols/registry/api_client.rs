@@ -8,17 +8,17 @@ use futures_util::future::BoxFuture;
 use url::Url;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt, Scope, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt, Scope};
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::{RedactedUrl, sanitize_server_text};
 
 use crate::credentials::Credentials;
 use crate::http::{
-    Client, DocumentRequest, Response, RetryPolicy, SpecifiedBy, allow_host_hint, host_and_port,
-    is_permanent_status, is_same_origin, may_be_expired,
+    Client, DocumentRequest, Resource, Response, RetryPolicy, SpecifiedBy, allow_host_hint,
+    host_and_port, is_permanent_status, is_same_origin, may_be_expired,
 };
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
-use crate::registry::providers::{ProviderRegistryError, protocol_violation, token_hint};
+use crate::registry::providers::{ProviderRegistryError, protocol_violation};
 
 /// Calls registries of one kind.
 #[derive(Debug)]
@@ -27,6 +27,8 @@ pub(crate) struct ApiClient {
     pub(crate) discovery: Arc<DiscoveryClient>,
     pub(crate) retry: RetryPolicy,
     pub(crate) kind: RegistryKind,
+    /// A hint at another source, for a registry that cannot be reached.
+    pub(crate) alternative: Option<String>,
 }
 
 #[derive(Debug)]
@@ -79,7 +81,9 @@ impl ApiClient {
         let (base, specified_by) = self.service_url(api_request.host).await.map_err(|error| {
             let kind = self.kind.noun();
             let host = api_request.host;
+            let is_unreachable = error.exit_code() == ExitCode::Remote;
             error
+                .with_hints(if is_unreachable { self.alternative.clone() } else { None })
                 .with_scope(Scope::Host)
                 .context(format!("cannot find the {kind} registry of `{host}`"))
         })?;
@@ -118,10 +122,11 @@ impl ApiClient {
         let request = DocumentRequest::new(url.clone(), max_size);
         let response = self.get(request, SpecifiedBy::ThirdParty, description).await?;
         if response.status == 200 {
+            response.reject_web_page().with_context(|| format!("cannot get {description}"))?;
             return Ok(response.body);
         }
 
-        let error = unexpected_status(&response, description, &[200]);
+        let error = unexpected_status(&response, description, &[200], Resource::Document);
         if may_be_expired(response.status) {
             return Err(ProviderRegistryError::UrlRefused(error));
         }
@@ -177,7 +182,9 @@ impl ApiResponse {
         match self.response.status {
             status if expected.contains(&status) => Ok(()),
             401 | 403 => Err(self.unauthorized().with_permanence(true)),
-            _ => Err(unexpected_status(&self.response, &self.description, expected)),
+            _ => {
+                Err(unexpected_status(&self.response, &self.description, expected, self.resource()))
+            }
         }
     }
 
@@ -195,21 +202,25 @@ impl ApiResponse {
             );
         }
 
-        if self.response.token_sent {
-            let reason =
-                hint!("the token for `{host}` may have expired or lack access to this address");
-            return error(format!("rejected its credentials ({response})"))
-                .hint(reason.and(token_hint(host, &self.credentials)));
-        }
+        let problem = match (self.response.status, self.response.token_sent) {
+            (_, true) => format!("rejected its credentials ({response})"),
+            (401, false) => format!("requires credentials ({response}), but none were sent"),
+            (_, false) => format!("refused a request without credentials ({response})"),
+        };
+        error(problem).with_hints(self.response.evidence.hints(self.resource()))
+    }
 
-        error(format!("requires credentials ({response}), but none are configured"))
-            .hint(token_hint(host, &self.credentials))
+    fn resource(&self) -> Resource {
+        Resource::Api(self.credentials.refusal_hint(&self.host))
     }
 
     /// The error for a body that cannot be parsed.
     pub(crate) fn malformed_error(&self, cause: &JsonError) -> Diagnostic {
         let description = &self.description;
         let url = self.url();
+        if let Err(error) = self.response.reject_web_page() {
+            return Diagnostic::from(error).context(format!("cannot get {description}"));
+        }
 
         protocol_violation(format!(
             "the registry's response for {description} (`{url}`) is malformed"
@@ -219,7 +230,12 @@ impl ApiResponse {
 }
 
 /// The error for a status that has no meaning in the protocol.
-fn unexpected_status(response: &Response, description: &str, expected: &[u16]) -> Diagnostic {
+fn unexpected_status(
+    response: &Response,
+    description: &str,
+    expected: &[u16],
+    resource: Resource,
+) -> Diagnostic {
     let status = response.status;
     let url = RedactedUrl::new(&response.final_url);
     let expected = expected.iter().map(ToString::to_string).collect::<Vec<_>>().join(" or ");
@@ -241,9 +257,5 @@ fn unexpected_status(response: &Response, description: &str, expected: &[u16]) -
     }
 
     let error = ExitCode::Remote.error(message).with_permanence(is_permanent_status(status));
-    error.hint(match status {
-        429 => "the registry limits requests; try again later or with a lower `--jobs`",
-        300..=499 => "check the registry's URL, and that the address exists there",
-        _ => "the registry has a problem; try again later",
-    })
+    error.with_hints(response.evidence.hints(resource))
 }

@@ -21,8 +21,8 @@ use provender_foundation::hash::Sha256Digest;
 use provender_foundation::secret::{RedactedUrl, Secret, excerpt, redact_url};
 use provender_protocols::git::source_errors;
 use provender_protocols::http::{
-    Client, DocumentRequest, DownloadRequest, HttpError, NoProgress, OverflowPolicy, Response,
-    RetryPolicy, SpecifiedBy, is_safe_reference,
+    Client, DocumentRequest, DownloadRequest, HttpError, NoProgress, OverflowPolicy, Resource,
+    Response, RetryPolicy, SpecifiedBy, is_safe_reference,
 };
 use provender_protocols::registry::{DirectArchive, SpecifiedModule};
 
@@ -305,7 +305,10 @@ impl HttpGetter {
 
 fn status_error(response: &Response) -> ModuleFetchError {
     let url = RedactedUrl::new(&response.final_url);
-    let error = source_errors::unexpected_status(&url, response.status);
+    let mut error = source_errors::unexpected_status(&url, response.status);
+    if error.hints().is_empty() {
+        error = error.with_hints(response.evidence.hints(Resource::Package));
+    }
     ModuleFetchError::from_status(response.status, error)
 }
 

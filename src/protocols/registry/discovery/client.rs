@@ -16,11 +16,10 @@ use provender_foundation::secret::{RedactedUrl, Secret, register_path_tokens};
 use provender_foundation::settings::{HostServices, ServiceValue};
 
 use crate::credentials::Credentials;
-use crate::http::{Client, DocumentRequest, Response, RetryPolicy, SingleFlightCache};
+use crate::http::{Client, DocumentRequest, Resource, Response, RetryPolicy, SingleFlightCache};
 use crate::registry::discovery::host_block_json::service_to_json;
 use crate::registry::discovery::media_type::parse_media_type;
 use crate::registry::discovery::services::{LOGIN_SERVICE, Services, bad_discovery};
-use crate::registry::providers::token_hint;
 
 /// `terraform` and `tofu` refuse longer documents (facts/providers 1.9).
 const MAX_DOCUMENT_SIZE: u64 = 1 << 20;
@@ -163,14 +162,18 @@ fn parse_response(
             let message = format!(
                 "`{host}` responded with status {status} to the service discovery request `{url}`"
             );
+            let hints = response.evidence.hints(Resource::Api(credentials.refusal_hint(host)));
             return Err(match status {
-                401 | 403 => {
-                    ExitCode::Authentication.error(message).hint(token_hint(host, credentials))
-                }
-                408 | 429 | 500.. => ExitCode::Remote.error(message).hint("try again later"),
+                401 | 403 | 407 => ExitCode::Authentication.error(message).with_hints(hints),
+                408 | 429 | 451 | 500.. => ExitCode::Remote.error(message).with_hints(hints),
                 _ => bad_discovery(host, format!("{message}, expected 200 or 404")),
             });
         }
+    }
+
+    // Most web sites answer every path with a page, so only a detour points at the network.
+    if response.evidence.proxy.is_some() || response.evidence.is_redirected {
+        response.reject_web_page()?;
     }
 
     require_json(response, &url)?;
@@ -211,6 +214,7 @@ mod tests {
             headers: Vec::new(),
             body: body.as_bytes().to_vec(),
             token_sent: false,
+            evidence: crate::http::Evidence { status, ..Default::default() },
         }
     }
 

@@ -108,6 +108,7 @@ impl ModuleRegistryClient {
                 discovery: discovery.into(),
                 retry,
                 kind: RegistryKind::Modules,
+                alternative: None,
             },
             versions: SingleFlightCache::default(),
             locations: SingleFlightCache::default(),

@@ -24,12 +24,12 @@ use provender_foundation::secret::{RedactedUrl, excerpt, register_path_tokens};
 
 use crate::credentials::Credentials;
 use crate::http::{
-    Client, DocumentRequest, Response, RetryPolicy, SingleFlightCache, is_safe_reference,
+    Client, DocumentRequest, Resource, Response, RetryPolicy, SingleFlightCache, is_safe_reference,
 };
 use crate::registry::discovery::parse_media_type;
 use crate::registry::network_mirror::index::MirrorIndex;
 use crate::registry::network_mirror::version::{ArchiveEntry, VersionDocument};
-use crate::registry::providers::{ProviderRegistryError, token_hint};
+use crate::registry::providers::ProviderRegistryError;
 
 /// 10,000 versions take about 200 KiB.
 const MAX_INDEX_SIZE: u64 = 8 << 20;
@@ -244,29 +244,19 @@ pub fn require_mirror_success(
     credentials: &Credentials,
 ) -> Result<(), Diagnostic> {
     let url = RedactedUrl::new(&response.final_url);
-    match response.status {
-        200 => Ok(()),
-        status @ (401 | 403) => {
-            let problem = if response.token_sent {
-                "rejected the credentials"
-            } else {
-                "requires credentials, but none are configured"
-            };
-            let message = format!("the network mirror {problem} ({status} from `{url}`)");
-            let hint = mirror_host(&response.final_url).map(|host| token_hint(&host, credentials));
-            Err(ExitCode::Authentication.error(message).with_hints(hint))
-        }
-        status => {
-            let message = format!(
-                "the network mirror responded with status {status} for {description} (`{url}`), expected 200"
-            );
-            Err(ExitCode::Remote.error(message).hint(match status {
-                429 => "the mirror limits requests; try again later or with a lower `--jobs`",
-                300..=499 => "check the mirror's URL",
-                _ => "the mirror has a problem; try again later",
-            }))
-        }
-    }
+    let error = match (response.status, response.token_sent) {
+        (200, _) => return Ok(response.reject_web_page()?),
+        (status @ (401 | 403), true) => ExitCode::Authentication
+            .error(format!("the network mirror rejected the credentials ({status} from `{url}`)")),
+        (status @ (401 | 403), false) => ExitCode::Authentication
+            .error(format!("the network mirror refused a request without credentials ({status} from `{url}`)")),
+        (status, _) => ExitCode::Remote.error(format!(
+            "the network mirror responded with status {status} for {description} (`{url}`), expected 200"
+        )),
+    };
+
+    let token = mirror_host(&response.final_url).map(|host| credentials.refusal_hint(&host));
+    Err(error.with_hints(response.evidence.hints(token.map_or(Resource::Document, Resource::Api))))
 }
 
 fn require_json_success(

@@ -79,9 +79,17 @@ impl ProviderRegistryClient {
                 discovery: discovery.into(),
                 retry,
                 kind: RegistryKind::Providers,
+                alternative: None,
             },
             versions: SingleFlightCache::default(),
         }
+    }
+
+    /// Sets a hint at another source, for a registry that cannot be reached.
+    #[must_use]
+    pub fn with_alternative(mut self, hint: Option<String>) -> Self {
+        self.api.alternative = hint;
+        self
     }
 
     /// All versions of `addr`. Requested once per process (facts/providers 2.13).

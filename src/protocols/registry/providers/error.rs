@@ -1,11 +1,6 @@
-//! The error of provider registries and network mirrors, and hints for all registries.
+//! The error of provider registries and network mirrors.
 
-use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ExitCode, Hint, hint,
-};
-
-use crate::credentials::{Credentials, token_variable_name};
+use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
 
 /// Why a provider registry or network mirror gave no usable response.
 #[derive(Debug, thiserror::Error)]
@@ -47,17 +42,4 @@ impl Classify for ProviderRegistryError {
 pub(crate) fn protocol_violation(message: impl Into<String>) -> Diagnostic {
     let error = ExitCode::Remote.error(message).with_permanence(true);
     error.hint("this is a bug in the registry; report it to its operator")
-}
-
-/// The hint for setting a token for `host`.
-pub(crate) fn token_hint(host: &Hostname, credentials: &Credentials) -> Hint {
-    if let Some(hint) = credentials.renewal_hint(host) {
-        return hint.into();
-    }
-
-    let variable =
-        token_variable_name(host).map(|name| format!("`{name}` or in ")).unwrap_or_default();
-    hint!("log in with ", ["login", host]).or(format!(
-        "set a token for it in {variable}a `credentials \"{host}\"` block of the CLI configuration"
-    ))
 }

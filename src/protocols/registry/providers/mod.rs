@@ -8,7 +8,7 @@ mod response;
 
 pub use client::{ProviderRegistryClient, RegistryPackageMeta};
 pub use error::ProviderRegistryError;
-pub(crate) use error::{protocol_violation, token_hint};
+pub(crate) use error::protocol_violation;
 pub use plugin_protocol::is_supported as is_supported_protocol;
 pub use response::{
     AvailableVersion, AvailableVersions, GpgPublicKey, ListedPlatform, ListedVersion,

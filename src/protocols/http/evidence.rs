@@ -1,0 +1,217 @@
+//! [`Evidence`]: what an unwanted response shows about its cause. Every hint for a status comes from
+//! here.
+//!
+//! On a company's network, a proxy or a firewall answers as often as the server does. So the
+//! status alone does not say what to do.
+
+use reqwest::header::{CONTENT_TYPE, HeaderMap, WWW_AUTHENTICATE};
+use url::Url;
+
+use provender_foundation::diagnostic::{Hint, hint};
+
+use crate::http::access::host_and_port;
+use crate::http::response::header_str;
+
+/// The facts about a response and its request.
+#[derive(Debug, Clone, Default)]
+pub struct Evidence {
+    pub(crate) status: u16,
+    /// Whether the content type is that of a web page.
+    pub(crate) is_html: bool,
+    /// What `WWW-Authenticate` asks for.
+    pub(crate) challenge: Option<Challenge>,
+    /// The host that has responded, with its port.
+    pub(crate) host: String,
+    /// Whether a redirect has led there from another host.
+    pub(crate) is_redirected: bool,
+    /// The proxy that the request went through, with its port.
+    pub(crate) proxy: Option<String>,
+    /// Whether the request had a user name and a password.
+    pub(crate) has_password: bool,
+}
+
+/// A scheme of HTTP authentication (RFC 9110, 11.1).
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Challenge {
+    Basic,
+    Bearer,
+    /// Such as `Negotiate` or `NTLM`.
+    Other,
+}
+
+/// What was requested. It decides which credentials the user can give.
+#[derive(Debug, Clone)]
+pub enum Resource {
+    /// A document of a registry or a mirror. The hint says what to do about the host's token.
+    Api(Hint),
+    /// A package, which gets the logins in `.netrc`.
+    Package,
+    /// A file that gets no credentials, such as a signature.
+    Document,
+}
+
+impl Evidence {
+    /// For a response from `url` without a redirect or a proxy.
+    pub(crate) fn new(status: u16, headers: &HeaderMap, url: &Url) -> Self {
+        let media_type = header_str(headers, CONTENT_TYPE.as_str()).unwrap_or_default();
+        let media_type = media_type.split(';').next().unwrap_or_default().trim();
+
+        let challenges = headers.get_all(WWW_AUTHENTICATE).iter();
+        let challenges = challenges.filter_map(|value| Challenge::parse(value.to_str().ok()?));
+
+        Self {
+            status,
+            is_html: media_type.eq_ignore_ascii_case("text/html"),
+            challenge: challenges.min_by_key(|challenge| *challenge as u8),
+            host: host_and_port(url).unwrap_or_default(),
+            has_password: !url.username().is_empty(),
+            ..Self::default()
+        }
+    }
+
+    /// What the user can do about the status, the most likely cause first.
+    pub fn hints(&self, resource: Resource) -> Vec<Hint> {
+        let host = &self.host;
+
+        let hint = match (self.status, resource) {
+            (401 | 403, resource) => return self.refusal_hints(resource),
+            (407, _) => proxy_login_hint().into(),
+            (451 | 511, _) => self.web_page_hint(),
+            (429, _) => hint!("`{host}` limits requests; try again later, or use fewer `--jobs`"),
+            (408 | 500.., _) => match &self.proxy {
+                Some(proxy) => {
+                    hint!("`{host}` or the proxy `{proxy}` has a problem; try again later")
+                }
+                None => hint!("`{host}` has a problem; try again later"),
+            },
+            (_, Resource::Api(_)) => {
+                hint!("check the URL of `{host}`, and that the address exists there")
+            }
+            (404 | 410, Resource::Package | Resource::Document) => {
+                hint!(
+                    "the source refers to a file that its server does not have; contact their operators"
+                )
+            }
+            (_, Resource::Package | Resource::Document) => {
+                hint!(
+                    "the server refuses a file that the source refers to; contact their operators"
+                )
+            }
+        };
+        vec![hint]
+    }
+
+    /// What the user can do about a web page in place of a file.
+    pub fn web_page_hint(&self) -> Hint {
+        let host = &self.host;
+
+        match (&self.proxy, self.is_redirected) {
+            (Some(proxy), _) => {
+                hint!("the proxy `{proxy}` may block `{host}`; ask its operator to allow that host")
+            }
+            (None, true) => hint!(
+                "a redirect leads to a web page of `{host}`, such as a sign-in or a block page; open the address in a browser to read it"
+            ),
+            (None, false) => hint!(
+                "a proxy or a firewall may block `{host}`; open the address in a browser to read why"
+            ),
+        }
+    }
+
+    /// For 401 and 403. Only a 401 or a challenge asks for credentials.
+    fn refusal_hints(&self, resource: Resource) -> Vec<Hint> {
+        let host = &self.host;
+        let asks_for_login = self.status == 401 || self.challenge.is_some();
+        let blocked = (self.is_html && !asks_for_login).then(|| self.web_page_hint());
+
+        let hint = match (resource, self.challenge) {
+            (_, Some(Challenge::Other)) => hint!(
+                "`{host}` asks for a kind of login that `terraform` and `tofu` cannot give either; contact its operator"
+            ),
+            (Resource::Api(_), _) if self.is_redirected => hint!(
+                "the request was redirected to `{host}`, which gets no token; contact the operator of the registry"
+            ),
+            // A web server before a registry refuses a token with a web page, too.
+            (Resource::Api(token), _) if self.proxy.is_some() => {
+                return blocked.into_iter().chain([token]).collect();
+            }
+            (Resource::Api(token), _) => return [token].into_iter().chain(blocked).collect(),
+            (Resource::Package | Resource::Document, _) if blocked.is_some() => {
+                return Vec::from_iter(blocked);
+            }
+            (Resource::Package, _) if self.has_password => {
+                hint!(
+                    "`{host}` refuses the user name and password from `.netrc` or from the address"
+                )
+            }
+            (Resource::Package, None | Some(Challenge::Basic)) if asks_for_login => hint!(
+                "the server requires a user name and password: add `machine {host} login NAME password WORD` to `.netrc`"
+            ),
+            (Resource::Package | Resource::Document, _) if asks_for_login => hint!(
+                "no token is sent for such a file, as in `terraform` and `tofu`; ask the operator of the source for signed download addresses"
+            ),
+            (Resource::Package | Resource::Document, _) => hint!(
+                "the address may have expired, or `{host}` may refuse your network; if it keeps failing, contact its operator"
+            ),
+        };
+        vec![hint]
+    }
+}
+
+impl Challenge {
+    fn parse(value: &str) -> Option<Self> {
+        Some(match value.split_whitespace().next()?.to_ascii_lowercase().as_str() {
+            "basic" => Self::Basic,
+            "bearer" => Self::Bearer,
+            _ => Self::Other,
+        })
+    }
+}
+
+pub(crate) fn proxy_login_hint() -> &'static str {
+    "the proxy needs a user name and password: add them to its URL in `HTTPS_PROXY`"
+}
+
+/// Whether a body starts with a tag. No archive, checksum file, signature or JSON document does.
+pub(crate) fn starts_like_web_page(body: &[u8]) -> bool {
+    body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body).trim_ascii_start().starts_with(b"<")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn hint_follows_the_evidence() {
+        let status = |status| Evidence { status, host: "h".to_owned(), ..Evidence::default() };
+        let page = |code| Evidence { is_html: true, ..status(code) };
+        let asks = |challenge| Evidence { challenge: Some(challenge), ..page(403) };
+        let via_proxy = |evidence| Evidence { proxy: Some("p:3128".to_owned()), ..evidence };
+        let api = || Resource::Api("about the token".into());
+
+        for (evidence, resource, expected) in [
+            (status(401), Resource::Package, "`machine h login"),
+            (asks(Challenge::Basic), Resource::Package, "`machine h login"),
+            (
+                Evidence { has_password: true, ..status(401) },
+                Resource::Package,
+                "refuses the user name",
+            ),
+            (asks(Challenge::Bearer), Resource::Package, "no token is sent"),
+            (status(401), Resource::Document, "no token is sent"),
+            (asks(Challenge::Other), api(), "a kind of login"),
+            (status(403), Resource::Package, "may have expired"),
+            (page(403), Resource::Package, "a proxy or a firewall"),
+            (via_proxy(page(403)), Resource::Document, "the proxy `p:3128` may block"),
+            (via_proxy(page(403)), api(), "the proxy `p:3128` may block"),
+            (via_proxy(page(401)), api(), "about the token"),
+            (page(403), api(), "about the token"),
+            (Evidence { is_redirected: true, ..status(401) }, api(), "gets no token"),
+            (via_proxy(status(502)), api(), "or the proxy `p:3128`"),
+            (status(407), api(), "`HTTPS_PROXY`"),
+        ] {
+            let hint = evidence.hints(resource)[0].to_string();
+            assert!(hint.contains(expected), "{evidence:?}: {hint}");
+        }
+    }
+}
