@@ -84,9 +84,10 @@ pub(crate) async fn authorize(
 
     let mut server = CallbackServer::start(listener, state.clone());
     let is_opened = open_browser(login, dialog, &url);
-    let pasted = if is_opened { None } else { Some(prompt_for_redirect_url(dialog, port)) };
+    explain_pasting(dialog, port, is_opened);
 
-    let waiting = wait_for_callback(&mut server, pasted, port, &state);
+    // A launcher may fail after it has started, so a pasted address always counts.
+    let waiting = wait_for_callback(&mut server, Some(dialog.stdin_lines()), port, &state);
     let Ok(received) = tokio::time::timeout(login.timeout, waiting).await else {
         let seconds = login.timeout.as_secs();
         let plural = if seconds == 1 { "" } else { "s" };
@@ -134,12 +135,7 @@ fn open_browser(login: &BrowserLogin<'_>, dialog: &Arc<dyn LoginDialog>, url: &U
     };
 
     match browser.open() {
-        Ok(()) => {
-            dialog.note(
-                "waiting for the browser; if it does not show the page, open the address yourself",
-            );
-            true
-        }
+        Ok(()) => true,
         Err(error) => {
             tracing::warn!(
                 "cannot start the browser `{}`: {error}; open the address yourself",
@@ -150,14 +146,19 @@ fn open_browser(login: &BrowserLogin<'_>, dialog: &Arc<dyn LoginDialog>, url: &U
     }
 }
 
-/// For a browser on another machine: explains what to do, and reads the result from standard input.
-fn prompt_for_redirect_url(dialog: &Arc<dyn LoginDialog>, port: u16) -> mpsc::Receiver<Secret> {
+/// Explains what to do if the browser cannot reach this machine.
+fn explain_pasting(dialog: &Arc<dyn LoginDialog>, port: u16, is_opened: bool) {
+    if is_opened {
+        return dialog.note(
+            "waiting for the browser; if you use another one, paste the address that it ends up at",
+        );
+    }
+
     dialog.note(&format!(
         "if the browser is on another machine, first run `ssh -L {port}:127.0.0.1:{port} MACHINE` there, or paste \
          the address that the browser ends up at; it starts with `{}`",
         redirect_uri(port)
     ));
-    dialog.stdin_lines()
 }
 
 /// Waits for the callback, from the browser or pasted. Other pasted text is reported and skipped.

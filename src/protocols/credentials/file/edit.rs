@@ -3,13 +3,13 @@
 //! If the file is a symbolic link, it is read, as the tools do. Writing replaces the link with a
 //! file instead of changing the link's target.
 
-use std::io;
+use std::io::{self, Write as _};
 use std::path::Path;
 
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs;
-use provender_foundation::fs::{Durability, FileLock, RootedPath, TempFile};
+use provender_foundation::fs::{DiskError, Durability, FileLock, RootedPath, TempDir, TempFile};
 use provender_foundation::secret::Secret;
 
 use crate::credentials::file::format::CredentialsFile;
@@ -49,7 +49,19 @@ pub(crate) fn read(path: &Path) -> Result<CredentialsFile, Diagnostic> {
 /// needed, and checks that it is writable and that the file can be edited.
 pub(crate) fn check_writable(path: &Path) -> Result<(), Diagnostic> {
     fs::create_private_dir_all(path.parent().unwrap_or(Path::new(".")))?;
-    drop(TempFile::create_private_beside(&RootedPath::from_file(path))?);
+
+    // A full disk still takes an empty file.
+    let mut probe = TempFile::create_private_beside(&RootedPath::from_file(path))?;
+    probe.write_all(b"{}").map_err(DiskError::wrap("write", path))?;
+
+    // A file that is mounted into a container cannot be linked or replaced.
+    let dir = TempDir::create_beside(&RootedPath::from_file(path))?;
+    let linked = std::fs::hard_link(path, dir.path().join("link").unchecked());
+    if linked.is_err_and(|error| error.kind() == io::ErrorKind::CrossesDevices) {
+        return Err(ExitCode::Local
+            .error(format!("cannot replace `{}`, since it is a mount point", path.user_display()))
+            .hint("mount its directory instead, or set the token in a `TF_TOKEN_` variable"));
+    }
     read(path).map(drop)
 }
 
