@@ -93,7 +93,7 @@ pub(super) fn innermost_command(mut matches: &ArgMatches) -> (String, &ArgMatche
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Install providers and modules as `terraform init` does, or single ones
+    /// Install providers and modules, as `terraform init` does
     ///
     /// Without addresses, installs what `terraform init` or `tofu init` would, for the root module
     /// in `--chdir`. Reads the configuration, a local state and the lock file, installs into
@@ -109,7 +109,7 @@ pub(crate) enum Command {
     /// be empty or not exist yet. Other modules in the same package are left out.
     #[command(args = shared_options(Group::INSTALL))]
     Install(InstallArgs),
-    /// Run a command in which `terraform init` and `tofu init` use `provender`
+    /// Run a command whose `terraform init` uses `provender`
     ///
     /// Puts shims for `terraform` and `tofu` first on `PATH`, so it works with Terragrunt, Atmos,
     /// Terramate and Makefiles. On `init` and `get`, a shim installs modules and providers from
@@ -119,15 +119,15 @@ pub(crate) enum Command {
     /// Under Terragrunt, the unit's lock files apply. The shim also compares the downloaded source
     /// with the module lock, before `init`, `plan` and `apply`.
     ///
-    /// If a package cannot be
-    /// downloaded or verified, or the project file denies it, the tool is not started, and the shim
-    /// exits with 1 like the tool. A configuration that cannot be read is left to the tool with a
+    /// If a package cannot be downloaded or verified, or the project file denies it, the tool is not
+    /// started, and the shim exits with 1 like the tool.
+    /// A configuration that cannot be read is left to the tool with a
     /// warning, unless there is a module lock, a mirror, a release policy or `--offline`.
     ///
     /// Warns if the command bypasses the shims.
     #[command(args = no_report(), args = shared_options(Group::INSTALL))]
     Exec(ExecArgs),
-    /// Add providers and modules to a mirror, by address or for root modules
+    /// Add providers and modules to a mirror
     ///
     /// The directory works as a filesystem mirror, and as a network mirror when a web server serves
     /// it. It also keeps the checksums and signatures, so that every package can be verified again
@@ -204,7 +204,7 @@ pub(crate) enum Command {
     /// marks the constraints that exclude its newest version.
     #[command(arg = third_format(Format::Mermaid), args = shared_options(Group::RESOLVE))]
     Tree(TreeArgs),
-    /// List what a root module has locked and installed, or print an SBOM
+    /// List what is locked and installed, or print an SBOM
     ///
     /// Reads only names and lock files, without hashing packages. Use
     /// `verify` to check them. For an SBOM, it resolves the configuration as `tree` does.
@@ -231,13 +231,13 @@ pub(crate) enum Command {
     /// which credentials would be used.
     #[command(args = shared_options(&[Group::Tls, Group::MinAge]))]
     Explain(ExplainArgs),
-    /// Manage the package cache: `info`, `verify`, `gc`
+    /// Manage the cache: `info`, `dir`, `verify`, `gc`, `clean`
     ///
     /// `install` keeps every package that it downloads in the user's cache directory. All later
     /// runs share it, so nothing is downloaded, unpacked or hashed twice. `mirror` reads from the
     /// cache but does not add to it.
     Cache(CacheArgs),
-    /// Log in to a host and store the token where `terraform` and `tofu` find it
+    /// Log in to a registry, also for `terraform` and `tofu`
     ///
     /// Logs in with the browser if the host supports it (`login.v1`). Otherwise, asks you to create
     /// a token on the host's web page and paste it. The token is stored by the credentials helper

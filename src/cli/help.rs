@@ -14,18 +14,12 @@ const GROUPS: [(&str, &[&str]); 3] = [
 
 /// The options that mean the same in every command that has them.
 const CONVENTIONS: [(&str, &str); 6] = [
-    ("-r, --recursive", "All root modules in this directory and below; `--root DIR` names one"),
-    (
-        "--mirror LOCATION",
-        "The mirror: a directory, bucket or URL; `--no-mirror` ignores a default",
-    ),
+    ("-r, --recursive", "All root modules here and below; `--root DIR` names one"),
+    ("--mirror LOCATION", "The mirror: a directory, a bucket or a URL"),
     ("--platform OS_ARCH", "Platforms, separated by commas"),
-    ("--dry-run, --check", "Change nothing; `--check` fails if something would change"),
-    (
-        "--format FORMAT",
-        "`text`, `json` (or `--json`); some have `markdown`, `mermaid`, `cyclonedx`",
-    ),
-    ("--min-age 7d", "Skip newer releases; durations and sizes need a unit (`30s`, `5GiB`)"),
+    ("--dry-run, --check", "Change nothing; `--check` fails if anything would change"),
+    ("--format FORMAT", "`text` or `json` (`--json`); some commands have a third"),
+    ("--min-age 7d", "Skip releases that are newer than this"),
 ];
 
 /// For each command, the long names of the options that `-h` shows, and the arguments of its
@@ -42,7 +36,7 @@ const SHORT_HELP: &[(&str, &str, &str)] = &[
     ),
     (
         "install",
-        "dir platform upgrade locked recursive root exclude mirror chdir tool offline verbose json",
+        "dir platform upgrade locked dry-run recursive root exclude mirror chdir tool offline verbose json",
         "--recursive --locked",
     ),
     (
@@ -69,12 +63,12 @@ const SHORT_HELP: &[(&str, &str, &str)] = &[
         "to root recursive latest platform dry-run check chdir tool",
         "hashicorp/aws --to DIR\n--recursive --to DIR --platform linux_amd64",
     ),
-    ("mirror list", "mirror json", "--mirror DIR"),
-    ("mirror verify", "mirror lock recursive root platform fix json", "--mirror DIR"),
+    ("mirror list", "json", "DIR"),
+    ("mirror verify", "lock recursive root platform fix json", "DIR"),
     (
         "mirror prune",
-        "mirror lock recursive root unused-for dry-run check yes json",
-        "--mirror DIR --unused-for 30d",
+        "lock recursive root unused-for dry-run check yes json",
+        "DIR --unused-for 30d",
     ),
     ("mirror delete", "mirror dry-run yes json", "tf.example.com/acme/vpc/aws@1.4.0 --mirror DIR"),
     ("mirror copy", "from to platform dry-run check json", "--from DIR --to s3://bucket/mirror"),
@@ -89,7 +83,7 @@ const SHORT_HELP: &[(&str, &str, &str)] = &[
     ),
     (
         "publish",
-        "key mirror dry-run json",
+        "from include key mirror dry-run json",
         "tf.example.com/acme/vpc/aws@1.4.0 modules/vpc\n\
          tf.example.com/acme/net@2.0.0 dist --key release.asc",
     ),
@@ -103,6 +97,8 @@ const SHORT_HELP: &[(&str, &str, &str)] = &[
     ("auth install-helper", "tool", ""),
     ("cache", "cache-dir json", "gc --unused-for 30d"),
     ("cache info", "cache-dir json", "--json"),
+    ("cache dir", "cache-dir json", ""),
+    ("cache clean", "cache-dir json", ""),
     ("cache verify", "cache-dir json", "--json"),
     ("cache gc", "max-size unused-for dry-run check cache-dir json", "--max-size 5GiB"),
     ("completions", "", "bash"),

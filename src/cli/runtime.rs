@@ -15,7 +15,8 @@ use crate::args::{ColorChoice, GlobalArgs};
 use crate::definition::{Cli, Command};
 use crate::interrupt::{InterruptListener, SHUTDOWN_TIMEOUT, ignore_file_size_signal};
 use crate::output::{
-    AnyReport, Colour, Format, Printer, PrinterOptions, Verbosity, is_interactive, stdout_error,
+    AnyReport, Colour, Format, Printer, PrinterOptions, Spinner, Verbosity, is_interactive,
+    stdout_error,
 };
 use crate::session::Session;
 
@@ -86,7 +87,8 @@ pub(super) fn with_session<T>(
 
     raise_open_file_limit();
     // A server must not wait for a password while its clients wait for it.
-    if is_interactive() && !matches!(cli.command, Command::Serve(_)) {
+    let is_server = matches!(cli.command, Command::Serve(_));
+    if is_interactive() && !is_server {
         let printer = printer.clone();
         share_terminal(move |show| printer.show_bars(show));
     }
@@ -94,6 +96,7 @@ pub(super) fn with_session<T>(
     let session = Session::new(&cli.global, &cli.command.options(), environment, printer.clone())?;
     let runtime = build_runtime().map_err(|error| thread_start_error(&error))?;
 
+    let spinner = Spinner::start(if is_server { None } else { printer.bars() });
     let result = runtime.block_on(async {
         ignore_file_size_signal();
         tokio::select! {
@@ -111,6 +114,8 @@ pub(super) fn with_session<T>(
         }
     });
 
+    drop(spinner);
+
     // Gives blocking work time to remove its temporary files.
     runtime.shutdown_timeout(SHUTDOWN_TIMEOUT);
     kill_all();
@@ -123,6 +128,7 @@ pub(super) fn plain_printer(format: Format) -> Printer {
     Printer::new(PrinterOptions {
         verbosity: Verbosity::Normal,
         colour: Colour::Off,
+        stdout_colour: Colour::Off,
         bars: false,
         format,
     })
@@ -140,26 +146,25 @@ pub(super) fn printer_options(args: &GlobalArgs, environment: &Environment) -> P
     let is_dumb = environment.get(environment::TERM) == Some("dumb");
     let in_ci = environment.non_empty(environment::CI).is_some();
 
-    let coloured = match args.color {
-        ColorChoice::Always => true,
-        ColorChoice::Never => false,
-        ColorChoice::Auto => {
-            if environment.non_empty(environment::NO_COLOR).is_some() {
-                false
-            } else if environment
-                .non_empty(environment::CLICOLOR_FORCE)
-                .is_some_and(|value| value != "0")
-            {
-                true
-            } else {
-                is_terminal && !is_dumb
+    let colour = |is_terminal: bool| {
+        let is_on = match args.color {
+            ColorChoice::Always => true,
+            ColorChoice::Never => false,
+            ColorChoice::Auto => {
+                let is_forced = environment
+                    .non_empty(environment::CLICOLOR_FORCE)
+                    .is_some_and(|value| value != "0");
+                environment.non_empty(environment::NO_COLOR).is_none()
+                    && (is_forced || is_terminal && !is_dumb)
             }
-        }
+        };
+        if is_on { Colour::On } else { Colour::Off }
     };
 
     PrinterOptions {
         verbosity,
-        colour: if coloured { Colour::On } else { Colour::Off },
+        colour: colour(is_terminal),
+        stdout_colour: colour(io::stdout().is_terminal()),
         bars: is_terminal && !is_dumb && !in_ci && !args.no_progress,
         format: args.format,
     }

@@ -139,7 +139,9 @@ impl<'s> Shim<'s> {
         };
 
         with_session(&self.cli, &self.environment, &self.printer, async |session| {
-            install_for_call(session, self.call, &self.dir, progress).await
+            let next = install_for_call(session, self.call, &self.dir, progress).await;
+            self.printer.print_changes();
+            next
         })
     }
 

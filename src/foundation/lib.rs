@@ -10,6 +10,7 @@
 //! | [`fs`] | atomic writes, file locks, paths that follow no symlink |
 //! | [`archive`] | unpacking zip and tar, and computing `h1:` hashes |
 //! | [`process`] | child processes |
+//! | [`waiting`] | what the process is waiting for |
 //! | [`settings`] | the environment, the CLI configuration (`.terraformrc`), `provender.hcl` |
 
 #![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests are exempt"))]
@@ -25,3 +26,4 @@ pub mod process;
 pub mod secret;
 pub mod settings;
 pub mod version;
+pub mod waiting;

@@ -44,8 +44,9 @@ impl LoginDialog for TerminalDialog {
         self.printer.prompt(question);
         prompt::wait_for_foreground();
 
-        let line = read_line(&mut io::stdin().lock())?;
-        line.ok_or_else(|| io::ErrorKind::UnexpectedEof.into())
+        let line = read_line(&mut io::stdin().lock());
+        self.printer.show_bars(true);
+        line?.ok_or_else(|| io::ErrorKind::UnexpectedEof.into())
     }
 
     fn prompt_secret(&self, question: &str) -> io::Result<Secret> {
@@ -55,7 +56,10 @@ impl LoginDialog for TerminalDialog {
             return line.map(Secret::new).ok_or_else(|| io::ErrorKind::UnexpectedEof.into());
         }
 
-        prompt::prompt_hidden(question)
+        self.printer.show_bars(false);
+        let secret = prompt::prompt_hidden(question);
+        self.printer.show_bars(true);
+        secret
     }
 
     fn stdin_lines(&self) -> mpsc::Receiver<Secret> {

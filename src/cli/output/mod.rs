@@ -7,6 +7,7 @@
 //! `dialog` and `prompt` read input during a login.
 
 mod abbreviation;
+mod changes;
 mod dialog;
 mod error_report;
 mod json;
@@ -17,6 +18,8 @@ mod progress;
 mod prompt;
 mod report;
 mod snippet;
+mod spinner;
+mod style;
 mod table;
 mod terminal;
 mod text;
@@ -32,6 +35,7 @@ pub(crate) use printer::{Colour, Format, Printer, PrinterOptions, Verbosity};
 pub(crate) use progress::ProgressReporter;
 pub(crate) use prompt::restore_terminal;
 pub(crate) use report::{AnyReport, Report, stdout_error};
+pub(crate) use spinner::Spinner;
 pub(crate) use table::Table;
 pub(crate) use terminal::{is_interactive, stdout_width};
 pub(crate) use text::{

@@ -16,10 +16,11 @@ use provender_foundation::secret::Secret;
 use provender_packages::report::{PackageOutcome, PackageRow};
 
 use crate::output::abbreviation::shorten_sources;
+use crate::output::changes::Changes;
 use crate::output::error_report::ErrorReport;
 use crate::output::lines::{Lines, sanitize_json, sanitize_line, sanitize_url};
 use crate::output::snippet;
-use crate::output::table::Table;
+use crate::output::style::{paint, result_line};
 use crate::output::terminal::{stderr_width, stdout_width};
 use crate::output::wrap::message_lines;
 
@@ -68,6 +69,7 @@ pub(crate) struct PrinterOptions {
     pub(crate) verbosity: Verbosity,
     /// For stderr.
     pub(crate) colour: Colour,
+    pub(crate) stdout_colour: Colour,
     /// Whether to show progress bars on stderr.
     pub(crate) bars: bool,
     /// For stdout.
@@ -86,6 +88,7 @@ pub(crate) struct Printer {
     has_timestamps: bool,
     write_error: Arc<Mutex<Option<io::Error>>>,
     finished: Arc<Mutex<Vec<PackageRow>>>,
+    changes: Arc<Mutex<Changes>>,
     /// The warnings for the JSON document.
     warnings: Arc<Mutex<Vec<String>>>,
     warned: Arc<Mutex<HashMap<String, Instant>>>,
@@ -119,6 +122,7 @@ impl Printer {
             has_timestamps: false,
             write_error: Arc::default(),
             finished: Arc::default(),
+            changes: Arc::default(),
             warnings: Arc::default(),
             warned: Arc::default(),
         }
@@ -163,6 +167,36 @@ impl Printer {
         self.write_stdout(&lines.into().to_string());
     }
 
+    /// Like [`Self::output`], for text that people read: names are bold instead of quoted.
+    pub(crate) fn result(&self, lines: impl Into<Lines>) {
+        let styled = |line: String| result_line(&line, self.options.stdout_colour) + "\n";
+        self.write_stdout(&lines.into().into_iter().map(styled).collect::<String>());
+    }
+
+    /// Adds to what [`Self::print_changes`] prints.
+    pub(super) fn record_change(&self, add: impl FnOnce(&mut Changes)) {
+        add(&mut self.changes.lock());
+    }
+
+    /// Prints the changes so far on stderr, unless `-q` is given. With `-v`, each has had its line.
+    pub(crate) fn print_changes(&self) {
+        let changes = std::mem::take(&mut *self.changes.lock());
+        if self.options.verbosity == Verbosity::Normal {
+            self.note_result(changes.into_lines());
+        }
+    }
+
+    /// Like [`Self::summary`], on stderr.
+    pub(crate) fn note_result(&self, lines: impl IntoIterator<Item = String>) {
+        if self.options.verbosity == Verbosity::Quiet {
+            return;
+        }
+
+        for line in lines.into_iter().flat_map(|line| message_lines("", &line, self.stderr_width)) {
+            self.write_stderr_line(&result_line(&line, self.options.colour));
+        }
+    }
+
     /// Prints the JSON document on stdout, with secrets masked.
     pub(crate) fn json(&self, report: &impl Serialize) {
         match serde_json::to_string_pretty(report) {
@@ -181,7 +215,7 @@ impl Printer {
         if self.options.verbosity >= Verbosity::Normal && self.options.format == Format::Text {
             let width = stdout_width();
             let wrapped = lines.into().into_iter().flat_map(|line| message_lines("", &line, width));
-            self.output(wrapped.collect::<Lines>());
+            self.result(wrapped.collect::<Lines>());
         }
     }
 
@@ -192,7 +226,7 @@ impl Printer {
 
     fn write_stdout(&self, text: &str) {
         // A closed pipe means that the reader has stopped reading, which is not an error.
-        if let Err(error) = Self::write(&self.stdout, text)
+        if let Err(error) = self.without_bars(|| Self::write(&self.stdout, text))
             && error.kind() != io::ErrorKind::BrokenPipe
         {
             self.record_write_error(error);
@@ -245,13 +279,6 @@ impl Printer {
         }
     }
 
-    /// Prints a table on stderr, unless `-q` is given.
-    pub(crate) fn note_table(&self, table: &Table) {
-        if self.options.verbosity >= Verbosity::Normal {
-            self.write_stderr_line(table.render_within(self.stderr_width).to_string().trim_end());
-        }
-    }
-
     /// Prints what a question is about on stderr. Ignores `-q`, as the question does.
     pub(crate) fn prompt_details(&self, lines: &Lines) {
         self.write_stderr_line(lines.to_string().trim_end());
@@ -263,8 +290,10 @@ impl Printer {
         self.write_stderr_line(&sanitize_url(url));
     }
 
-    /// Prints a question on stderr, without a line break.
+    /// Prints a question on stderr, without a line break. Hides the progress bars, which would draw
+    /// over it.
     pub(crate) fn prompt(&self, question: &str) {
+        self.show_bars(false);
         // If stderr fails, there is nowhere to report it.
         drop(Self::write(&self.stderr, &sanitize_line(question)));
     }
@@ -354,19 +383,16 @@ impl Printer {
 
     /// A message that starts with a label. Only the label is coloured.
     fn labelled(&self, label: &str, colour: &str, text: &str) -> String {
-        self.message(&format!("{label} "), text).replacen(label, &self.paint(label, colour), 1)
+        self.message(&format!("{label} "), text).replacen(
+            label,
+            &paint(label, colour, self.options.colour),
+            1,
+        )
     }
 
     /// A message for stderr, escaped, on as many lines as the terminal needs.
     fn message(&self, label: &str, text: &str) -> String {
         message_lines(label, text, self.stderr_width).join("\n")
-    }
-
-    fn paint(&self, text: &str, colour: &str) -> String {
-        match self.options.colour {
-            Colour::On => format!("\u{1b}[{colour}m{text}\u{1b}[0m"),
-            Colour::Off => text.to_owned(),
-        }
     }
 
     /// Writes text that has already been escaped.
@@ -378,7 +404,10 @@ impl Printer {
         };
 
         // If stderr fails, there is nowhere to report it.
-        let write = || drop(Self::write(&self.stderr, &line));
+        drop(self.without_bars(|| Self::write(&self.stderr, &line)));
+    }
+
+    fn without_bars<T>(&self, write: impl FnOnce() -> T) -> T {
         match &self.bars {
             Some(bars) => bars.suspend(write),
             None => write(),
@@ -411,7 +440,13 @@ mod tests {
     }
 
     fn options(verbosity: Verbosity, colour: Colour) -> PrinterOptions {
-        PrinterOptions { verbosity, colour, bars: false, format: Format::Text }
+        PrinterOptions {
+            verbosity,
+            colour,
+            stdout_colour: colour,
+            bars: false,
+            format: Format::Text,
+        }
     }
 
     fn broken() -> Diagnostic {

@@ -1,5 +1,5 @@
-//! Shows the progress of a run: bars on a terminal, and one line per package. A run over several
-//! root modules has a single bar, and reports its packages in a table at the end.
+//! Shows the progress of a run: bars on a terminal, and with `-v` one line per package. A run over
+//! several root modules has a single bar. The changes are collected for the end of the run.
 
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
@@ -10,12 +10,14 @@ use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 use parking_lot::Mutex;
 
 use provender_foundation::address::{PackageId, Tool};
-use provender_packages::report::{Action, PackageOutcome, Reporter, Stage, format_bytes};
+use provender_packages::report::{
+    Action, ModuleOutcome, PackageOutcome, Reporter, Stage, format_bytes,
+};
 use provender_protocols::signature::Verdict;
 
 use crate::output::printer::{Printer, Verbosity};
 
-/// Draws bars if the printer supports them, and prints a line for each finished package.
+/// Draws bars if the printer supports them, and records each finished package.
 pub(crate) struct ProgressReporter {
     printer: Printer,
     /// The tool whose default registry is left out of addresses.
@@ -26,8 +28,9 @@ pub(crate) struct ProgressReporter {
     printed: Mutex<BTreeSet<String>>,
 }
 
-const PACKAGE_TEMPLATE: &str = "{prefix:36!} {wide_bar} {bytes:>9}/{total_bytes:<9} {msg}";
-const UNKNOWN_SIZE_TEMPLATE: &str = "{prefix:36!} {spinner} {bytes:>9} {msg}";
+const PACKAGE_TEMPLATE: &str = "{prefix:36} {wide_bar} {bytes:>10}/{total_bytes:<10}";
+const UNKNOWN_SIZE_TEMPLATE: &str = "{prefix:36} {spinner} {bytes:>10}";
+const STAGE_TEMPLATE: &str = "{prefix:36} {spinner} {msg}";
 const TOTAL_TEMPLATE: &str = "{prefix} {wide_bar} {bytes}/{total_bytes} {bytes_per_sec} {eta} left";
 const ROOTS_TEMPLATE: &str = "modules of {pos}/{len} root modules {wide_bar} {eta} left";
 
@@ -216,6 +219,7 @@ impl Reporter for ProgressReporter {
 
     fn on_stage(&self, id: &PackageId, stage: Stage) {
         self.with_active_bar(id, |_, bar| {
+            bar.set_style(style(STAGE_TEMPLATE));
             bar.set_message(match stage {
                 Stage::Verifying => "verifying",
                 Stage::Unpacking => "unpacking",
@@ -241,26 +245,13 @@ impl Reporter for ProgressReporter {
             bars.show_count();
         }
 
-        if outcome.root.is_some() && self.is_brief() {
-            return;
-        }
+        self.printer.record_change(|changes| changes.add_provider(outcome));
+        self.printer.detail(&outcome_line(outcome, self.tool), false);
+    }
 
-        // Unchanged packages are counted in the summary. A line for each would hide the rest.
-        let line = outcome_line(outcome, self.tool, self.printer.verbosity());
-        match outcome.action {
-            Action::Kept | Action::Verified => self.printer.detail(&line, false),
-            Action::Installed
-            | Action::Mirrored
-            | Action::Locked
-            | Action::WouldLock
-            | Action::WouldFetch
-            | Action::Skipped
-            | Action::Removed
-            | Action::WouldRemove
-            | Action::Failed => {
-                self.note_once(format!("{} {}", outcome.action.name(), outcome.id), &line);
-            }
-        }
+    fn on_module_change(&self, outcome: &ModuleOutcome) {
+        self.printer.record_change(|changes| changes.add_module(outcome, self.is_recursive));
+        self.printer.detail(&module_line(outcome), false);
     }
 
     fn note(&self, text: &str) {
@@ -283,27 +274,29 @@ impl Drop for ProgressReporter {
     }
 }
 
-/// One line with the action, the package, how it was verified, and its size. With `-v`, also the
-/// key and the root module.
-fn outcome_line(outcome: &PackageOutcome, tool: Tool, verbosity: Verbosity) -> String {
-    let is_detailed = verbosity >= Verbosity::Verbose;
+/// One line with the action, the call and its source.
+fn module_line(outcome: &ModuleOutcome) -> String {
+    let ModuleOutcome { key, source, version, previous, action, .. } = outcome;
+
+    let mut words = vec![action_verb(*action).to_owned(), "module".to_owned()];
+    words.extend((!key.is_empty()).then(|| format!("`{key}` from")));
+    words.push(format!("`{source}`"));
+    words.extend(previous.as_ref().map(|previous| format!("{previous} ->")));
+    words.extend(version.clone());
+    words.join(" ")
+}
+
+/// One line with the action, the package, its root module, how it was verified, and its size.
+fn outcome_line(outcome: &PackageOutcome, tool: Tool) -> String {
     let verb = action_verb(outcome.action);
-    let verdict = outcome.verdict.as_ref().map(|verdict| match verdict {
-        Verdict::Signed { expired: false, .. } if !is_detailed => "signed".to_owned(),
-        Verdict::Signed { .. } | Verdict::Checksum | Verdict::Unauthenticated => {
-            describe_verdict(verdict)
-        }
-    });
+    let verdict = outcome.verdict.as_ref().map(describe_verdict);
 
     let size = outcome.size.map(format_bytes);
     let details: Vec<String> = verdict.into_iter().chain(size).collect();
     let details =
         if details.is_empty() { String::new() } else { format!(" ({})", details.join(", ")) };
 
-    let root = match &outcome.root {
-        Some(root) if is_detailed => format!(" in `{root}`"),
-        Some(_) | None => String::new(),
-    };
+    let root = outcome.root.as_ref().map(|root| format!(" in `{root}`")).unwrap_or_default();
     let previous =
         outcome.previous.as_ref().map_or_else(String::new, |version| format!("{version} -> "));
 
@@ -312,9 +305,10 @@ fn outcome_line(outcome: &PackageOutcome, tool: Tool, verbosity: Verbosity) -> S
     format!("{verb} `{addr}` {previous}{version} for `{platform}`{root}{details}")
 }
 
-pub(super) fn action_verb(action: Action) -> &'static str {
+fn action_verb(action: Action) -> &'static str {
     match action {
         Action::Installed => "installed",
+        Action::WouldInstall => "would install",
         Action::Mirrored => "mirrored",
         Action::Locked => "locked",
         Action::WouldLock => "would lock",
@@ -352,7 +346,13 @@ mod tests {
 
     #[test]
     fn templates_are_valid() {
-        for template in [PACKAGE_TEMPLATE, UNKNOWN_SIZE_TEMPLATE, TOTAL_TEMPLATE, ROOTS_TEMPLATE] {
+        for template in [
+            PACKAGE_TEMPLATE,
+            UNKNOWN_SIZE_TEMPLATE,
+            STAGE_TEMPLATE,
+            TOTAL_TEMPLATE,
+            ROOTS_TEMPLATE,
+        ] {
             ProgressStyle::with_template(template).unwrap();
         }
     }
@@ -375,13 +375,8 @@ mod tests {
             ..outcome
         };
 
-        let line = |verbosity| outcome_line(&outcome, Tool::Terraform, verbosity);
         assert_eq!(
-            line(Verbosity::Normal),
-            "mirrored `acme/net` 0.9.0 -> 1.0.0 for `linux_amd64` (signed, 2.0 KiB)"
-        );
-        assert_eq!(
-            line(Verbosity::Verbose),
+            outcome_line(&outcome, Tool::Terraform),
             "mirrored `acme/net` 0.9.0 -> 1.0.0 for `linux_amd64` in `envs/prod` (signed by 0123456789ABCDEF, 2.0 KiB)"
         );
     }

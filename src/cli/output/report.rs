@@ -12,6 +12,11 @@ use crate::output::printer::{Format, Printer};
 
 /// What a command returns. It serializes as the `result` of the JSON document.
 pub(crate) trait Report: Serialize {
+    /// Whether the result says what has changed, so that the lines about packages would repeat it.
+    fn replaces_changes(&self) -> bool {
+        false
+    }
+
     /// Prints the result, without the errors.
     fn print_text(&self, printer: &Printer);
 
@@ -61,7 +66,7 @@ impl AnyReport {
 #[derive(Serialize)]
 #[serde(transparent)]
 struct Failure {
-    /// The packages that were finished before the error. Text output has already listed them.
+    /// The packages that were finished before the error. Text output has their lines.
     finished: Option<SummaryDocument>,
     #[serde(skip)]
     error: Diagnostic,
@@ -81,6 +86,10 @@ impl Printer {
     pub(crate) fn report(&self, command: &str, report: &impl Report) -> Option<ExitCode> {
         let errors = report.errors();
         let exit_code = ExitCode::most_severe(errors.iter().map(Diagnostic::exit_code));
+
+        if !report.replaces_changes() {
+            self.print_changes();
+        }
 
         match self.format() {
             Format::Text => {

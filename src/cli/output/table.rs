@@ -1,5 +1,5 @@
-//! Tables without borders or colours. In a terminal, cells wrap so that the table fits; in a pipe,
-//! each row is one line.
+//! Tables without borders or colours. In a terminal, cells wrap between words so that the table fits;
+//! in a pipe, each row is one line.
 
 use comfy_table::presets::NOTHING;
 use comfy_table::{ColumnConstraint, ContentArrangement, Width};
@@ -15,6 +15,11 @@ const MAX_CELL_CHARS: usize = 400;
 
 /// The space between columns.
 const GAP: u16 = 2;
+
+const INDENT: &str = "  ";
+
+/// No cell has this character, since it is escaped.
+const ROW_END: &str = "\u{2800}";
 
 /// A header and rows of text. Cells are escaped and abbreviated as they are added.
 #[derive(Debug, Clone)]
@@ -46,29 +51,61 @@ impl Table {
         self.render_within(stdout_width())
     }
 
-    /// Lines of at most `width` columns, without trailing spaces.
+    /// Lines of at most `width` columns, without trailing spaces. No word is split, so that it can be
+    /// read and copied. If the words do not fit side by side, the widest column becomes a heading
+    /// above its rows.
     pub(super) fn render_within(&self, width: Option<usize>) -> Lines {
-        let width = width.and_then(|width| u16::try_from(width).ok());
-        let limit = width.map_or(usize::MAX, |width| word_limit(&self.rows, width.into()));
-        let split =
-            |row: &Vec<String>| row.iter().map(|cell| split_long_words(cell, limit)).collect();
-        let rows: Vec<Vec<String>> = self.rows.iter().map(split).collect();
-        let words = longest_words(&rows);
+        let words = longest_words(&self.rows);
+        let needed =
+            words.iter().map(|word| word + usize::from(GAP)).sum::<usize>() - usize::from(GAP);
+        let widest = (0..words.len()).max_by_key(|column| words[*column]);
 
+        match (width, widest) {
+            (Some(width), Some(widest)) if needed > width && words.len() > 1 => {
+                self.render_with_headings(widest, width)
+            }
+            _ => self.rows_within(width).into_iter().flatten().collect(),
+        }
+    }
+
+    fn render_with_headings(&self, column: usize, width: usize) -> Lines {
+        let mut rest = self.clone();
+        let take = |row: &mut Vec<String>| {
+            if column < row.len() { row.remove(column) } else { String::new() }
+        };
+        let headings: Vec<String> = rest.rows.iter_mut().map(take).collect();
+        let rows = rest.rows_within(Some(width.saturating_sub(INDENT.len())));
+
+        let mut lines = Lines::default();
+        for (index, (heading, row)) in headings.iter().zip(rows).enumerate() {
+            if index == 0 || *heading != headings[index - 1] {
+                lines.push(heading);
+            }
+            lines.extend(row.iter().map(|line| format!("{INDENT}{line}")));
+        }
+        lines
+    }
+
+    /// The lines of each row.
+    fn rows_within(&self, width: Option<usize>) -> Vec<Vec<String>> {
+        // A line between the rows shows where each of them ends.
         let mut table = comfy_table::Table::new();
-        table.load_style(NOTHING).add_rows(rows);
-        for (column, word) in table.column_iter_mut().zip(words) {
+        table
+            .load_style(NOTHING)
+            .add_rows(self.rows.iter().flat_map(|row| [row.clone(), vec![ROW_END.to_owned()]]));
+
+        for (column, word) in table.column_iter_mut().zip(longest_words(&self.rows)) {
             let padding = if column.index == 0 { 0 } else { GAP };
-            let minimum = u16::try_from(word.min(limit)).unwrap_or_default() + padding;
+            let minimum = u16::try_from(word).unwrap_or_default() + padding;
             column.set_padding((padding, 0));
             column.set_constraint(ColumnConstraint::LowerBoundary(Width::Fixed(minimum)));
         }
-
-        if let Some(width) = width {
+        if let Some(width) = width.and_then(|width| u16::try_from(width).ok()) {
             table.set_content_arrangement(ContentArrangement::Dynamic).set_width(width);
         }
 
-        table.lines().map(|line| line.trim_end().to_owned()).collect()
+        let lines: Vec<String> = table.lines().map(|line| line.trim_end().to_owned()).collect();
+        lines.split(|line| line == ROW_END).take(self.rows.len()).map(<[String]>::to_vec).collect()
     }
 }
 
@@ -81,38 +118,6 @@ fn longest_words(rows: &[Vec<String>]) -> Vec<usize> {
     };
 
     (0..rows.iter().map(Vec::len).max().unwrap_or(0)).map(longest).collect()
-}
-
-/// The length above which words have to be split for the table to fit. So a long URL is split
-/// before a version is.
-fn word_limit(rows: &[Vec<String>], width: usize) -> usize {
-    let words = longest_words(rows);
-    let gap = usize::from(GAP);
-
-    let needed = |limit: usize| words.iter().map(|word| limit.min(*word) + gap).sum::<usize>();
-    (1..=width).rev().find(|limit| needed(*limit) <= width + gap).unwrap_or(1)
-}
-
-/// Breaks the paths and URLs that are longer than `limit` after a slash, or else a hyphen.
-fn split_long_words(cell: &str, limit: usize) -> String {
-    let segments = cell.split_inclusive([' ', '/']).flat_map(|segment| {
-        let is_long = segment.chars().count() > limit;
-        segment.split_inclusive(move |c| is_long && c == '-')
-    });
-
-    let mut output = String::new();
-    let mut length = 0;
-    for segment in segments {
-        let segment_length = segment.trim_end().chars().count();
-        if length > 0 && length + segment_length > limit {
-            output.push('\n');
-            length = 0;
-        }
-        output.push_str(segment);
-        length = if segment.ends_with(' ') { 0 } else { length + segment_length };
-    }
-
-    output
 }
 
 #[cfg(test)]
@@ -143,29 +148,18 @@ mod tests {
     }
 
     #[test]
-    fn tables_fit_the_terminal_and_split_the_longest_words_first() {
-        let mut table = Table::new(&["address", "version", "roots"]);
-        table.add_row(vec![
-            "x".repeat(150),
-            "1.0.0-beta1".to_owned(),
-            "a, b and 7 more".to_owned(),
-        ]);
-
-        for width in 40..=120 {
-            let text = table.render_within(Some(width)).to_string();
-            assert!(text.lines().all(|line| line.len() <= width), "{width}\n{text}");
-            assert!(text.contains("1.0.0-beta1") && text.matches('x').count() == 150, "{text}");
+    fn column_that_does_not_fit_becomes_a_heading() {
+        let mut table = Table::new(&["action", "address", "platform"]);
+        for platform in ["darwin_arm64", "linux_amd64"] {
+            table.add_row(
+                ["fetch", "tf.example.com/acme/net", platform].map(str::to_owned).to_vec(),
+            );
         }
-    }
 
-    #[test]
-    fn long_paths_are_split_after_a_slash() {
-        let mut table = Table::new(&["directory", "role"]);
-        table.add_row(vec!["accounts/production/network".to_owned(), "root".to_owned()]);
-
+        assert_eq!(table.render_within(Some(45)).to_string().lines().count(), 3);
         assert_eq!(
-            table.render_within(Some(30)).to_string(),
-            "directory             role\naccounts/production/  root\nnetwork\n"
+            table.render_within(Some(44)).to_string(),
+            "address\n  action  platform\ntf.example.com/acme/net\n  fetch   darwin_arm64\n  fetch   linux_amd64\n"
         );
     }
 }

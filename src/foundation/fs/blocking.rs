@@ -10,6 +10,8 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::task::spawn_blocking;
 use tracing::Span;
 
+use crate::waiting::Waiting;
+
 /// Runs `work` on the blocking pool, in the current span. A panic in it is passed on: it is a bug,
 /// and hiding it would produce a wrong result.
 pub async fn run_blocking<T, F>(work: F) -> T
@@ -97,5 +99,6 @@ where
 {
     // The semaphore is never closed.
     let _permit = CPU_PERMITS.acquire().await;
+    let _waiting = Waiting::new("reading packages");
     run_blocking(work).await
 }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use crate::fs::blocking::run_blocking;
+use crate::waiting::Waiting;
 
 /// How often to check. A blocking wait in the system could not be interrupted.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -18,6 +19,7 @@ where
     E: Send + 'static,
     L: FnOnce() -> Result<Option<T>, E> + Send + 'static,
 {
+    let _waiting = Waiting::new("waiting for another process");
     for _ in 0..POLLS_BEFORE_NOTICE {
         if let Some(value) = run_blocking(poll()).await? {
             return Ok(value);

@@ -182,10 +182,8 @@ impl<'r> ModulePackages<'r> {
     }
 
     fn report(&self, call: &ResolvedModuleJob, action: Action, trees: &dyn CallTrees) {
-        let label = self.label(&call.job, trees);
-        if action == Action::Mirrored {
-            self.reporter.note(&format!("mirrored {label}"));
-        } else if action == Action::Skipped && self.mode == WriteMode::Write {
+        if action == Action::Skipped && self.mode == WriteMode::Write {
+            let label = self.label(&call.job, trees);
             tracing::warn!(
                 "{label} is on a local disk and is not mirrored; clients need it at the same path"
             );
@@ -196,6 +194,10 @@ impl<'r> ModulePackages<'r> {
             ModulePackage::Remote(module) => module.module.redacted(),
         };
         let version = call.job.version.as_ref();
+        if action == Action::Mirrored {
+            // A mirror has packages, whichever calls need them.
+            self.reporter.on_module_change(&ModuleOutcome::new("", &source, version, action));
+        }
         self.outcomes.lock().push(ModuleOutcome::new(
             trees.key(&call.job),
             source,

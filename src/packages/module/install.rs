@@ -236,11 +236,11 @@ impl ModuleVisitor for RootModuleInstaller<'_, '_> {
                 record.fingerprint = run_blocking(move || fingerprint_new_package(&package)).await;
             }
 
-            let key = &call.key;
-            let source = call.source.redacted();
-            let version = version.as_ref().map(|version| format!(" {version}")).unwrap_or_default();
-            let text = format!("installed module `{key}` from `{source}`{version}");
-            reporter.note_in_root(&text, None);
+            reporter.on_module_change(&ModuleOutcome::for_call(
+                call,
+                version.as_ref(),
+                Action::Installed,
+            ));
             Ok(NewModule { dir: entry.dir, record })
         };
 

@@ -57,11 +57,8 @@ pub async fn install_module(
     }
 
     let version = installed.with_context(|| format!("cannot install module `{source}`"))?;
-    let dir = request.dir.user_display();
-    let version_text = version.as_ref().map(ToString::to_string).unwrap_or_default();
-    fetcher.reporter.note(&format!("installed module `{source}` {version_text} into `{dir}`"));
-
     let outcome = ModuleOutcome::new("", source, version.as_ref(), Action::Installed);
+    fetcher.reporter.on_module_change(&outcome);
     Ok(Summary { modules: vec![outcome], ..Summary::default() })
 }
 

@@ -5,6 +5,8 @@
 pub enum Action {
     /// Downloaded, verified and placed in an install directory.
     Installed,
+    /// Would be installed without a download (`--dry-run`).
+    WouldInstall,
     /// Downloaded, verified and placed in a mirror.
     Mirrored,
     /// Hashes were added to a lock file.
@@ -32,6 +34,7 @@ impl Action {
     pub fn name(self) -> &'static str {
         match self {
             Self::Installed => "installed",
+            Self::WouldInstall => "would_install",
             Self::Mirrored => "mirrored",
             Self::Locked => "locked",
             Self::WouldLock => "would_lock",

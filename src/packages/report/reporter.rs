@@ -10,6 +10,7 @@ use std::path::Path;
 
 use provender_foundation::address::PackageId;
 
+use crate::report::module_outcome::ModuleOutcome;
 use crate::report::outcome::PackageOutcome;
 
 /// The work on a package after its download.
@@ -59,6 +60,8 @@ pub trait Reporter: Send + Sync {
     fn on_download_end(&self, _id: &PackageId) {}
     /// The package is done: installed, kept or failed.
     fn on_finish(&self, outcome: &PackageOutcome);
+    /// A module has been installed, locked, mirrored or removed, or would be.
+    fn on_module_change(&self, _outcome: &ModuleOutcome) {}
     /// The only upload of the run begins, with this many bytes.
     fn on_upload_start(&self, _size: u64) {}
     /// This many bytes of the upload have been sent so far.

@@ -52,14 +52,15 @@ pub(super) async fn apply_module_changes(
     // The source of a unit reports the changes to its own file.
     let changes = if is_written_by_source { &[][..] } else { &diff.modules };
     for (key, change) in changes {
-        let action = if is_skipped {
-            Action::Skipped
-        } else {
-            report_change(key, change, write_mode, state.options.reporter)
-        };
+        let action = if is_skipped { Action::Skipped } else { change_action(change, write_mode) };
         let outcome = ModuleOutcome::for_entry(key, change.entry(), action);
         let previous = change.previous_version().map(ToString::to_string);
-        outcomes.insert(key, ModuleOutcome { previous, ..outcome });
+        let outcome = ModuleOutcome { previous, ..outcome };
+
+        if !is_skipped {
+            state.options.reporter.on_module_change(&outcome);
+        }
+        outcomes.insert(key, outcome);
     }
 
     Summary { modules: outcomes.into_values().collect(), ..summary }
@@ -113,27 +114,11 @@ async fn write_module_lock(
     Ok(outcome)
 }
 
-/// Prints a line about a change, and returns its action.
-fn report_change(
-    key: &str,
-    change: &ModuleChange,
-    write_mode: WriteMode,
-    reporter: &dyn Reporter,
-) -> Action {
-    let is_removal = matches!(change, ModuleChange::Remove(_));
-    let (action, verb) = match (is_removal, write_mode) {
-        (false, WriteMode::Write) => (Action::Locked, "locked"),
-        (false, WriteMode::DryRun) => (Action::WouldLock, "would lock"),
-        (true, WriteMode::Write) => (Action::Removed, "removed"),
-        (true, WriteMode::DryRun) => (Action::WouldRemove, "would remove"),
-    };
-
-    let entry = change.entry();
-    let source = match change.previous_version().zip(entry.version.as_ref()) {
-        Some((old, new)) => format!("`{}` {old} -> {new}", entry.source),
-        None => entry.label(),
-    };
-    let reason = if is_removal { ", which is no longer called" } else { "" };
-    reporter.note_in_root(&format!("{verb} module `{key}` from {source}{reason}"), None);
-    action
+fn change_action(change: &ModuleChange, write_mode: WriteMode) -> Action {
+    match (matches!(change, ModuleChange::Remove(_)), write_mode) {
+        (false, WriteMode::Write) => Action::Locked,
+        (false, WriteMode::DryRun) => Action::WouldLock,
+        (true, WriteMode::Write) => Action::Removed,
+        (true, WriteMode::DryRun) => Action::WouldRemove,
+    }
 }

@@ -211,7 +211,7 @@ async fn search_root_modules(
     Ok(discovered.roots)
 }
 
-/// Names a skipped directory, because a new root module without a backend looks like a library.
+/// Names a skipped directory with `-v`, because a new root module without a backend looks like a library.
 fn note_libraries(context: &RunContext<'_>, discovered: &DiscoveredRootModules) {
     let is_named = |name: &str| {
         let dir = fs::normalize_path(&context.dir.join(name));
@@ -224,15 +224,15 @@ fn note_libraries(context: &RunContext<'_>, discovered: &DiscoveredRootModules) 
     let Some(first) = skipped.next() else { return };
     let name = if first.name.is_empty() { "." } else { &first.name };
 
-    context.note(&match skipped.count() {
-        0 => format!(
-            "note: skipped `{name}`, which has no backend or lock file; include it with `--root`"
+    match skipped.count() {
+        0 => tracing::info!(
+            "skipped `{name}`, which has no backend or lock file; include it with `--root`"
         ),
-        others => format!(
-            "note: skipped `{name}` and {}; see `provender list --recursive`",
+        others => tracing::info!(
+            "skipped `{name}` and {}; see `provender list --recursive`",
             pluralize(others, "other library module")
         ),
-    });
+    }
 }
 
 /// Decides the role of each directory in `--chdir` and below, except the excluded ones.

@@ -28,6 +28,7 @@ use reqwest::{Method, Response, StatusCode};
 use url::{Host, Url};
 
 use provender_foundation::secret::{RedactedUrl, Secret};
+use provender_foundation::waiting::Waiting;
 
 use crate::bucket::object_listing::{has_valid_continuation_token, remove_directory_markers};
 use crate::http::{
@@ -82,6 +83,8 @@ impl HttpConnector for BucketConnector {
 impl HttpService for Service {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, StoreHttpError> {
         let lists_objects = request.uri().to_string().parse().is_ok_and(|url| is_listing(&url));
+        let _waiting =
+            Waiting::new(format!("waiting for {}", request.uri().host().unwrap_or_default()));
         let response = self.send(request).await.map_err(|error| {
             let error = error.into_error(1);
             StoreHttpError::new(store_error_kind(&error), error)
@@ -271,6 +274,7 @@ fn store_error_kind(error: &HttpError) -> HttpErrorKind {
             | TransportErrorKind::ConnectionRefused
             | TransportErrorKind::Unreachable
             | TransportErrorKind::Proxy
+            | TransportErrorKind::ProxyRefused(_)
             | TransportErrorKind::Tls
             | TransportErrorKind::ConnectTimeout,
         ) => HttpErrorKind::Connect,

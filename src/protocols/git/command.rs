@@ -18,12 +18,14 @@ use tokio::process::{ChildStdin, Command};
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
+use provender_foundation::address::short_repository;
 use provender_foundation::diagnostic::ExitCode;
 use provender_foundation::fs::{
     DiskError, Durability, RootedPath, TempDir, WalkLimits, run_blocking, walk,
 };
 use provender_foundation::process::ProcessTree;
-use provender_foundation::secret::Secret;
+use provender_foundation::secret::{Secret, redact_url};
+use provender_foundation::waiting::Waiting;
 
 use crate::git::error::GitError;
 use crate::git::remote::{FOREIGN_URL_MARKER, GitCredentials};
@@ -329,6 +331,16 @@ impl GitWorkspace {
         command
     }
 
+    /// What a command does, for the screen.
+    fn activity(&self, kind: CommandKind) -> String {
+        match kind {
+            CommandKind::Local => "running git".to_owned(),
+            CommandKind::Remote => {
+                format!("fetching {}", short_repository(&redact_url(self.address())))
+            }
+        }
+    }
+
     fn may_prompt(&self) -> bool {
         self.access.credentials == Some(GitCredentials::Interactive)
     }
@@ -359,6 +371,7 @@ impl GitWorkspace {
             }
         };
 
+        let _waiting = Waiting::new(self.activity(kind));
         let start =
             if self.may_prompt() { ProcessTree::spawn_in_foreground } else { ProcessTree::spawn };
         let mut git = start(command).map_err(no_git)?;

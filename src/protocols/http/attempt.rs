@@ -10,8 +10,9 @@ use reqwest::header::{
 use url::Url;
 
 use provender_foundation::secret::{RedactedUrl, Secret};
+use provender_foundation::waiting::Waiting;
 
-use crate::http::access::SpecifiedBy;
+use crate::http::access::{SpecifiedBy, host_and_port};
 use crate::http::basic_auth::url_secrets;
 use crate::http::client::{Client, Pool};
 use crate::http::encoding::GzipDecoder;
@@ -245,6 +246,7 @@ pub(crate) async fn send_following_redirects(
 ) -> Result<ResponseStream, AttemptError> {
     origin::check_scheme(request.url)?;
 
+    let _waiting = waiting_for(request.url);
     let mut url = request.url.clone();
     let mut bearer = request.bearer;
     let mut specified_by = client.specified_by();
@@ -283,6 +285,11 @@ pub(crate) async fn send_following_redirects(
         }
         url = target;
     }
+}
+
+/// Lets the screen name the host of `url`.
+pub(crate) fn waiting_for(url: &Url) -> Waiting {
+    Waiting::new(format!("waiting for {}", host_and_port(url).unwrap_or_default()))
 }
 
 /// Adds to a network error that the request went through `proxy`, and why that has refused it.

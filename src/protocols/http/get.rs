@@ -9,7 +9,7 @@ use url::Url;
 use provender_foundation::secret::{RedactedUrl, Secret};
 
 use crate::http::attempt::{
-    AttemptError, OutgoingRequest, ResponseStream, send_following_redirects,
+    AttemptError, OutgoingRequest, ResponseStream, send_following_redirects, waiting_for,
 };
 use crate::http::basic_auth::url_secrets;
 use crate::http::client::{AttemptTimeouts, Client};
@@ -155,6 +155,7 @@ impl Client {
         outgoing: &OutgoingRequest<'_>,
         request: &DocumentRequest<'_>,
     ) -> Result<Response, AttemptError> {
+        let _waiting = waiting_for(&request.url);
         let timeouts = self.timeouts();
         let work = async {
             let stream = send_following_redirects(self, self.document_pool(), outgoing).await?;

@@ -5,6 +5,9 @@ use std::time::Duration;
 
 use url::Url;
 
+use provender_foundation::waiting::Waiting;
+
+use crate::http::access::host_and_port;
 use crate::http::attempt::AttemptError;
 use crate::http::client::Client;
 use crate::http::rate_limiter::{Permit, RateLimiter};
@@ -18,11 +21,20 @@ pub(crate) struct Attempts<'a> {
     pub(crate) count: u32,
     /// How many failed attempts count against the retries.
     failures: u32,
+    /// Shows the latest retry until the request ends.
+    retrying: Option<Waiting>,
 }
 
 impl<'a> Attempts<'a> {
     pub(crate) fn new(client: &Client, url: &'a Url, retry: RetryPolicy) -> Self {
-        Self { url, retry, rate_limiter: client.rate_limiter(url), count: 1, failures: 0 }
+        Self {
+            url,
+            retry,
+            rate_limiter: client.rate_limiter(url),
+            count: 1,
+            failures: 0,
+            retrying: None,
+        }
     }
 
     /// Waits until the host accepts another request.
@@ -53,6 +65,11 @@ impl<'a> Attempts<'a> {
         if error.is_rate_limit() {
             self.rate_limiter.record_rate_limit(delay);
         }
+
+        let host = host_and_port(self.url).unwrap_or_default();
+        let count = format!("{} of {}", self.failures, self.retry.retries);
+        self.retrying =
+            Some(Waiting::for_retry(format!("retrying {host} ({count}): {}", error.reason())));
 
         self.count += 1;
         Some(delay)

@@ -61,7 +61,7 @@ enum MirrorCommand {
     /// it again needs no download. Published versions always stay.
     #[command(args = shared_options(&[Group::Tls, Group::Jobs]))]
     Prune(prune::PruneArgs),
-    /// Delete a published version, such as one with a leaked secret
+    /// Delete a published version, e.g. after a leaked secret
     ///
     /// Its digests stay in the catalog, so its number cannot be used again. Other mirrors keep
     /// their copies.
@@ -72,7 +72,7 @@ enum MirrorCommand {
     /// Verifies each package on the way, and removes nothing from the destination.
     #[command(args = shared_options(&[Group::Tls, Group::Jobs, Group::Cache, Group::Filenames]))]
     Copy(copy::CopyArgs),
-    /// Write the contents of a mirror into one file, to carry it across an air gap
+    /// Write a mirror into one file, to cross an air gap
     #[command(args = shared_options(&[Group::Tls, Group::Jobs]))]
     Export(export::ExportArgs),
     /// Verify an exported file, and add its contents to a mirror

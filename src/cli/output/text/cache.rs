@@ -18,16 +18,16 @@ impl Report for CacheListing {
     fn print_text(&self, printer: &Printer) {
         printer.output(provider_lines(&self.contents.archives));
         printer.output(cached_module_lines(&self.contents.modules));
-        printer.output(cache_totals(&self.cache));
+        printer.result(cache_totals(&self.cache));
     }
 }
 
 impl Report for CacheVerifyReport {
     fn print_text(&self, printer: &Printer) {
         if self.findings.is_empty() {
-            printer.output(format!("no problems found: {}", cache_totals(&self.cache)));
+            printer.result(format!("no problems found: {}", cache_totals(&self.cache)));
         } else {
-            printer.output(self.findings.iter().map(cache_finding_line).collect::<Lines>());
+            printer.result(self.findings.iter().map(cache_finding_line).collect::<Lines>());
         }
     }
 
@@ -49,7 +49,7 @@ impl Report for CacheGcReport {
         self.summary.print_summary(printer);
 
         let label = if is_dry_run { "would remain" } else { "remaining" };
-        printer.note(&format!("{label}: {}", cache_totals(&self.cache)));
+        printer.note_result([format!("{label}: {}", cache_totals(&self.cache))]);
     }
 
     fn errors(&self) -> Vec<Diagnostic> {

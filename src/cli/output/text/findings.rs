@@ -41,7 +41,7 @@ impl Report for VerifyReport {
         let width = stdout_width();
         let mut lines = finding_lines(&findings, width);
         lines.extend(message_lines("", &verification_line(self), width));
-        printer.output(lines);
+        printer.result(lines);
     }
 
     fn errors(&self) -> Vec<Diagnostic> {

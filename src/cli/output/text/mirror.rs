@@ -24,9 +24,13 @@ use crate::output::wrap::message_lines;
 use crate::output::{Printer, Report, TerminalDialog, format_list, stdout_width};
 
 impl Report for UpdateReport {
+    fn replaces_changes(&self) -> bool {
+        self.dry_run
+    }
+
     fn print_text(&self, printer: &Printer) {
         if self.dry_run {
-            printer.output(adopted_lines("would adopt", &self.adopted));
+            printer.result(adopted_lines("would adopt", &self.adopted));
 
             let Summary { packages, modules, .. } = &self.summary;
             if self.adopted.is_empty() || !packages.is_empty() || !modules.is_empty() {
@@ -54,7 +58,7 @@ impl Report for UpdateReport {
 
 impl Report for Listing {
     fn print_text(&self, printer: &Printer) {
-        printer.output(mirror_lines(&self.entries));
+        printer.result(mirror_lines(&self.entries));
     }
 }
 
@@ -117,7 +121,10 @@ impl Report for ExportReport {
             (0, modules) => pluralize(modules, "module"),
             (_, modules) => format!("{packages} and {}", pluralize(modules, "module")),
         };
-        printer.note(&format!("wrote `{file}` with {counts} ({})", format_bytes(contents.bytes)));
+        printer.note_result([format!(
+            "wrote `{file}` with {counts} ({})",
+            format_bytes(contents.bytes)
+        )]);
         printer.output(digest.as_str());
     }
 }

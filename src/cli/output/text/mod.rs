@@ -3,7 +3,6 @@
 //! `cache`, `explain`, `list`, `outdated` and `tree` (with `mermaid`).
 
 mod cache;
-mod changes;
 mod credentials;
 mod exec;
 mod explain;
@@ -26,3 +25,4 @@ mod versions;
 pub(crate) use mirror::{confirm_delete, confirm_digest, confirm_prune};
 pub(crate) use publish::confirm_keys;
 pub(crate) use serve::print_server_start;
+pub(super) use source_order::git_ref;

@@ -4,12 +4,11 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::report::Summary;
 use provender_project::{InstallReport, LockDifference, LockReport, RootsSummary};
 
-use crate::output::text::changes::changes_table;
 use crate::output::text::summary::SummaryFormat;
-use crate::output::{Printer, Report, Verbosity};
+use crate::output::{Printer, Report};
 
 impl Report for Summary {
-    /// Prints nothing, because each package was already reported during the run.
+    /// Prints nothing, because the printer has the changes.
     fn print_text(&self, _: &Printer) {}
 
     fn print_summary(&self, printer: &Printer) {
@@ -22,15 +21,7 @@ impl Report for Summary {
 }
 
 impl Report for RootsSummary {
-    fn print_text(&self, printer: &Printer) {
-        // With one root module, and with `-v`, each package and call was already reported.
-        if self.only().is_none()
-            && printer.verbosity() == Verbosity::Normal
-            && let Some(table) = changes_table(self)
-        {
-            printer.note_table(&table);
-        }
-    }
+    fn print_text(&self, _: &Printer) {}
 
     fn print_summary(&self, printer: &Printer) {
         printer.summary(SummaryFormat::Packages.roots_lines(self, printer.verbosity()));
@@ -42,9 +33,7 @@ impl Report for RootsSummary {
 }
 
 impl Report for InstallReport {
-    fn print_text(&self, printer: &Printer) {
-        self.roots.print_text(printer);
-    }
+    fn print_text(&self, _: &Printer) {}
 
     fn print_summary(&self, printer: &Printer) {
         let format = SummaryFormat::Providers { duration: self.duration };
@@ -57,16 +46,19 @@ impl Report for InstallReport {
 }
 
 impl Report for LockReport {
+    fn replaces_changes(&self) -> bool {
+        self.is_up_to_date()
+    }
+
     fn print_text(&self, printer: &Printer) {
         if self.is_up_to_date() {
             return;
         }
-        self.roots.print_text(printer);
 
         let previewed = self.differences.iter().filter(|difference| !difference.is_error);
         for LockDifference { root, message, .. } in previewed {
             let prefix = if root.is_empty() { String::new() } else { format!("in `{root}`, ") };
-            printer.output(format!("{prefix}{message}"));
+            printer.result(format!("{prefix}{message}"));
         }
     }
 

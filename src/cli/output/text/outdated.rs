@@ -26,7 +26,7 @@ impl Report for OutdatedReport {
         }
 
         let is_recursive = self.rows.iter().any(|row| row.root.is_some());
-        printer.output(OutdatedTable { shows_all: self.shows_all, is_recursive }.render(self));
+        printer.result(OutdatedTable { shows_all: self.shows_all, is_recursive }.render(self));
     }
 
     fn errors(&self) -> Vec<Diagnostic> {

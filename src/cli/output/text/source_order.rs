@@ -21,7 +21,7 @@ impl SourceSortKey {
 }
 
 /// The value of `ref` in a module source.
-pub(super) fn git_ref(source: &str) -> Option<String> {
+pub(crate) fn git_ref(source: &str) -> Option<String> {
     let (_, query) = split_query(source);
     query_pairs(query)?.into_iter().find_map(|(key, value)| (key == "ref").then_some(value))
 }

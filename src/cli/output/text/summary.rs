@@ -8,11 +8,11 @@ use provender_foundation::address::PackageId;
 use provender_packages::report::{Action, Summary, format_bytes, pluralize};
 use provender_project::RootsSummary;
 
+use crate::output::changes::ModulePackageKey;
 use crate::output::error_report::ErrorReport;
 use crate::output::lines::Lines;
 use crate::output::printer::Verbosity;
 use crate::output::table::Table;
-use crate::output::text::changes::ModulePackageKey;
 use crate::output::{format_list, format_roots};
 
 /// What a command counts in its summary.
@@ -24,11 +24,12 @@ pub(crate) enum SummaryFormat {
     Packages,
 }
 
-const ACTIONS: [(Action, &str); 9] = [
+const ACTIONS: [(Action, &str); 10] = [
     (Action::Installed, "installed"),
     (Action::Mirrored, "mirrored"),
     (Action::Locked, "locked"),
     (Action::WouldFetch, "would fetch"),
+    (Action::WouldInstall, "would install"),
     (Action::WouldLock, "would lock"),
     (Action::Kept, "kept"),
     (Action::Skipped, "skipped"),
@@ -69,7 +70,7 @@ impl SummaryFormat {
         lines
     }
 
-    /// One line for everything, and one for each kind of lock file that was written.
+    /// One line for each kind of lock file that was written, and then one for everything.
     fn lines_for_roots(self, roots: &[(Option<&str>, &Summary)]) -> Lines {
         let summaries: Vec<&Summary> = roots.iter().map(|(_, summary)| *summary).collect();
         let mut parts = self.parts(&summaries);
@@ -77,13 +78,11 @@ impl SummaryFormat {
             first.push_str(&self.location_and_duration(roots));
         }
 
-        let written = written_lines(roots);
-        let mut lines = Lines::default();
-        if !parts.is_empty() || written.is_empty() {
+        let mut lines = written_lines(roots);
+        if !parts.is_empty() || lines.is_empty() {
             lines.push(join_parts(&parts));
         }
-        lines.extend(written);
-        lines
+        Lines::from_iter(lines)
     }
 
     /// The suffix that names the root modules of the first action, and the duration.
@@ -274,7 +273,7 @@ pub(crate) fn plan_lines(summary: &Summary) -> Lines {
 
 fn plan_verb(action: Action) -> &'static str {
     match action {
-        Action::Installed => "install",
+        Action::Installed | Action::WouldInstall => "install",
         Action::Mirrored => "mirror",
         Action::Locked | Action::WouldLock => "lock",
         Action::Kept => "keep",

@@ -14,16 +14,15 @@ use crate::output::text::outdated::{held_back_lines, unchecked_lines};
 use crate::output::{Format, Report, format_list};
 
 impl Report for UpgradeReport {
+    fn replaces_changes(&self) -> bool {
+        true
+    }
+
     fn print_text(&self, printer: &Printer) {
         print_obstacles(self, printer);
 
         match self.write_mode {
-            WriteMode::Write => {
-                for line in result_lines(self) {
-                    printer.summary(line);
-                }
-                self.roots.print_text(printer);
-            }
+            WriteMode::Write => printer.summary(Lines::from_iter(result_lines(self))),
             WriteMode::DryRun => {
                 note_result(self, printer);
                 for file in &self.files {
@@ -64,14 +63,12 @@ fn print_obstacles(report: &UpgradeReport, printer: &Printer) {
 
 /// Prints the result on stderr, so that stdout has only the table or the diff.
 fn note_result(report: &UpgradeReport, printer: &Printer) {
-    for line in result_lines(report) {
-        printer.note(&line);
-    }
+    printer.note_result(result_lines(report));
 }
 
 /// The changed versions and the edited files.
 fn result_lines(report: &UpgradeReport) -> Vec<String> {
-    let mut lines = Vec::from_iter(change_lines(&report.changes, report.write_mode));
+    let mut lines = Vec::from_iter(change_lines(&report.changes));
     if lines.is_empty() {
         lines.push("no version changes".to_owned());
     }
@@ -88,22 +85,17 @@ fn result_lines(report: &UpgradeReport) -> Vec<String> {
 }
 
 /// One line for each change.
-fn change_lines(changes: &VersionChanges, write_mode: WriteMode) -> Lines {
-    let [upgrade, add, remove] = match write_mode {
-        WriteMode::Write => ["upgraded", "added", "removed"],
-        WriteMode::DryRun => ["would upgrade", "would add", "would remove"],
-    };
-
+fn change_lines(changes: &VersionChanges) -> Lines {
     let mut lines = Lines::default();
     for (VersionChange { package, old, new }, details) in &changes.0 {
         let change = match (old, new) {
-            (Some(old), Some(new)) => format!("{upgrade} `{package}` from {old} to {new}"),
-            (None, Some(new)) => format!("{add} `{package}` {new}"),
-            (_, None) => format!("{remove} `{package}`"),
+            (Some(old), Some(new)) => format!("~ `{package}` {old} -> {new}"),
+            (None, Some(new)) => format!("+ `{package}` {new}"),
+            (_, None) => format!("- `{package}`"),
         };
         lines.push(match details.roots.len() {
-            0 => change,
-            count => format!("{change} in {}", pluralize(count, "root module")),
+            0 | 1 => change,
+            count => format!("{change} ({})", pluralize(count, "root module")),
         });
     }
 

@@ -19,6 +19,7 @@ use provender_foundation::fs;
 use provender_foundation::fs::{DiskError, RootedPath, TempFile, run_blocking};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::secret::{RedactedUrl, Secret, excerpt, redact_url};
+use provender_foundation::waiting::Waiting;
 use provender_protocols::git::source_errors;
 use provender_protocols::http::{
     Client, DocumentRequest, DownloadRequest, HttpError, NoProgress, OverflowPolicy, Resource,
@@ -230,6 +231,8 @@ impl HttpGetter {
             retry: self.retry,
         };
 
+        let _waiting =
+            Waiting::new(format!("downloading from {}", url.host_str().unwrap_or_default()));
         let downloaded = self.http.download(&request, &file, &NoProgress).await;
         match downloaded {
             Ok(downloaded) => Ok((file, downloaded.digest)),

@@ -1,0 +1,174 @@
+//! What a run has changed, as sorted lines that start with `+`, `-` or `~`.
+//!
+//! A provider version has one line for all its platforms and root modules. So has a module's
+//! package in a run over several root modules.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use provender_foundation::address::{Platform, short_repository, split_subdir};
+use provender_foundation::version::VersionSortKey;
+use provender_packages::report::{Action, ModuleOutcome, PackageOutcome, pluralize};
+use provender_protocols::signature::Verdict;
+
+use crate::output::progress::describe_verdict;
+use crate::output::text::git_ref;
+
+/// The length of a full and of an abbreviated commit id.
+const COMMIT_LEN: usize = 40;
+const SHORT_COMMIT_LEN: usize = 7;
+
+/// The package that a module call uses, without the directory in it.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct ModulePackageKey {
+    address: String,
+    /// The version in a registry, or the `ref` in git; otherwise empty.
+    version: String,
+}
+
+impl ModulePackageKey {
+    pub(crate) fn new(outcome: &ModuleOutcome) -> Self {
+        let source = &outcome.source;
+        if source.starts_with("git::") {
+            let version = git_ref(source).unwrap_or_default();
+            return Self { address: short_repository(source), version };
+        }
+
+        let version = outcome.version.clone().unwrap_or_default();
+        Self { address: split_subdir(source).package, version }
+    }
+
+    fn short_version(&self) -> String {
+        let version = self.version.as_str();
+        let is_commit =
+            version.len() == COMMIT_LEN && version.bytes().all(|c| c.is_ascii_hexdigit());
+        if is_commit { &version[..SHORT_COMMIT_LEN] } else { version }.to_owned()
+    }
+}
+
+/// The changes so far.
+#[derive(Default)]
+pub(super) struct Changes(BTreeMap<Change, Places>);
+
+/// What a line is about, in the order of the lines.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Change {
+    is_module: bool,
+    /// The module call, if the run has one root module.
+    call: String,
+    address: String,
+    sort_key: VersionSortKey,
+    version: String,
+    previous: Option<String>,
+    action: Action,
+    /// How the package was verified, unless that is a valid signature.
+    verdict: Option<String>,
+}
+
+/// Where a change has happened.
+#[derive(Default)]
+struct Places {
+    platforms: BTreeSet<Platform>,
+    roots: BTreeSet<String>,
+    calls: usize,
+}
+
+impl Changes {
+    pub(super) fn add_provider(&mut self, outcome: &PackageOutcome) {
+        let PackageOutcome { id, action, previous, verdict, root, .. } = outcome;
+        let is_notable =
+            |verdict: &&Verdict| !matches!(verdict, Verdict::Signed { expired: false, .. });
+
+        let version = id.version.to_string();
+        let change = Change {
+            is_module: false,
+            call: String::new(),
+            address: id.addr.to_string(),
+            sort_key: VersionSortKey::new(&version),
+            version,
+            previous: previous.as_ref().map(ToString::to_string),
+            action: *action,
+            verdict: verdict.as_ref().filter(is_notable).map(describe_verdict),
+        };
+
+        let places = self.0.entry(change).or_default();
+        places.platforms.insert(id.platform.clone());
+        places.roots.extend(root.clone());
+    }
+
+    /// With `is_recursive`, the calls of one package share a line.
+    pub(super) fn add_module(&mut self, outcome: &ModuleOutcome, is_recursive: bool) {
+        let package = ModulePackageKey::new(outcome);
+        let version = package.short_version();
+        let change = Change {
+            is_module: true,
+            call: if is_recursive { String::new() } else { outcome.key.clone() },
+            address: package.address,
+            sort_key: VersionSortKey::new(&version),
+            version,
+            previous: outcome.previous.clone(),
+            action: outcome.action,
+            verdict: None,
+        };
+
+        self.0.entry(change).or_default().calls += 1;
+    }
+
+    pub(super) fn into_lines(self) -> Vec<String> {
+        self.0.iter().filter_map(|(change, places)| change.line(places)).collect()
+    }
+}
+
+impl Change {
+    /// `None` for what the summary only counts, and for failures, which have their errors.
+    fn line(&self, places: &Places) -> Option<String> {
+        let sign = match self.action {
+            Action::Kept | Action::Verified | Action::Failed => return None,
+            Action::Skipped => "skipped",
+            Action::Removed | Action::WouldRemove => "-",
+            Action::Installed
+            | Action::WouldInstall
+            | Action::Mirrored
+            | Action::WouldFetch
+            | Action::Locked
+            | Action::WouldLock => {
+                if self.previous.is_some() {
+                    "~"
+                } else {
+                    "+"
+                }
+            }
+        };
+
+        let Self { call, address, version, .. } = self;
+        let mut words = vec![sign.to_owned()];
+        words.push(match (self.is_module, call.is_empty()) {
+            (false, _) => format!("`{address}`"),
+            (true, true) => format!("module `{address}`"),
+            (true, false) => format!("module `{call}` from `{address}`"),
+        });
+        words.extend(self.previous.as_ref().map(|previous| format!("{previous} ->")));
+        words.extend((!version.is_empty()).then(|| version.clone()));
+
+        let details = self.details(places);
+        words.extend((!details.is_empty()).then(|| format!("({})", details.join("; "))));
+        Some(words.join(" "))
+    }
+
+    /// What differs from the usual case: this machine's platform, one root module, and a signature.
+    fn details(&self, places: &Places) -> Vec<String> {
+        let mut details = Vec::new();
+        if places.platforms.iter().any(|platform| *platform != Platform::current()) {
+            let platforms: Vec<_> = places.platforms.iter().map(ToString::to_string).collect();
+            details.push(platforms.join(", "));
+        }
+
+        details.extend(self.verdict.clone());
+        details.extend(
+            (self.action == Action::WouldInstall && !self.is_module).then(|| "cached".to_owned()),
+        );
+        details
+            .extend((places.roots.len() > 1).then(|| pluralize(places.roots.len(), "root module")));
+        details.extend((places.calls > 1).then(|| pluralize(places.calls, "call")));
+        details
+    }
+}
