@@ -127,7 +127,27 @@ pub(crate) fn compat_hint(args: &[OsString]) -> Option<Hint> {
         return Some("only `providers lock` and `providers mirror` are supported".into());
     }
 
+    if let Some(hint) =
+        command_index(args).and_then(|start| other_command_hint(&arg_to_string(&args[start])))
+    {
+        return Some(hint.into());
+    }
+
     single_hyphen_hint(args).or_else(|| mirror_address_hint(args)).map(Hint::from)
+}
+
+/// The hint for a command that other package managers have.
+fn other_command_hint(name: &str) -> Option<&'static str> {
+    Some(match name {
+        "why" => "to see what requires a package, run `provender tree --invert ADDRESS`",
+        "sync" => "to install exactly what is locked, run `provender install --locked`",
+        "add" => {
+            "add a `module` block or an entry in `required_providers`, then run `provender install`"
+        }
+        "remove" => "remove it from the configuration, then run `provender lock --prune`",
+        "whoami" => "to see your token for each host, run `provender auth status`",
+        _ => return None,
+    })
 }
 
 /// The hint for a long option with one hyphen, e.g. `-upgrade`.

@@ -623,13 +623,14 @@ const JSON_RESULTS: &[(&str, &str)] = &[
     ),
     (
         "explain",
-        "`address`, `dev_override` (a directory or null), `version` (or null), `methods` (objects \
+        "`address`, `dev_override` (a directory or null), `version` (or null), `is_from_root_module`, `methods` (objects \
          with `method`, `queried`, `reason`, `versions`, `failure`, `package_location` and \
          `fails_in_tools`) and `hosts` (objects with `host`, `credentials`, `host_block`, \
          `discovery`, `registry` and `failure`).",
     ),
+    ("cache dir", "`directory`."),
     (
-        "cache info, cache gc",
+        "cache info, cache gc, cache clean",
         "`packages`, `summary` and `cache`, which has `directory`, the number of `archives`, \
          `archive_bytes` and `unpacked_bytes`, `modules` (objects with `source`, `package` and \
          `bytes`) and their `module_bytes`, all at the end of the command.",
@@ -644,7 +645,7 @@ const JSON_RESULTS: &[(&str, &str)] = &[
         "result.packages",
         "A list of objects with `kind` (`provider` or `module`), `address`, `version`, \
          `platform`, `action` (`installed`, `mirrored`, `locked`, `would_lock`, `kept`, \
-         `would_fetch`, `skipped`, `removed`, `would_remove`, `verified` or `failed`), `verdict` \
+         `would_fetch`, `would_install`, `skipped`, `removed`, `would_remove`, `verified` or `failed`), `verdict` \
          (`signed`, `checksum`, `unauthenticated` or null), `signed_by` (a key id or null), \
          `size` (bytes or null) and, if it failed, `error` (with `kind`, `exit_code` and \
          `message`). With `--recursive`, also `root`, the path of the root module relative to the \

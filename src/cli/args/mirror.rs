@@ -36,3 +36,23 @@ pub(crate) struct MirrorArg {
     #[arg(long, value_name = "LOCATION", value_parser = NonEmptyStringValueParser::new())]
     pub(crate) mirror: Option<String>,
 }
+
+// For commands whose only argument is a mirror.
+#[derive(Debug, Clone, Default, Args)]
+#[command(mut_arg("mirror", |arg| arg.help("Same as LOCATION").long_help(None)))]
+pub(crate) struct MirrorOperand {
+    /// The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]
+    ///
+    /// A directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`.
+    #[arg(value_name = "LOCATION", value_parser = NonEmptyStringValueParser::new(), conflicts_with = "mirror")]
+    location: Option<String>,
+
+    #[command(flatten)]
+    option: MirrorArg,
+}
+
+impl MirrorOperand {
+    pub(crate) fn location(&self) -> Option<&str> {
+        self.location.as_deref().or(self.option.mirror.as_deref())
+    }
+}

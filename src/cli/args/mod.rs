@@ -18,7 +18,7 @@ mod variables;
 pub(crate) use format::{no_report, third_format};
 pub(crate) use global::{ColorChoice, GlobalArgs, ToolName};
 pub(crate) use keys::KeyArgs;
-pub(crate) use mirror::{MirrorArg, SourceArgs};
+pub(crate) use mirror::{MirrorArg, MirrorOperand, SourceArgs};
 pub(crate) use missing_platform::MissingPlatform;
 pub(crate) use preview::PreviewArgs;
 pub(crate) use roots::RootArgs;

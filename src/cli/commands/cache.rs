@@ -26,6 +26,9 @@ pub(crate) enum CacheCommand {
     /// Show what the package cache contains, its location and its size
     #[command(args = shared_options(&[Group::CacheDir]))]
     Info,
+    /// Print the directory of the package cache
+    #[command(args = shared_options(&[Group::CacheDir]))]
+    Dir,
     /// Check every file in the package cache for damage
     ///
     /// Lists every problem and deletes the damaged files. They are restored or downloaded again
@@ -39,6 +42,11 @@ pub(crate) enum CacheCommand {
     /// packages are not affected.
     #[command(args = shared_options(&[Group::CacheDir]))]
     Gc(CacheGcArgs),
+    /// Delete all packages from the cache
+    ///
+    /// Installed packages are not affected.
+    #[command(args = shared_options(&[Group::CacheDir]))]
+    Clean,
 }
 
 #[derive(Debug, Args)]
@@ -63,6 +71,15 @@ impl CacheArgs {
 
         match &self.command {
             CacheCommand::Info => cache.list().map(AnyReport::new),
+            CacheCommand::Dir => Ok(AnyReport::new(cache.location())),
+            CacheCommand::Clean => {
+                let everything = CacheGcArgs {
+                    max_size: Some(0),
+                    unused_for: Some(Duration::ZERO),
+                    preview: PreviewArgs::default(),
+                };
+                cache.collect_garbage(everything.request()).await.map(AnyReport::new)
+            }
             CacheCommand::Verify => cache.verify(session.settings.jobs).await.map(AnyReport::new),
             CacheCommand::Gc(args) => {
                 let report = cache.collect_garbage(args.request()).await?;

@@ -41,6 +41,13 @@ pub struct CachedModuleRow {
     bytes: u64,
 }
 
+/// The result of `cache dir`.
+#[derive(Debug, Serialize)]
+pub struct CacheLocation {
+    #[serde(serialize_with = "serialize_lossy")]
+    pub directory: PathBuf,
+}
+
 /// The result of `cache info`.
 #[derive(Debug, Serialize)]
 pub struct CacheListing {
@@ -79,6 +86,10 @@ pub struct CacheGcReport {
 }
 
 impl CacheDir {
+    pub fn location(self) -> CacheLocation {
+        CacheLocation { directory: self.dir }
+    }
+
     /// Lists the cached providers and modules with their sizes. Blocks.
     pub fn list(&self) -> Result<CacheListing, Diagnostic> {
         let contents = match &self.packages {

@@ -25,7 +25,9 @@ mod record;
 mod summary;
 mod verify;
 
-pub use commands::{CacheDir, CacheGcReport, CacheListing, CacheTotals, CacheVerifyReport};
+pub use commands::{
+    CacheDir, CacheGcReport, CacheListing, CacheLocation, CacheTotals, CacheVerifyReport,
+};
 pub use contents::CacheContents;
 pub(crate) use dir_hashes::fingerprint_new_dir;
 pub use entry::{CacheEntry, CachedPackage};

@@ -6,18 +6,18 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::ListRequest;
 use provender_mirror::list::Listing;
 
-use crate::args::MirrorArg;
+use crate::args::MirrorOperand;
 use crate::session::Session;
 
 #[derive(Debug, Args)]
 pub(super) struct ListArgs {
     #[command(flatten)]
-    location: MirrorArg,
+    mirror: MirrorOperand,
 }
 
 impl ListArgs {
     pub(super) async fn run(&self, session: &Session<'_>) -> Result<Listing, Diagnostic> {
-        let request = ListRequest { mirror: self.location.mirror.as_deref() };
+        let request = ListRequest { mirror: self.mirror.location() };
 
         Box::pin(provender_mirror::list(session, &request)).await
     }

@@ -9,7 +9,7 @@ use provender_foundation::settings::parse_duration;
 use provender_mirror::list::ListedEntry;
 use provender_mirror::{Confirmation, PruneReport, PruneRequest};
 
-use crate::args::{MirrorArg, PreviewArgs};
+use crate::args::{MirrorOperand, PreviewArgs};
 use crate::commands::mirror::args::{TargetArgs, update_mode};
 use crate::output::{confirm_prune, is_interactive};
 use crate::session::{CommandOptions, Session};
@@ -26,7 +26,7 @@ const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 )]
 pub(super) struct PruneArgs {
     #[command(flatten)]
-    location: MirrorArg,
+    mirror: MirrorOperand,
 
     #[command(flatten)]
     keep: TargetArgs,
@@ -75,7 +75,7 @@ impl PruneArgs {
         };
 
         let request = PruneRequest {
-            mirror: self.location.mirror.as_deref(),
+            mirror: self.mirror.location(),
             keep: self.keep.targets(),
             unused_for: self.unused_for,
             grace: self.grace,

@@ -9,7 +9,7 @@ use provender_mirror::{VerifyRequest, VerifyScope};
 use provender_packages::report::VerifyReport;
 use provender_project::DependencyScope;
 
-use crate::args::{KeyArgs, MirrorArg};
+use crate::args::{KeyArgs, MirrorOperand};
 use crate::commands::mirror::args::{TargetArgs, signature_policy};
 use crate::session::{CommandOptions, Session};
 
@@ -27,7 +27,7 @@ use crate::session::{CommandOptions, Session};
 )]
 pub(super) struct VerifyArgs {
     #[command(flatten)]
-    location: MirrorArg,
+    mirror: MirrorOperand,
 
     #[command(flatten)]
     targets: TargetArgs,
@@ -87,8 +87,7 @@ impl VerifyArgs {
             }
         };
 
-        let request =
-            VerifyRequest { mirror: self.location.mirror.as_deref(), scope, fix: self.fix };
+        let request = VerifyRequest { mirror: self.mirror.location(), scope, fix: self.fix };
         Box::pin(provender_mirror::verify(session, &request)).await
     }
 }

@@ -2,8 +2,8 @@
 
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay as _};
 use provender_packages::cache::{
-    CacheFinding, CacheGcReport, CacheListing, CacheTotals, CacheVerifyReport, CachedModule,
-    CachedProvider,
+    CacheFinding, CacheGcReport, CacheListing, CacheLocation, CacheTotals, CacheVerifyReport,
+    CachedModule, CachedProvider,
 };
 use provender_packages::report::{WriteMode, format_bytes, pluralize};
 
@@ -13,6 +13,12 @@ use crate::output::table::Table;
 use crate::output::text::source_order::SourceSortKey;
 use crate::output::text::summary::plan_lines;
 use crate::output::{Printer, Report};
+
+impl Report for CacheLocation {
+    fn print_text(&self, printer: &Printer) {
+        printer.output(self.directory.display().to_string());
+    }
+}
 
 impl Report for CacheListing {
     fn print_text(&self, printer: &Printer) {
