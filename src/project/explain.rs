@@ -5,12 +5,16 @@ use serde::Serialize;
 use provender_foundation::address::{Hostname, Platform, ProviderRequest};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::settings::InstallationMethodKind;
+use provender_foundation::version::Version;
 use provender_packages::context::{NetworkMode, PackageSources, Purpose, RunContext};
 use provender_packages::provider::{
     ChainedSource, ExplainRequest, ExplainedHost, Explanation, SourceFilter, explain, explain_host,
 };
 use provender_protocols::credentials::Credentials;
 use provender_protocols::registry::mirror_host;
+
+use crate::resolve::resolve_for_display;
+use crate::roots::{DependencyScope, RootModules, SearchMode};
 
 /// The result of `explain`.
 #[derive(Debug, Serialize)]
@@ -51,6 +55,7 @@ pub async fn explain_provider(
     let chain = sources.chain()?;
 
     let request = ExplainRequest {
+        root_version: root_version(context, &request).await,
         dev_override: sources.dev_overrides().remove(&request.addr),
         request,
         platform,
@@ -68,6 +73,24 @@ pub async fn explain_provider(
     }
 
     Ok(ExplainReport { explanation, hosts })
+}
+
+/// The version that `install` takes here, unless the user asks about other versions.
+async fn root_version(context: &RunContext<'_>, request: &ProviderRequest) -> Option<Version> {
+    if !request.constraints.is_empty() {
+        return None;
+    }
+
+    // The command also works where there is no root module, or a broken one.
+    let log = |error: &Diagnostic| tracing::info!("explaining without a root module: {error}");
+    let found = RootModules::find(context, SearchMode::Lenient, Purpose::Resolve)
+        .await
+        .inspect_err(log)
+        .ok()?;
+    let roots = found.with_sources(context).await;
+
+    let resolved = resolve_for_display(context, &roots, DependencyScope::All).await.pop()?;
+    resolved.inspect_err(log).ok()?.provider_version(&request.addr).cloned()
 }
 
 /// The host that an installation method contacts, if any.

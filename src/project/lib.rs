@@ -30,6 +30,7 @@ pub use exec::{
 pub use explain::{ExplainReport, HostReport, explain_provider};
 pub use install::{
     InstallOptions, InstallReport, InstallRequest, install, install_addresses, install_roots,
+    preview_install,
 };
 pub use inventory::{Inventory, InventoryReport, UsedProvider, inventory};
 pub use list::{ListReport, ListedDirectory, ListedPackage, list};

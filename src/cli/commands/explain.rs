@@ -4,6 +4,7 @@ use clap::Args;
 
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::Diagnostic;
+use provender_packages::context::Recursion;
 use provender_project::{ExplainReport, explain_provider};
 
 use crate::args::SourceArgs;
@@ -26,7 +27,11 @@ pub(crate) struct ExplainArgs {
 
 impl ExplainArgs {
     pub(crate) fn options(&self) -> CommandOptions<'_> {
-        CommandOptions { source: self.source.source(), ..CommandOptions::default() }
+        CommandOptions {
+            source: self.source.source(),
+            recursion: Recursion::Off,
+            ..CommandOptions::default()
+        }
     }
 
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<ExplainReport, Diagnostic> {

@@ -9,14 +9,21 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_packages::context::parse_platforms;
 use provender_packages::provider::LockMode;
 use provender_project::{
-    DependencyScope, InstallOptions, install, install_addresses, reject_directories,
+    DependencyScope, InstallOptions, install, install_addresses, preview_install,
+    reject_directories,
 };
 
-use crate::args::{KeyArgs, RootArgs, SourceArgs, VariableArgs};
+use crate::args::{KeyArgs, PreviewArgs, RootArgs, SourceArgs, VariableArgs};
 use crate::output::AnyReport;
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
+#[command(
+    mut_arg("dry_run", |arg| {
+        arg.help("Show what would be downloaded and installed").conflicts_with_all(["addresses", "upgrade", "locked"])
+    }),
+    mut_arg("check", |arg| arg.conflicts_with_all(["addresses", "upgrade", "locked"]))
+)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct InstallArgs {
     /// Providers to install into a filesystem mirror directory,
@@ -47,6 +54,9 @@ pub(crate) struct InstallArgs {
     /// that differ from the module lock are always refused (exit code 10).
     #[arg(long, conflicts_with = "addresses")]
     pub(crate) locked: bool,
+
+    #[command(flatten)]
+    preview: PreviewArgs,
 
     /// Which root modules to find
     #[command(flatten)]
@@ -95,6 +105,11 @@ impl InstallArgs {
             lock_mode: self.lock_mode(),
             scope: DependencyScope::from_flags(self.providers_only, self.modules_only),
         };
+        if self.preview.is_preview() {
+            return Box::pin(preview_install(session, &options, self.preview.check))
+                .await
+                .map(AnyReport::new);
+        }
         install(session, &options).await.map(AnyReport::new)
     }
 

@@ -23,6 +23,8 @@ pub struct ExplainRequest {
     pub request: ProviderRequest,
     pub platform: Platform,
     pub policy: Arc<ReleasePolicy>,
+    /// The version that `install` takes in the root module, if that requires the provider.
+    pub root_version: Option<Version>,
     /// The plugin's directory, if `dev_overrides` sets one.
     pub dev_override: Option<PathBuf>,
 }
@@ -36,8 +38,9 @@ pub struct Explanation {
     pub dev_override: Option<PathBuf>,
     /// All installation methods, in the order in which they are tried.
     pub methods: Vec<ExplainedMethod>,
-    /// The version that would be selected without a lock file.
+    /// The version of the root module, or else the newest one that matches.
     pub version: Option<Version>,
+    pub is_from_root_module: bool,
     /// Why no package was found.
     #[serde(skip)]
     pub error: Option<Diagnostic>,
@@ -93,6 +96,7 @@ pub async fn explain(chain: &SourceChain, request: &ExplainRequest) -> Explanati
         dev_override: request.dev_override.clone(),
         methods,
         version: None,
+        is_from_root_module: request.root_version.is_some(),
         error: None,
     };
 
@@ -135,6 +139,10 @@ async fn select_version(
     chain: &SourceChain,
     request: &ExplainRequest,
 ) -> Result<Version, Diagnostic> {
+    if let Some(version) = &request.root_version {
+        return Ok(version.clone());
+    }
+
     let addr = &request.request.addr;
     let available = chain.available_versions(addr).await;
     let available = available.map_err(|source| versions_error(addr, source))?;

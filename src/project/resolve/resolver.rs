@@ -4,16 +4,17 @@ use std::slice;
 
 use provender_configuration::ParsedPackages;
 use provender_foundation::diagnostic::Diagnostic;
+use provender_packages::context::RunContext;
 use provender_packages::report::Warnings;
 
 use crate::resolve::modules::{ModuleReading, ModuleTree};
-use crate::resolve::options::ResolveOptions;
+use crate::resolve::options::{ModuleFiles, ResolveOptions};
 use crate::resolve::pins::Pins;
 use crate::resolve::providers::{ProviderSelection, select_providers};
 use crate::resolve::resolved::{ProviderConstraints, ResolvedRoot};
 use crate::resolve::root_files::{ReadFor, RootFiles, RootFilesReader};
 use crate::resolve::supplier::{CachedSupplier, ModuleSupplier};
-use crate::roots::{RootContext, installed_requirements};
+use crate::roots::{DependencyScope, RootContext, installed_requirements};
 
 /// Resolves root modules, any number of times. It fetches and parses each module package once,
 /// writes nothing in the checkout, and needs nothing to be installed.
@@ -142,4 +143,26 @@ impl<'r> Resolver<'r> {
         let mut suppliers = self.suppliers.iter();
         suppliers.find(|supplier| std::ptr::eq(supplier.resolver(), root.module_resolver))
     }
+}
+
+/// Resolves `roots` with their lock files, for a command that only prints. Modules that are not
+/// installed are downloaded into the package cache.
+pub(crate) async fn resolve_for_display(
+    context: &RunContext<'_>,
+    roots: &[RootContext<'_>],
+    scope: DependencyScope,
+) -> Vec<Result<ResolvedRoot, Diagnostic>> {
+    let reporter = context.reporter();
+    let cache = context.writable_cache();
+    let temp_dir = context.temp_dir();
+    let options = ResolveOptions {
+        verb: "read",
+        scope,
+        files: ModuleFiles::PackagesOrInstalled,
+        cache: cache.as_ref(),
+        reporter: &*reporter,
+        jobs: context.settings.jobs,
+        temp_dir: &temp_dir,
+    };
+    Box::pin(Resolver::new(roots, options).resolve_locked(roots)).await
 }

@@ -4,7 +4,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode, Scope, hint};
 use provender_packages::context::{Purpose, RunContext};
 
 use crate::candidates::ReleaseLists;
-use crate::resolve::{ModuleFiles, ResolveOptions, ResolvedRoot, Resolver};
+use crate::resolve::{ResolvedRoot, resolve_for_display};
 use crate::roots::{DependencyScope, RootContext, RootModules, SearchMode};
 use crate::tree::dependency::{ProviderVersions, RootTree, all_dependencies};
 use crate::tree::invert::dependencies_on;
@@ -35,19 +35,7 @@ pub async fn tree(
     let found = RootModules::find(context, SearchMode::Lenient, Purpose::Resolve).await?;
     let roots = found.with_sources(context).await;
 
-    let reporter = context.reporter();
-    let cache = context.writable_cache();
-    let temp_dir = context.temp_dir();
-    let options = ResolveOptions {
-        verb: "read",
-        scope: DependencyScope::All,
-        files: ModuleFiles::PackagesOrInstalled,
-        cache: cache.as_ref(),
-        reporter: &*reporter,
-        jobs: context.settings.jobs,
-        temp_dir: &temp_dir,
-    };
-    let results = Box::pin(Resolver::new(&roots, options).resolve_locked(&roots)).await;
+    let results = resolve_for_display(context, &roots, DependencyScope::All).await;
 
     Ok(Box::pin(build_trees(&roots, results, request)).await)
 }

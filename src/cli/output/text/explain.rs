@@ -34,6 +34,12 @@ fn explanation_lines(report: &ExplainReport) -> Lines {
     }
 
     if let Some(version) = &explanation.version {
+        lines.push(if explanation.is_from_root_module {
+            format!("this root module uses {version}")
+        } else {
+            format!("the newest matching version is {version}")
+        });
+
         let served = explanation
             .methods
             .iter()
