@@ -20,6 +20,7 @@ use std::{env, fs, io, thread};
 
 use provender_foundation::address::Platform;
 use provender_foundation::settings::Environment;
+use support::oauth::OAuthClient;
 use support::serve::MirrorServer;
 use support::{InteractiveProcess, OAuthServer, ProviderSpec, TestRegistry};
 
@@ -31,6 +32,9 @@ const HOST: &str = "registry.terraform.io";
 
 /// The name of the registry that requires a login.
 const PRIVATE_HOST: &str = "tf.example.com";
+
+/// The login page of that registry. Only the demo opens it, so its host need not exist.
+const LOGIN_PAGE: &str = "https://tf.example.com/oauth/authorize";
 
 /// The CLI configuration, below the home directory.
 const SETTINGS: &str = if cfg!(windows) {
@@ -126,7 +130,10 @@ fn log_in(demo: &Demo) -> Outcome {
     let token = "demo-token";
     let provider = ProviderSpec::new("corp/vault").version("1.0.0");
     let registry = TestRegistry::builder().provider(provider).bearer_token(token).start();
-    let oauth = OAuthServer::new(token);
+    let oauth = OAuthServer::for_client(
+        token,
+        OAuthClient { id: "terraform-cli", scopes: &["registry"], tenant: None },
+    );
     oauth.serve_at(&registry, &serde_json::json!({}));
 
     let settings = fs::read_to_string(demo.dir.join("home").join(SETTINGS))?;
@@ -137,7 +144,9 @@ fn log_in(demo: &Demo) -> Outcome {
     let arguments = format!("login {PRIVATE_HOST} --no-browser");
     println!("$ provender {arguments}");
     let login = InteractiveProcess::start(demo.command(&env::current_exe()?, &arguments));
-    support::oauth::browse(&login.wait_for_url());
+    let service = oauth.login_service();
+    let page = service["authz"].as_str().ok_or("the registry has no login page")?;
+    support::oauth::browse(&login.wait_for_url().replace(LOGIN_PAGE, page));
 
     let outcome = login.wait();
     print!("{}{}", outcome.stderr, outcome.stdout);
@@ -155,13 +164,12 @@ fn private_host_block(registry: &TestRegistry, oauth: &OAuthServer) -> String {
         r#"host "{PRIVATE_HOST}" {{
   services = {{
     "providers.v1" = "{providers}"
-    "login.v1" = {{ client = {client}, authz = {authz}, token = "{token}", scopes = {scopes} }}
+    "login.v1" = {{ client = {client}, authz = "{LOGIN_PAGE}", token = "{token}", scopes = {scopes} }}
   }}
 }}
 "#,
         providers = registry.url(support::registry::paths::PROVIDERS),
         client = login["client"],
-        authz = login["authz"],
         token = registry.url(support::oauth::TOKEN_PATH),
         scopes = login["scopes"],
     )

@@ -24,9 +24,26 @@ pub const CLIENT_ID: &str = "provender tests/1";
 /// The path of the token endpoint on the host itself.
 pub const TOKEN_PATH: &str = "/oauth/token";
 
+/// What a host announces about its logins.
+#[derive(Debug, Clone, Copy)]
+pub struct OAuthClient {
+    pub id: &'static str,
+    pub scopes: &'static [&'static str],
+    /// A parameter in the address of the login page.
+    pub tenant: Option<&'static str>,
+}
+
+/// Values that need escapes.
+impl Default for OAuthClient {
+    fn default() -> Self {
+        Self { id: CLIENT_ID, scopes: &["one", "two"], tenant: Some("a b") }
+    }
+}
+
 /// The server's configuration, and the requests that it has seen.
 #[derive(Debug, Default)]
 struct OAuthState {
+    client: OAuthClient,
     /// Challenge and redirect URI by code.
     codes: BTreeMap<String, (String, String)>,
     token_response: Value,
@@ -45,7 +62,13 @@ pub struct OAuthServer {
 impl OAuthServer {
     /// A server that issues only `token`.
     pub fn new(token: &str) -> Self {
+        Self::for_client(token, OAuthClient::default())
+    }
+
+    /// Like [`Self::new`], with other values for logins.
+    pub fn for_client(token: &str, client: OAuthClient) -> Self {
         let oauth = Arc::new(Mutex::new(OAuthState {
+            client,
             token_response: json!({ "access_token": token, "token_type": "bearer" }),
             ..OAuthState::default()
         }));
@@ -76,11 +99,14 @@ impl OAuthServer {
 
     /// The value of `login.v1`.
     pub fn login_service(&self) -> Value {
+        let client = lock(&self.oauth).client;
+        let query = client.tenant.map(|tenant| format!("?tenant={}", tenant.replace(' ', "%20")));
+
         json!({
-            "client": CLIENT_ID,
-            "authz": self.page.url("/authz?tenant=a%20b"),
+            "client": client.id,
+            "authz": self.page.url("/authz") + &query.unwrap_or_default(),
             "token": TOKEN_PATH,
-            "scopes": ["one", "two"],
+            "scopes": client.scopes,
         })
     }
 
@@ -126,14 +152,14 @@ fn authorize(oauth: &mut OAuthState, request: &Request) -> Reply {
     let params = parse_form(query.as_bytes());
 
     let expected = [
-        ("tenant", "a b"),
-        ("client_id", CLIENT_ID),
+        ("tenant", oauth.client.tenant.unwrap_or_default()),
+        ("client_id", oauth.client.id),
         ("code_challenge_method", "S256"),
         ("response_type", "code"),
-        ("scope", "one two"),
+        ("scope", &oauth.client.scopes.join(" ")),
     ];
     let has_expected_params =
-        expected.iter().all(|(name, value)| params.get(*name).is_some_and(|sent| sent == value));
+        expected.iter().all(|(name, value)| params.get(*name).map_or("", String::as_str) == *value);
     // 32 bytes are 43 characters in base64url.
     let has_32_bytes = |name: &str| params.get(name).is_some_and(|value| value.len() == 43);
     let uri = params.get("redirect_uri").cloned().unwrap_or_default();
@@ -181,7 +207,7 @@ fn token(oauth: &mut OAuthState, request: &Request) -> Reply {
     };
 
     let has_no_authorization = request.header("authorization").is_none();
-    if get("client_id") == CLIENT_ID && is_valid && has_no_authorization {
+    if get("client_id") == oauth.client.id && is_valid && has_no_authorization {
         return Reply::json(&oauth.token_response);
     }
 
