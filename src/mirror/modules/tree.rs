@@ -8,7 +8,7 @@ use provender_foundation::address::{
     CallKey, ModuleAddr, ModuleSource, Origin, RegistryModule, Tool,
 };
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
-use provender_foundation::fs::ReadRoot;
+use provender_foundation::fs::{ReadRoot, to_slash_string};
 use provender_foundation::version::ModuleVersion;
 use provender_packages::provider::{ProviderRequirement, VersionLimit};
 use provender_packages::report::deny_hint;
@@ -157,7 +157,7 @@ impl MirrorTree {
         dir: &Path,
         version: Option<&ModuleVersion>,
     ) {
-        let text = dir.to_string_lossy();
+        let text = to_slash_string(dir);
         let in_package = Some(package.to_owned());
         self.walk.resolve_call(&call.key, in_package, text, version.cloned());
 
@@ -180,7 +180,7 @@ impl MirrorTree {
             // A link to a local directory is not a module of the package.
             if within.resolve(&dir).is_ok_and(|dir| dir.is_dir()) {
                 let key = self.seed(&format!("{SUBMODULES}/{name}"));
-                let text = dir.to_string_lossy();
+                let text = to_slash_string(&dir);
                 let in_package = Some(package.to_owned());
                 self.walk.resolve_call(&key, in_package, text, version.cloned());
             }
