@@ -381,7 +381,7 @@ mod tests {
             panic!("no problem found");
         };
 
-        let prefix = format!("{}/", directory.display());
+        let prefix = format!("{}{}", directory.display(), std::path::MAIN_SEPARATOR);
         problems.iter().map(|problem| problem.to_string().replace(&prefix, "")).collect()
     }
 

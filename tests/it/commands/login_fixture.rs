@@ -77,7 +77,8 @@ impl LoginFixture {
 
     /// The credentials file.
     pub(super) fn file(&self) -> PathBuf {
-        self.cx.home().join(".terraform.d/credentials.tfrc.json")
+        let dir = if cfg!(windows) { "Roaming/terraform.d" } else { ".terraform.d" };
+        self.cx.home().join(dir).join("credentials.tfrc.json")
     }
 
     /// The expected content of the credentials file once `token` is stored.

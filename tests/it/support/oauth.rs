@@ -119,7 +119,11 @@ impl OAuthServer {
         });
         let record = json!({ host.host(): origins });
 
-        let dir = home.join(".local/share/provender");
+        let dir = home.join(if cfg!(windows) {
+            "Local/provender/data"
+        } else {
+            ".local/share/provender"
+        });
         fs::create_dir_all(&dir).expect("the temporary directory can be filled");
         fs::write(dir.join("login-hosts.json"), record.to_string())
             .expect("the temporary directory can be filled");

@@ -309,13 +309,7 @@ fn parse_https_url(text: &str) -> Result<Url, InstallationProblem> {
 mod tests {
     use super::*;
     use crate::settings::cli_config::load::CliConfig;
-
-    fn load(tool: Tool, text: &str) -> CliConfig {
-        let home = tempfile::tempdir().unwrap();
-        std::fs::write(home.path().join(".terraformrc"), text).unwrap();
-        let environment = Environment::default();
-        CliConfig::load(tool, &environment, Some(home.path()), home.path())
-    }
+    use crate::settings::cli_config::load::tests::load;
 
     fn methods(config: &CliConfig) -> Vec<String> {
         let blocks = config.provider_installations.iter();

@@ -259,14 +259,18 @@ impl<'e> Loader<'e> {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
     use crate::settings::cli_config::setting::TofuSetting;
 
-    fn load(tool: Tool, text: &str) -> CliConfig {
+    /// Loads `text` as the main file, wherever this system keeps it.
+    pub(crate) fn load(tool: Tool, text: &str) -> CliConfig {
         let home = tempfile::tempdir().unwrap();
-        std::fs::write(home.path().join(".terraformrc"), text).unwrap();
-        CliConfig::load(tool, &Environment::default(), Some(home.path()), home.path())
+        let name = if cfg!(windows) { "terraform.rc" } else { ".terraformrc" };
+        std::fs::write(home.path().join(name), text).unwrap();
+
+        let environment = Environment::default().with("APPDATA", home.path().to_str().unwrap());
+        CliConfig::load(tool, &environment, Some(home.path()), home.path())
     }
 
     #[test]

@@ -220,12 +220,9 @@ mod tests {
     use super::*;
     use crate::address::Tool;
     use crate::settings::cli_config::load::CliConfig;
-    use crate::settings::environment::Environment;
 
     fn load(text: &str) -> CliConfig {
-        let home = tempfile::tempdir().unwrap();
-        std::fs::write(home.path().join(".terraformrc"), text).unwrap();
-        CliConfig::load(Tool::Terraform, &Environment::default(), Some(home.path()), home.path())
+        crate::settings::cli_config::load::tests::load(Tool::Terraform, text)
     }
 
     #[test]
