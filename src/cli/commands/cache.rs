@@ -40,7 +40,7 @@ pub(crate) enum CacheCommand {
     ///
     /// Without `--max-size` and `--unused-for`, deletes only leftovers of killed runs. Installed
     /// packages are not affected.
-    #[command(args = shared_options(&[Group::CacheDir]))]
+    #[command(alias = "prune", args = shared_options(&[Group::CacheDir]))]
     Gc(CacheGcArgs),
     /// Delete all packages from the cache
     ///
