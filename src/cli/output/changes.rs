@@ -146,7 +146,9 @@ impl Change {
             (true, true) => format!("module `{address}`"),
             (true, false) => format!("module `{call}` from `{address}`"),
         });
-        words.extend(self.previous.as_ref().map(|previous| format!("{previous} ->")));
+        if let (Some(previous), "~") = (&self.previous, sign) {
+            words.push(format!("{previous} ->"));
+        }
         words.extend((!version.is_empty()).then(|| version.clone()));
 
         let details = self.details(places);

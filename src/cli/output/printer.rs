@@ -426,6 +426,7 @@ mod tests {
     use provender_foundation::diagnostic::{ExitCode, Problems};
 
     use super::*;
+    use crate::output::Table;
 
     fn capture(options: PrinterOptions, act: impl Fn(&Printer)) -> (String, String) {
         let out = Arc::new(Mutex::new(Vec::new()));

@@ -1,5 +1,7 @@
 //! `install --dry-run`: what would be downloaded and installed. Changes nothing in the checkout.
 
+use std::time::Instant;
+
 use futures_util::future::join_all;
 
 use provender_foundation::address::PackageId;
@@ -13,7 +15,7 @@ use provender_packages::provider::{
 };
 use provender_packages::report::{Action, ModuleOutcome, PackageOutcome, Summary};
 
-use crate::install::run::InstallOptions;
+use crate::install::run::{InstallOptions, InstallReport};
 use crate::resolve::{ResolvedRoot, resolve_for_display};
 use crate::roots::{DependencyScope, RootContext, RootModules, RootsSummary, SearchMode};
 
@@ -24,7 +26,8 @@ pub async fn preview_install(
     context: &RunContext<'_>,
     options: &InstallOptions,
     is_check: bool,
-) -> Result<RootsSummary, Diagnostic> {
+) -> Result<InstallReport, Diagnostic> {
+    let start = Instant::now();
     let found =
         RootModules::find(context, SearchMode::strict_if(is_check), Purpose::Install).await?;
     let roots = found.with_sources(context).await;
@@ -43,7 +46,10 @@ pub async fn preview_install(
         });
     }
 
-    Ok(RootsSummary::new("install", &roots, results))
+    Ok(InstallReport {
+        roots: RootsSummary::new("install", &roots, results),
+        duration: start.elapsed(),
+    })
 }
 
 struct Preview<'a> {

@@ -22,7 +22,7 @@ impl Report for LogoutOutcome {
 
 impl Report for AuthStatus {
     fn print_text(&self, printer: &Printer) {
-        printer.output(status_lines(&self.credentials));
+        printer.result(status_lines(&self.credentials));
     }
 }
 
