@@ -32,6 +32,7 @@ mod security;
 mod serve;
 mod source_rules;
 mod sources;
+mod stable;
 #[cfg(unix)]
 mod terragrunt;
 mod upgrade;
