@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use clap::{Arg, Command};
 
 use super::command;
+use crate::support::tree;
 
 /// Options of other programs that the pages show.
 const FOREIGN: &[&str] = &[
@@ -53,7 +54,7 @@ fn read(page: &Path) -> String {
 
 pub(super) fn pages() -> Vec<PathBuf> {
     let mut pages = vec![package().join("README.md"), package().join("SECURITY.md")];
-    for dir in ["docs", "docs/facts", "docs/reference"] {
+    for dir in ["docs", "docs/facts", "docs/reference", "docs/rules"] {
         let entries = fs::read_dir(package().join(dir)).unwrap().map(|entry| entry.unwrap().path());
         pages.extend(
             entries.filter(|path| path.extension().is_some_and(|extension| extension == "md")),
@@ -98,6 +99,44 @@ fn pages_name_only_options_that_exist() {
         let unknown: Vec<_> = mentioned.difference(&known).collect();
         assert!(unknown.is_empty(), "{} mentions {unknown:?}", page.display());
     }
+}
+
+/// A line of output without its names and numbers, which an example may choose freely.
+fn shape(line: &str) -> String {
+    let without_literals = line.split('`').step_by(2).collect::<Vec<_>>().join("0");
+
+    let mut words = Vec::new();
+    let mut previous = "";
+    for text in without_literals.split_whitespace() {
+        let word = text.trim_matches(['(', ')', ',', ';', ':']);
+        let is_name = previous == "module"
+            || ["B", "KiB", "MiB", "GiB", "s"].contains(&word)
+            || !word.chars().all(|c| c.is_ascii_alphabetic() || "'+~>-".contains(c));
+
+        words.push(if is_name { "*" } else { word.trim_end_matches('s') });
+        previous = text;
+    }
+
+    words.dedup_by(|a, b| *a == "*" && *b == "*");
+    words.join(" ")
+}
+
+#[test]
+fn shown_output_comes_from_snapshots() {
+    let tests = package().join("tests/it");
+    let sources: Vec<String> =
+        tree::names(&tests).iter().map(|name| read(&tests.join(name))).collect();
+    let known: BTreeSet<String> = sources.iter().flat_map(|text| text.lines()).map(shape).collect();
+
+    let mut unknown = Vec::new();
+    for page in pages() {
+        let text = read(&page).replace("\\\n", "");
+        let blocks = text.split("```console\n").skip(1).filter_map(|rest| rest.split("```").next());
+        let output = blocks.flat_map(str::lines).filter(|line| !line.starts_with("$ "));
+        let changed = output.filter(|line| !known.contains(&shape(line)));
+        unknown.extend(changed.map(|line| format!("{}: {line}", page.display())));
+    }
+    assert!(unknown.is_empty(), "no snapshot has such a line:\n{}", unknown.join("\n"));
 }
 
 #[test]
