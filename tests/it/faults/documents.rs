@@ -41,7 +41,7 @@ fn permanent_faults_fail_and_are_reported() {
             failure("the connection ended", "proxies and firewalls"),
         ),
         ("500", Fault::status(500), failure("responded with status 500", "has a problem")),
-        ("429", Fault::status(429), failure("responded with status 429", "lower `--jobs`")),
+        ("429", Fault::status(429), failure("responded with status 429", "fewer `--jobs`")),
     ];
 
     let cases =

@@ -201,7 +201,7 @@ fn error_statuses_are_retried_or_reported() {
             ARCHIVE,
             always,
             Fault::status(403),
-            Expected::Failure { code: 4, message: "status 403", hint: "to `.netrc`" },
+            Expected::Failure { code: 4, message: "status 403", hint: "may refuse your network" },
         ),
         case(
             "404",

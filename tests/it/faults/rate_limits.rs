@@ -28,7 +28,7 @@ fn limited_host_does_not_hold_up_another() {
     // release it while it waits.
     let net = format!("{HOST}/acme/net");
     let dns = format!("{OTHER}/acme/dns");
-    let arguments = ["mirror", "--to=mirror", "--platform=linux_amd64", "--jobs=1"];
+    let arguments = ["mirror", "--to=mirror", "--platform=linux_amd64", "--jobs=1", "-v"];
     let arguments = [args(arguments), args([&ca_file, &net, &dns])].concat();
 
     let running = fixture.cx.spawn_interactive(&arguments);

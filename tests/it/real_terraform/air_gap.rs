@@ -56,7 +56,7 @@ fn resource(provider: &str, ty: &str) -> String {
 }
 
 fn git(dir: &Path, arguments: &str) {
-    repository::git(dir, &Vec::from_iter(arguments.split(' ')));
+    repository::git(dir, &arguments.split(' ').collect::<Vec<_>>());
 }
 
 /// Serves `net.git`, whose module calls another module in a git submodule.
@@ -118,7 +118,7 @@ impl Delivery {
         let export = connected.run(["mirror", "export", "update.tar"]).expect_code(0);
 
         let digest = export.stdout.split_whitespace().find(|word| word.starts_with("sha256:"));
-        let digest = digest.unwrap_or_else(|| panic!("{export}")).trim_end_matches('`').to_owned();
+        let digest = digest.unwrap_or_else(|| panic!("{export}")).to_owned();
         Some(Self { connected, digest })
     }
 

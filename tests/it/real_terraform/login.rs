@@ -108,7 +108,7 @@ fn terraform_reads_the_keyring_through_our_helper() {
     let outcome = outcome.expect_code(0);
 
     assert!(outcome.stdout.ends_with("done\n"), "{outcome}");
-    assert!(outcome.stdout.contains("the credentials helper `provender`"), "{outcome}");
+    assert!(outcome.stdout.contains("the credentials helper provender"), "{outcome}");
     assert!(outcome.stderr.contains("requires authentication"), "{outcome}");
     assert!(!outcome.to_string().contains(TOKEN), "{outcome}");
     let file = fixture.context.home().join(".terraform.d/credentials.tfrc.json");
@@ -189,6 +189,6 @@ fn tofu_still_sees_its_tokens_after_the_helper_is_installed() {
 
     let outcome = RunningProcess::start(session, Filters::default()).wait();
     let outcome = outcome.expect_code(0);
-    let row = "yes    the credentials helper `provender`\n";
+    let row = "yes    the credentials helper provender\n";
     assert!(outcome.stdout.contains(row), "{outcome}");
 }

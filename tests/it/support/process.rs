@@ -61,31 +61,8 @@ impl Outcome {
 impl fmt::Display for Outcome {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { code, stdout, stderr } = self;
-        let text = format!("code: {code}\n--- stdout\n{stdout}--- stderr\n{stderr}");
-        f.write_str(&with_sorted_events(&text))
+        write!(f, "code: {code}\n--- stdout\n{stdout}--- stderr\n{stderr}")
     }
-}
-
-/// Sorts each run of lines that report finished packages, because packages finish in any order.
-fn with_sorted_events(text: &str) -> String {
-    let is_event = |line: &str| {
-        let words = [
-            "installed `",
-            "locked `",
-            "would lock `",
-            "mirrored `",
-            "kept `",
-            "failed `",
-            "skipped `",
-        ];
-        words.iter().any(|word| line.starts_with(word))
-    };
-
-    let mut lines: Vec<&str> = text.split_inclusive('\n').collect();
-    lines
-        .chunk_by_mut(|one, other| is_event(one) && is_event(other))
-        .for_each(<[&str]>::sort_unstable);
-    lines.concat()
 }
 
 /// A program that runs; killed when dropped.

@@ -49,7 +49,7 @@ fn info_lists_packages_and_sizes() {
     registry.example.test/acme/net  1.0.0    linux_amd64  1.3 KiB  signed by [KEY]
     registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB  signed by [KEY]
     registry.example.test/acme/net  2.0.0    linux_amd64  1.3 KiB  signed by [KEY]
-    3 archives (4.1 KiB, unpacked 3.1 KiB) in `[TEMP]/cache`
+    3 archives (4.1 KiB, unpacked 3.1 KiB) in [TEMP]/cache
     --- stderr
     ");
 
@@ -65,7 +65,7 @@ fn empty_and_absent_caches_are_no_failure() {
     assert_snapshot!(fixture.run(["cache", "info"]), @"
     code: 0
     --- stdout
-    0 archives (0 B, unpacked 0 B) in `[TEMP]/cache`
+    0 archives (0 B, unpacked 0 B) in [TEMP]/cache
     --- stderr
     ");
 
@@ -81,7 +81,7 @@ fn verify_reports_and_removes_damaged_entries() {
     assert_snapshot!(fixture.run(["cache", "verify"]), @"
     code: 0
     --- stdout
-    no problems found: 3 archives (4.1 KiB, unpacked 3.1 KiB) in `[TEMP]/cache`
+    no problems found: 3 archives (4.1 KiB, unpacked 3.1 KiB) in [TEMP]/cache
     --- stderr
     ");
 
@@ -96,7 +96,7 @@ fn verify_reports_and_removes_damaged_entries() {
     let lines: Vec<_> = outcome.stdout.lines().collect();
     assert_eq!(lines.len(), 3, "{outcome}");
     for version in ["1.0.0", "1.1.0", "2.0.0"] {
-        let package = format!("of `{HOST}/acme/net` {version} for `{LINUX}`");
+        let package = format!("of {HOST}/acme/net {version} for {LINUX}");
         assert!(outcome.stdout.contains(&package), "{outcome}");
     }
     assert_eq!(
@@ -145,7 +145,7 @@ fn gc_by_age_deletes_unused_packages() {
     remove  registry.example.test/acme/net  1.0.0    linux_amd64  1.3 KiB
     would remove 1 package (1.3 KiB)
     --- stderr
-    would remain: 2 archives (2.7 KiB, unpacked 2.0 KiB) in `[TEMP]/cache`
+    would remain: 2 archives (2.7 KiB, unpacked 2.0 KiB) in [TEMP]/cache
     ");
     assert_eq!(versions(&fixture), ["1.0.0", "1.1.0", "2.0.0"]);
 

@@ -300,7 +300,7 @@ fn verify_finds_changed_packages_of_modules_and_drops_them() {
     fs::write(archive[0].join("main.tf"), "# evil\n").unwrap();
 
     let outcome = without_digests(&fixture.fixture.run(["cache", "verify"]).expect_code(10));
-    let expected = "` of `http://[HOST]/a.zip?token=***` has `[DIGEST]`, expected `[DIGEST]`\n";
+    let expected = " of http://[HOST]/a.zip?token=*** has [DIGEST], expected [DIGEST]\n";
     assert!(outcome.stdout.contains(expected), "{outcome}");
 
     fixture.fixture.run(["cache", "verify"]).expect_code(0);
@@ -323,7 +323,7 @@ fn gc_deletes_packages_of_modules_by_age_and_size() {
     assert_snapshot!(fixture.fixture.run(["cache", "info"]), @"
     code: 0
     --- stdout
-    0 archives (0 B, unpacked 0 B) in `[TEMP]/cache`
+    0 archives (0 B, unpacked 0 B) in [TEMP]/cache
     --- stderr
     ");
 }

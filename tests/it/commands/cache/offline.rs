@@ -40,8 +40,7 @@ fn locked_package_that_is_not_cached_is_named_and_the_rest_installed() {
     --- stdout
     installed 1 provider in [TIME], 1 failure
     --- stderr
-    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-    installed `registry.example.test/acme/dns` 2.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    + registry.example.test/acme/dns 2.0.0
     error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: it is not in the package cache, and `--offline` forbids downloading it
 

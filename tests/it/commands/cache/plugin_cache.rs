@@ -110,7 +110,7 @@ fn package_goes_into_the_plugin_cache_and_the_root_module_links_to_it() {
     --- stdout
     installed 1 provider in [TIME]
     --- stderr
-    installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    + registry.example.test/acme/net 1.0.0
     ");
 
     assert_linked(&fixture, "a");
@@ -134,7 +134,7 @@ fn entry_that_matches_the_lock_file_is_linked_without_a_request() {
             --- stdout
             installed 1 provider in [TIME]
             --- stderr
-            installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+            + registry.example.test/acme/net 1.0.0
             ");
         }
         assert_linked(&fixture, "b");
@@ -156,9 +156,9 @@ fn entry_is_not_trusted_without_a_lock_file_but_stays_if_it_is_right() {
     fs::remove_file(fixture.cx.work_dir().join("b/.terraform.lock.hcl")).unwrap();
     let before = inode(&entry(&fixture));
 
-    let outcome = fixture.install_in("b", []).expect_code(0);
+    let outcome = fixture.install_in("b", ["-v"]).expect_code(0);
 
-    assert!(outcome.stderr.contains("(signed, "), "{outcome}");
+    assert!(outcome.stderr.contains("(signed by "), "{outcome}");
     assert!(!fixture.registry.request_lines().is_empty());
     assert_eq!(inode(&entry(&fixture)), before);
     assert_linked(&fixture, "b");
@@ -304,7 +304,7 @@ fn any_entry_is_accepted_if_allowed_and_nothing_is_locked() {
     installed 1 provider in [TIME]
     --- stderr
     warning: `registry.example.test/acme/net` 1.0.0 for `linux_amd64` is used from the plugin cache without verification, as `plugin_cache_may_break_dependency_lock_file` allows; the lock file gets no hashes for other platforms
-    installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (unauthenticated)
+    + registry.example.test/acme/net 1.0.0 (unauthenticated)
     ");
 
     assert_linked(&fixture, "b");
@@ -336,8 +336,8 @@ fn entry_without_a_plugin_is_always_rejected() {
     fs::remove_file(entry(&fixture).join(EXECUTABLE)).unwrap();
     fs::remove_file(fixture.cx.work_dir().join("b/.terraform.lock.hcl")).unwrap();
 
-    let outcome = fixture.install_in("b", []).expect_code(0);
-    assert!(outcome.stderr.contains("(signed, "), "{outcome}");
+    let outcome = fixture.install_in("b", ["-v"]).expect_code(0);
+    assert!(outcome.stderr.contains("(signed by "), "{outcome}");
     assert_entry_is_complete(&fixture);
 }
 

@@ -35,7 +35,7 @@ fn second_root_module_downloads_no_package() {
     --- stdout
     installed 1 provider in [TIME]
     --- stderr
-    installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    + registry.example.test/acme/net 1.0.0
     ");
 
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 0);
@@ -58,7 +58,7 @@ fn lock_file_and_cache_together_need_no_request() {
             --- stdout
             installed 1 provider in [TIME]
             --- stderr
-            installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+            + registry.example.test/acme/net 1.0.0
             ");
         }
 

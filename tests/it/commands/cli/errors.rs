@@ -188,7 +188,6 @@ fn missing_platform_is_reported_with_an_older_version() {
     --- stdout
     1 failure
     --- stderr
-    failed `registry.example.test/acme/net` 2.0.0 for `linux_amd64`
     error: cannot mirror `registry.example.test/acme/net` 2.0.0 for `linux_amd64`
       caused by: `registry.example.test/acme/net` 2.0.0 is not published for `linux_amd64`
 
@@ -205,7 +204,6 @@ fn unsupported_plugin_protocol_is_reported() {
     --- stdout
     1 failure
     --- stderr
-    failed `registry.example.test/acme/net` 2.0.0 for `linux_amd64`
     error: cannot mirror `registry.example.test/acme/net` 2.0.0 for `linux_amd64`
       caused by: `registry.example.test/acme/net` 2.0.0 for `linux_amd64` uses plugin protocol 7.0, but `terraform` and `tofu` support >= 5.0.0, < 7.0.0
 
@@ -224,11 +222,10 @@ fn malformed_registry_response_is_reported() {
     --- stdout
     --- stderr
     error: cannot find the versions of `registry.example.test/acme/net`
-      caused by: the registry's response for the versions of `registry.example.test/acme/net` (`https://localhost:[PORT]/v1/providers/acme/net/versions`) is malformed
-      caused by: not valid JSON
-      caused by: expected value at line 1 column 1
+      caused by: cannot get the versions of `registry.example.test/acme/net`
+      caused by: `https://localhost:[PORT]/v1/providers/acme/net/versions` responded with a web page instead of the file
 
-    hint: this is a bug in the registry; report it to its operator
+    hint: a proxy or a firewall may block `localhost:[PORT]`; open the address in a browser to read why
     ");
 }
 
@@ -243,7 +240,7 @@ fn registry_server_error_is_retried_and_reported() {
     error: cannot find the versions of `registry.example.test/acme/net`
       caused by: the registry responded with status 502 for the versions of `registry.example.test/acme/net` (`https://localhost:[PORT]/v1/providers/acme/net/versions`), expected 200
 
-    hint: the registry has a problem; try again later
+    hint: `localhost:[PORT]` has a problem; try again later
     ");
     assert_eq!(fixture.registry.requests_for(&paths::versions("acme/net")).len(), 2);
 }

@@ -22,11 +22,11 @@ fn root_modules_share_rows_and_are_counted() {
     assert_snapshot!(run("lock"), @"
     code: 0
     --- stdout
+    wrote .terraform.lock.hcl in 5 root modules
     locked 2 packages (2.7 KiB) in 5 root modules
-    wrote `.terraform.lock.hcl` in 5 root modules
     --- stderr
-    action  address                         versions      roots
-    locked  registry.example.test/acme/net  2.0.0, 1.1.0  5
+    + registry.example.test/acme/net 1.1.0
+    + registry.example.test/acme/net 2.0.0 (4 root modules)
     ");
 
     assert_snapshot!(run("verify"), @"

@@ -211,7 +211,7 @@ fn modules_of_the_file_are_mirrored_with_their_own_count() {
 
     let outcome = fixture.mirror([]).expect_code(0);
     for version in ["1.0.0", "0.9.0"] {
-        let line = format!("mirrored module `{app}` {version}\n");
+        let line = format!("+ module {app} {version}\n");
         assert!(outcome.stderr.contains(&line), "{outcome}");
     }
 }
@@ -259,11 +259,14 @@ fn denied_version_is_never_selected() {
     assert!(!outcome.stdout.contains("2.1.0"), "{outcome}");
 
     let outcome = fixture.mirror([NET]).expect_code(0);
-    let line = format!("`{NET}` 2.1.0 is denied: deletes buckets\n");
+    let line = format!("{NET} 2.1.0 is denied: deletes buckets\n");
     assert!(outcome.stdout.starts_with(&line) && !outcome.stderr.contains("warning"), "{outcome}");
     assert_eq!(mirrored_archives(&fixture, "net"), [format!("2.0.0_{LINUX}")]);
 
     assert_denial_reported(&fixture.install(["--dir", "providers", NET]));
+
+    // With a locked version, `explain` would select none.
+    std::fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
     assert_denial_reported(&fixture.run(["explain", "--platform", LINUX, NET]));
 }
 
@@ -351,5 +354,5 @@ fn denied_modules_are_replaced_and_refused_where_they_are_locked() {
     }
 
     let outcome = fixture.mirror([&base]).expect_code(0);
-    assert!(outcome.stderr.contains(&format!("mirrored module `{base}` 1.0.0\n")), "{outcome}");
+    assert!(outcome.stderr.contains(&format!("+ module {base} 1.0.0\n")), "{outcome}");
 }

@@ -26,12 +26,13 @@ fn registry_is_shown_with_its_host_block_and_the_variable_of_its_token() {
     assert_snapshot!(outcome, @"
     code: 0
     --- stdout
-    `registry.example.test/acme/net`
+    registry.example.test/acme/net
     1. the provider's registry: queried, no implied local mirror has it; 3 versions
-    version 1.1.0 comes from 1: `https://[HOST]/archives/acme/net/1.1.0/terraform-provider-net_1.1.0_linux_amd64.zip`
-    services of `registry.example.test` come from the `host` block in `[TEMP]/cli.tfrc:1`
-    provider registry of `registry.example.test`: `https://[HOST]/v1/providers/`
-    credentials for `registry.example.test`: the environment variable `TF_TOKEN_registry_example_test`
+    the newest matching version is 1.1.0
+    version 1.1.0 comes from 1: https://[HOST]/archives/acme/net/1.1.0/terraform-provider-net_1.1.0_linux_amd64.zip
+    services of registry.example.test come from the host block in [TEMP]/cli.tfrc:1
+    provider registry of registry.example.test: https://[HOST]/v1/providers/
+    credentials for registry.example.test: the environment variable TF_TOKEN_registry_example_test
     --- stderr
     ");
 }
@@ -121,7 +122,7 @@ fn failing_method_is_shown_and_the_run_fails_as_an_installation_would() {
     let explanation = explain(&fixture, 4);
 
     let failure = explanation["methods"][0]["failure"].as_str().expect("text");
-    assert!(failure.contains("requires credentials"), "{failure}");
+    assert!(failure.contains("without credentials"), "{failure}");
     assert_eq!(explanation["methods"][1]["versions"], 3);
     assert_eq!(explanation["version"], Value::Null);
 }

@@ -95,7 +95,7 @@ fn recursive_shows_the_role_of_each_directory() {
     --- stderr
     ");
 
-    let arguments = ["lock", "--recursive", "--exclude", "broken,example"];
+    let arguments = ["lock", "-v", "--recursive", "--exclude", "broken,example"];
     let outcome = fixture.run(arguments).expect_code(0);
     let note = "skipped `modules/unused` and 1 other library module;";
     assert!(outcome.stderr.contains(note), "{outcome}");

@@ -21,7 +21,7 @@ fn packages_are_unpacked_into_the_directory() {
     --- stdout
     installed 1 package (1.3 KiB)
     --- stderr
-    installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    + registry.example.test/acme/net 1.1.0
     ");
 
     assert_eq!(
@@ -49,10 +49,8 @@ fn several_platforms_and_addresses_are_one_run() {
     --- stdout
     installed 4 packages (5.5 KiB)
     --- stderr
-    installed `registry.example.test/acme/net` 1.0.0 for `darwin_arm64` (signed, 1.3 KiB)
-    installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-    installed `registry.example.test/acme/net` 2.0.0 for `darwin_arm64` (signed, 1.3 KiB)
-    installed `registry.example.test/acme/net` 2.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    + registry.example.test/acme/net 1.0.0 (darwin_arm64, linux_amd64)
+    + registry.example.test/acme/net 2.0.0 (darwin_arm64, linux_amd64)
     ");
 
     assert_eq!(packages(&fixture.names("plugins")).len(), 12);
@@ -110,8 +108,7 @@ fn package_for_an_unpublished_platform_fails_and_the_rest_is_installed() {
     --- stdout
     installed 1 package (1.3 KiB), 1 failure
     --- stderr
-    failed `registry.example.test/acme/net` 1.0.0 for `plan9_arm`
-    installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    + registry.example.test/acme/net 1.0.0
     error: cannot install `registry.example.test/acme/net` 1.0.0 for `plan9_arm`
       caused by: `registry.example.test/acme/net` 1.0.0 is not published for `plan9_arm`
 

@@ -117,8 +117,8 @@ fn signed_provider_is_locked_as_from_its_registry_but_only_for_users_of_the_mirr
         fs::remove_dir_all(fixture.cx.cache()).unwrap();
         fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
         fixture.cx.env("PROVENDER_MIRROR", "mirror");
-        let outcome = fixture.run([command, "--platform", LINUX]).expect_code(0);
-        assert!(outcome.stderr.contains("(signed, "), "{outcome}");
+        let outcome = fixture.run([command, "-v", "--platform", LINUX]).expect_code(0);
+        assert!(outcome.stderr.contains("(signed by "), "{outcome}");
         assert_eq!(fixture.lock_file(), expected);
     }
 
@@ -162,7 +162,7 @@ fn mirror_setting_applies_to_all_commands() {
     ");
 
     let explained = fixture.run(["explain", &net, "--platform", LINUX]).expect_code(0);
-    assert!(explained.stdout.contains("1. the mirror `"), "{explained}");
+    assert!(explained.stdout.contains("1. the mirror "), "{explained}");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 

@@ -35,7 +35,6 @@ fn package_that_matches_no_locked_hash_is_refused() {
     --- stdout
     1 failure
     --- stderr
-    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
     error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the package's hashes are `[ZH]`, `[H1]`, but the lock file allows `h1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=`
 
@@ -81,7 +80,7 @@ fn locked_installs_without_changing_the_lock_file() {
     installed 1 provider in [TIME]
     --- stderr
     note: providers without a locked `h1:` hash are copied, and `init` unpacks them again; run `provender lock --platform linux_amd64` to make both faster
-    installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    + registry.example.test/acme/net 1.0.0
     ");
 
     // The lock file lacks the `h1:` hash, but `--locked` neither adds it nor fails.
@@ -161,8 +160,7 @@ fn lock_file_stays_if_any_provider_fails() {
     --- stdout
     installed 1 provider in [TIME], 1 failure
     --- stderr
-    failed `registry.example.test/acme/dns` 1.0.0 for `linux_amd64`
-    installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    + registry.example.test/acme/net 1.0.0
     error: cannot install `registry.example.test/acme/dns` 1.0.0 for `linux_amd64`
       caused by: the archive has SHA-256 `[DIGEST]`, expected `[DIGEST]`
 

@@ -331,7 +331,7 @@ fn forged_file_list_is_ignored() {
 
     let outcome = run(&fixture, &["verify"]).expect_code(10);
 
-    assert!(outcome.stdout.contains("removed `main.tf`"), "{outcome}");
+    assert!(outcome.stdout.contains("removed main.tf"), "{outcome}");
 }
 
 #[test]
@@ -357,7 +357,7 @@ fn verify_notes_added_files_and_fails_for_added_configuration() {
 
     write(&fixture, "x/more.tofu.json", "{}");
     let outcome = run(&fixture, &["verify"]).expect_code(10);
-    assert!(outcome.stdout.contains("added `more.tofu.json`"), "{outcome}");
+    assert!(outcome.stdout.contains("added more.tofu.json"), "{outcome}");
 
     run(&fixture, &["verify", "--fix"]).expect_code(0);
     assert_eq!(fixture.content("a", "../provender/changed/x/1/more.tofu.json"), "{}");

@@ -51,8 +51,8 @@ fn modules_and_their_providers_are_installed() {
     --- stdout
     installed 1 provider and 1 module in [TIME]
     --- stderr
-    installed module `far` from `registry.example.test/acme/far/any` 1.0.0
-    installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    + registry.example.test/acme/net 1.0.0
+    + module far from registry.example.test/acme/far/any 1.0.0
     ");
 
     let expected = "{\"Modules\":[{\"Key\":\"\",\"Source\":\"\",\"Dir\":\".\"},{\"Key\":\"far\",\"Source\":\"registry.example.test/acme/far/any\",\"Version\":\"1.0.0\",\"Dir\":\".terraform/modules/far\"}]}";
@@ -87,7 +87,7 @@ fn failed_module_does_not_stop_the_others() {
     --- stdout
     installed 1 module in [TIME], 2 failures
     --- stderr
-    installed module `far` from `registry.example.test/acme/far/any` 1.0.0
+    + module far from registry.example.test/acme/far/any 1.0.0
     error: cannot install module `mercurial` (main.tf:4)
       caused by: `hg` sources are not supported yet
 
@@ -111,7 +111,7 @@ fn providers_and_modules_can_be_installed_separately() {
     installed 1 provider in [TIME]
     --- stderr
     warning: module `far` from `registry.example.test/acme/far/any` is not installed, so providers that only it requires are left out (main.tf:1)
-    installed `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    + registry.example.test/acme/dns 1.0.0
     ");
     assert!(!fixture.cx.work_dir().join(MANIFEST).exists());
 
@@ -121,7 +121,7 @@ fn providers_and_modules_can_be_installed_separately() {
     --- stdout
     installed 1 module in [TIME]
     --- stderr
-    installed module `far` from `registry.example.test/acme/far/any` 1.0.0
+    + module far from registry.example.test/acme/far/any 1.0.0
     ");
     assert_eq!(fixture.lock_file(), lock);
 

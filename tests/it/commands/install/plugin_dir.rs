@@ -24,7 +24,7 @@ fn providers_come_only_from_the_plugin_directories() {
     fixture.run(["verify"]).expect_code(0);
 
     let outcome = fixture.run(["explain", &format!("{HOST}/acme/net")]).expect_code(0);
-    assert!(outcome.stdout.contains("2. `-plugin-dir=t wo` in `TF_CLI_ARGS`"), "{outcome}");
+    assert!(outcome.stdout.contains("2. `-plugin-dir=t wo` in TF_CLI_ARGS "), "{outcome}");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 

@@ -45,7 +45,6 @@ fn invalid_archive_is_rejected() {
     --- stdout
     1 failure
     --- stderr
-    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
     error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the archive is not a valid zip file
       caused by: invalid Zip archive: Could not find EOCD
@@ -61,7 +60,6 @@ fn archive_without_files_is_rejected() {
     --- stdout
     1 failure
     --- stderr
-    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
     error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the archive is empty
 
@@ -77,7 +75,6 @@ fn archive_without_the_executable_is_rejected() {
     --- stdout
     1 failure
     --- stderr
-    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
     error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the archive has no executable named `terraform-provider-net`
 

@@ -54,11 +54,10 @@ fn every_root_module_gets_its_packages_and_its_lock_file() {
     assert_snapshot!(recursive(&fixture, ["-j1"]), @"
     code: 0
     --- stdout
-    installed 2 providers into `a`, `b/c` in [TIME]
+    installed 2 providers into a, b/c in [TIME]
     --- stderr
-    action     address                         versions  roots
-    installed  registry.example.test/acme/dns  1.0.0     1
-    installed  registry.example.test/acme/net  1.1.0     2
+    + registry.example.test/acme/dns 1.0.0
+    + registry.example.test/acme/net 1.1.0 (2 root modules)
     ");
 
     let header = lock_header("terraform");
@@ -161,7 +160,7 @@ fn second_run_keeps_everything_and_makes_no_request() {
     assert_snapshot!(recursive(&fixture, []), @"
     code: 0
     --- stdout
-    kept 2 providers in `a`, `b/c` in [TIME]
+    kept 2 providers in a, b/c in [TIME]
     --- stderr
     ");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
@@ -177,11 +176,10 @@ fn missing_packages_come_from_the_cache() {
     assert_snapshot!(recursive(&fixture, ["--offline", "-j1"]), @"
     code: 0
     --- stdout
-    installed 2 providers into `b/c` in [TIME]
+    installed 2 providers into b/c in [TIME]
     --- stderr
-    action     address                         versions  roots
-    installed  registry.example.test/acme/dns  1.0.0     1
-    installed  registry.example.test/acme/net  1.1.0     1
+    + registry.example.test/acme/dns 1.0.0
+    + registry.example.test/acme/net 1.1.0
     ");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
@@ -196,10 +194,9 @@ fn failing_root_module_does_not_stop_the_others() {
     assert_snapshot!(recursive(&fixture, []), @"
     code: 12
     --- stdout
-    installed 1 provider into `a` in [TIME], 3 failures
+    installed 1 provider into a in [TIME], 3 failures
     --- stderr
-    action     address                         versions  roots
-    installed  registry.example.test/acme/net  1.1.0     1
+    + registry.example.test/acme/net 1.1.0
     error: cannot install the root module `b/c`
       caused by: cannot use the provider that is required in `b/c/main.tf:7`
       caused by: cannot find the versions of `registry.example.test/acme/none`
@@ -243,10 +240,9 @@ hint: a proxy or artifact store may have changed the package; if the error persi
         let expected = format!(
             "code: 10
 --- stdout
-installed 1 provider into `a`, `c` in [TIME], 1 failure
+installed 1 provider into a, c in [TIME], 1 failure
 --- stderr
-action     address                         versions  roots
-installed  registry.example.test/acme/dns  1.0.0     2
++ registry.example.test/acme/dns 1.0.0 (2 root modules)
 error: cannot install the root modules `a`, `b`
 {reason}"
         );
@@ -287,7 +283,7 @@ fn failure_of_one_root_module_does_not_affect_the_next() {
 
     let outcome = recursive(&fixture, ["--no-cache", "-v"]).expect_code(10);
 
-    assert!(outcome.stdout.contains("`a`: 1 failure\n`b/c`: installed 2"), "{outcome}");
+    assert!(outcome.stdout.contains("a: 1 failure\nb/c: installed 2"), "{outcome}");
     assert_eq!(fixture.downloads("acme/net", "1.1.0"), 1, "{outcome}");
     assert_eq!(lock_file_in(&fixture, "a"), Some(locked));
 }
@@ -303,10 +299,9 @@ fn locked_applies_to_each_root_module() {
     assert_snapshot!(outcome, @"
     code: 11
     --- stdout
-    installed 1 provider into `a` in [TIME], 1 failure
+    installed 1 provider into a in [TIME], 1 failure
     --- stderr
-    action     address                         versions  roots
-    installed  registry.example.test/acme/net  1.1.0     1
+    + registry.example.test/acme/net 1.1.0
     error: cannot install the root module `b/c`
       caused by: the lock file `.terraform.lock.hcl` does not match the configuration: `registry.example.test/acme/dns` is not locked; `registry.example.test/acme/net` is not locked
 
@@ -352,7 +347,7 @@ fn called_hidden_and_linked_directories_are_no_root_modules() {
 
     let outcome = recursive(&fixture, []).expect_code(0);
 
-    assert_eq!(outcome.stdout, "installed 2 providers into `a`, `b/c` in [TIME]\n");
+    assert_eq!(outcome.stdout, "installed 2 providers into a, b/c in [TIME]\n");
     assert!(net_in(&fixture, "a").is_dir(), "the local module counts");
     assert_eq!(lock_file_in(&fixture, "modules/near"), None);
 }
@@ -363,7 +358,7 @@ fn directory_of_chdir_is_a_root_module_too() {
     fixture.root_in("b", [("acme/net", "1.1.0")]);
 
     let outcome = recursive(&fixture, ["--chdir", "b"]).expect_code(0);
-    let expected = "installed 2 providers into `.`, `c`";
+    let expected = "installed 2 providers into ., c";
     assert!(outcome.stdout.starts_with(expected), "{outcome}");
     assert_eq!(lock_file_in(&fixture, "a"), None);
 }
@@ -472,11 +467,10 @@ fn unreadable_directory_is_reported_and_the_rest_installed() {
     assert_snapshot!(outcome, @"
     code: 0
     --- stdout
-    installed 1 provider into `a` in [TIME]
+    installed 1 provider into a in [TIME]
     --- stderr
     warning: skipping root modules: cannot read the directory `b/c`: Permission denied (os error 13)
-    action     address                         versions  roots
-    installed  registry.example.test/acme/net  1.1.0     1
+    + registry.example.test/acme/net 1.1.0
     ");
 }
 
@@ -512,7 +506,7 @@ fn warning_about_a_provider_is_given_once() {
 fn excluded_directories_are_skipped() {
     let fixture = two_roots();
     let outcome = recursive(&fixture, ["--exclude", "c", "-v"]).expect_code(0);
-    assert!(outcome.stdout.starts_with("`a`: installed 1 provider"), "{outcome}");
+    assert!(outcome.stdout.starts_with("a: installed 1 provider"), "{outcome}");
     assert!(!outcome.stdout.contains("b/c"), "{outcome}");
 
     fixture.install(["--exclude", "c"]).expect_code(2);

@@ -64,8 +64,8 @@ fn requirements_of_local_modules_count() {
     --- stdout
     installed 2 providers in [TIME]
     --- stderr
-    installed `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-    installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    + registry.example.test/acme/dns 1.0.0
+    + registry.example.test/acme/net 1.0.0
     ");
 
     let expected = lock_header("terraform")

@@ -19,7 +19,7 @@ fn fresh_root_module_gets_packages_and_a_lock_file() {
     --- stdout
     installed 1 provider in [TIME]
     --- stderr
-    installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    + registry.example.test/acme/net 1.1.0
     ");
 
     assert_eq!(
@@ -67,7 +67,7 @@ fn damaged_installation_is_installed_again() {
     --- stdout
     installed 1 provider in [TIME]
     --- stderr
-    installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    + registry.example.test/acme/net 1.0.0
     ");
     assert_eq!(fixture.cx.read(&license), "Public domain.\n");
 }
@@ -103,7 +103,7 @@ fn upgrade_takes_the_newest_that_the_constraints_allow() {
     --- stdout
     installed 1 provider in [TIME]
     --- stderr
-    installed `registry.example.test/acme/net` 1.0.0 -> 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    ~ registry.example.test/acme/net 1.0.0 -> 1.1.0
     ");
 
     let expected = lock_header("terraform") + &fixture.lock_block("acme/net", "1.1.0", "~> 1.0");
@@ -164,7 +164,7 @@ fn platform_of_another_machine_is_installed_and_locked() {
     --- stdout
     installed 1 provider in [TIME]
     --- stderr
-    installed `registry.example.test/acme/net` 1.0.0 for `darwin_arm64` (signed, 1.3 KiB)
+    + registry.example.test/acme/net 1.0.0 (darwin_arm64)
     ");
     let h1 = fixture.registry.h1("acme/net", "1.0.0", "darwin_arm64");
     assert!(fixture.lock_file().unwrap().contains(&h1));

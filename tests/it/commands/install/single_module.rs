@@ -72,7 +72,7 @@ fn module_files_go_directly_into_the_directory() {
     --- stdout
     installed 1 module
     --- stderr
-    installed module `registry.example.test/acme/far/any` 2.0.0 into `new/far`
+    + module registry.example.test/acme/far/any 2.0.0
     ");
 
     let work = fixture.fixture.cx.work_dir();

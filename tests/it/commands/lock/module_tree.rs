@@ -175,7 +175,7 @@ fn lock_without_nested_calls_is_completed() {
         fixture.install("a", ["--locked"]).expect_code(11);
 
         let outcome = lock_in(&fixture, "a", &[]).expect_code(0);
-        assert_eq!(outcome.stdout, "locked 1 module, kept 1 module\nwrote `.provender.lock.hcl`\n");
+        assert_eq!(outcome.stdout, "wrote .provender.lock.hcl\nlocked 1 module, kept 1 module\n");
         assert_eq!(fixture.fixture.cx.read(&path), whole);
     }
 }
@@ -245,7 +245,7 @@ fn module_that_is_no_longer_called_is_removed_and_reported() {
     --- stdout
     would remove 1 module, 1 failure
     --- stderr
-    would remove module `far` from `registry.example.test/acme/far/any` 1.0.0, which is no longer called
+    - module far from registry.example.test/acme/far/any 1.0.0
     error: the module lock `.provender.lock.hcl` would change: module `far` is locked but no longer called
 
     hint: run `provender lock` with the same arguments but without `--check`, then commit the file
@@ -254,10 +254,10 @@ fn module_that_is_no_longer_called_is_removed_and_reported() {
     assert_snapshot!(lock(&fixture, &["--modules-only"]), @"
     code: 0
     --- stdout
+    wrote .provender.lock.hcl
     removed 1 module
-    wrote `.provender.lock.hcl`
     --- stderr
-    removed module `far` from `registry.example.test/acme/far/any` 1.0.0, which is no longer called
+    - module far from registry.example.test/acme/far/any 1.0.0
     ");
 
     let outcome = lock(&fixture, &["--modules-only"]).expect_code(0);
@@ -273,7 +273,7 @@ fn change_of_only_the_text_is_reported() {
     fixture.cx.write(LOCK, format!("{text}# a comment\n"));
 
     let outcome = lock(&fixture, &["--modules-only"]).expect_code(0);
-    assert_eq!(outcome.stdout, "kept 1 module\nwrote `.provender.lock.hcl`\n");
+    assert_eq!(outcome.stdout, "wrote .provender.lock.hcl\nkept 1 module\n");
     assert_eq!(module_lock(&fixture).unwrap(), text);
 }
 
@@ -287,7 +287,7 @@ fn check_accepts_a_missing_lock_file_without_providers() {
 
     // `lock` writes an empty lock file, as `terraform providers lock` does.
     let outcome = lock(&fixture, &[]).expect_code(0);
-    assert_eq!(outcome.stdout, "wrote `.terraform.lock.hcl`\n");
+    assert_eq!(outcome.stdout, "wrote .terraform.lock.hcl\n");
     lock(&fixture, &["--check"]).expect_code(0);
 
     fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();

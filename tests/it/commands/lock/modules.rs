@@ -212,14 +212,14 @@ fn lock_records_all_calls_and_the_providers_of_all_modules() {
     assert_snapshot!(lock(&fixture, &["-j1"]), @"
     code: 0
     --- stdout
+    wrote .terraform.lock.hcl
+    wrote .provender.lock.hcl
     locked 2 packages (2.7 KiB) and 2 modules
-    wrote `.terraform.lock.hcl`
-    wrote `.provender.lock.hcl`
     --- stderr
-    locked `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-    locked `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-    locked module `far` from `registry.example.test/acme/far/any` 1.0.0
-    locked module `near.far` from `registry.example.test/acme/far/any` 1.0.0
+    + registry.example.test/acme/dns 1.0.0
+    + registry.example.test/acme/net 1.0.0
+    + module far from registry.example.test/acme/far/any 1.0.0
+    + module near.far from registry.example.test/acme/far/any 1.0.0
     ");
 
     assert_eq!(download_count(&fixture), 1);
@@ -284,7 +284,7 @@ fn check_writes_nothing_and_reports_what_would_change() {
     --- stdout
     would lock 1 module, 1 failure
     --- stderr
-    would lock module `far` from `registry.example.test/acme/far/any` 1.0.0
+    + module far from registry.example.test/acme/far/any 1.0.0
     error: the module lock `.provender.lock.hcl` would change: module `far` from `registry.example.test/acme/far/any` 1.0.0 is not locked
 
     hint: run `provender lock` with the same arguments but without `--check`, then commit the file
@@ -436,7 +436,7 @@ fn packages_are_fetched_once_for_all_root_modules() {
 
     let outcome = lock(&fixture, &["--recursive", "-v"]).expect_code(0);
 
-    assert!(outcome.stdout.contains("`a`: locked 1 package (1.3 KiB) and 1 module\n"), "{outcome}");
+    assert!(outcome.stdout.contains("a: locked 1 package (1.3 KiB) and 1 module\n"), "{outcome}");
     assert_eq!(download_count(&fixture), 1);
     let text = |dir: &str| fs::read_to_string(fixture.cx.work_dir().join(dir).join(LOCK)).ok();
     assert!(text("a").is_some() && text("a") == text("b"));
@@ -590,7 +590,7 @@ fn verify_reports_a_local_caller_that_init_would_install_again() {
     let manifest = fs::read_to_string(&path).unwrap();
     for (old, new, code, reason) in [
         ("./near", "./other", 10, "another source is installed"),
-        (r#""Key":"near""#, r#""Key":"other""#, 11, "`init` would download"),
+        (r#""Key":"near""#, r#""Key":"other""#, 11, "init would download"),
     ] {
         fs::write(&path, manifest.replace(old, new)).unwrap();
         let outcome = fixture.cx.run(["verify"]).expect_code(code);

@@ -38,11 +38,10 @@ fn hashes_of_all_platforms_are_locked() {
     assert_snapshot!(lock(&fixture, []), @"
     code: 0
     --- stdout
+    wrote .terraform.lock.hcl
     locked 2 packages (2.7 KiB)
-    wrote `.terraform.lock.hcl`
     --- stderr
-    locked `registry.example.test/acme/net` 1.1.0 for `darwin_arm64` (signed, 1.3 KiB)
-    locked `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    + registry.example.test/acme/net 1.1.0 (darwin_arm64, linux_amd64)
     ");
 
     let expected = lock_header("terraform") + &block(&fixture, "acme/net", "1.1.0", "~> 1.0");
@@ -145,9 +144,8 @@ fn platform_that_many_root_modules_lack_is_reported_once() {
     --- stdout
     would lock 2 packages (2.7 KiB) in 3 root modules, kept 2 packages (2.7 KiB), 1 failure
     --- stderr
-    action      address                         versions  roots
-    would lock  registry.example.test/acme/dns  2.0.0     2
-    would lock  registry.example.test/acme/net  1.0.0     2
+    + registry.example.test/acme/dns 2.0.0 (darwin_arm64; 2 root modules)
+    + registry.example.test/acme/net 1.0.0 (darwin_arm64; 2 root modules)
     error: cannot lock the root modules `a`, `b`, `c`
       caused by: the lock file `.terraform.lock.hcl` would change: hashes for `darwin_arm64` are missing
 
@@ -329,7 +327,7 @@ fn every_root_module_is_locked_and_each_archive_is_fetched_once() {
     }
 
     let outcome = lock(&fixture, ["--recursive", "--no-cache"]).expect_code(0);
-    let summary = "locked 6 packages (8.3 KiB) in 200 root modules\nwrote `.terraform.lock.hcl` in 200 root modules\n";
+    let summary = "wrote .terraform.lock.hcl in 200 root modules\nlocked 6 packages (8.3 KiB) in 200 root modules\n";
     assert_eq!(outcome.stdout, summary);
     assert_eq!(archives(&fixture), 6, "three versions for two platforms");
 
@@ -373,8 +371,9 @@ fn dry_run_shows_the_difference_that_fails_a_check() {
     let preview = lock(&fixture, ["--dry-run"]).expect_code(0);
     let check = lock(&fixture, ["--check", "--json"]).expect_code(11);
 
-    let difference = preview.stdout.lines().next().unwrap();
-    assert_eq!(check.errors()[0]["message"], difference);
+    let errors = check.errors();
+    let difference = errors[0]["message"].as_str().unwrap();
+    assert_eq!(preview.stdout.lines().next().unwrap(), difference.replace('`', ""));
     assert_eq!(check.result()["differences"], json!([{ "message": difference }]));
     assert_eq!(check.result()["summary"], json!({ "would_lock": 2, "failed": 1, "bytes": 0 }));
     assert_eq!(fixture.lock_file(), None);
@@ -564,7 +563,7 @@ fn platform_that_is_not_published_can_be_skipped() {
     lock(&fixture, more).expect_code(12);
 
     let outcome = lock(&fixture, [more[0], more[1], "--missing-platform", "skip"]).expect_code(0);
-    let text = "skipped `registry.example.test/acme/net` 1.0.0 for `plan9_arm`";
+    let text = "skipped registry.example.test/acme/net 1.0.0 (plan9_arm)";
     assert!(outcome.stderr.contains(text), "{outcome}");
 }
 
@@ -627,6 +626,6 @@ fn upgrade_skips_a_platform_that_the_new_version_lacks() {
     fixture.registry.publish(&net.version("2.0.0").platforms([LINUX]));
 
     let outcome = fixture.run(["lock", "--upgrade", "--platform", LINUX]).expect_code(0);
-    assert!(outcome.stderr.contains("skipped `registry.example.test/acme/net`"), "{outcome}");
+    assert!(outcome.stderr.contains("skipped registry.example.test/acme/net 2.0.0"), "{outcome}");
     assert!(fixture.lock_file().unwrap().contains("\"2.0.0\""));
 }

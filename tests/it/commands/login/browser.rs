@@ -36,7 +36,7 @@ fn login_stores_the_token_and_logout_removes_it() {
     assert_snapshot!(redact_random_values(&fixture, &outcome), @"
     code: 0
     --- stdout
-    logged in to `localhost:[PORT]`; the token is stored in `[TEMP]/home/.terraform.d/credentials.tfrc.json`
+    logged in to localhost:[PORT]; the token is stored in [TEMP]/home/.terraform.d/credentials.tfrc.json
     --- stderr
     the token for `localhost:[PORT]` will be stored in `[TEMP]/home/.terraform.d/credentials.tfrc.json`
     log in to `localhost:[PORT]` at this address:
@@ -49,7 +49,7 @@ fn login_stores_the_token_and_logout_removes_it() {
     assert_snapshot!(fixture.run(["logout", &host]), @"
     code: 0
     --- stdout
-    removed the token for `localhost:[PORT]` from `[TEMP]/home/.terraform.d/credentials.tfrc.json`; it remains valid until you revoke it on the host
+    removed the token for localhost:[PORT] from [TEMP]/home/.terraform.d/credentials.tfrc.json; it remains valid until you revoke it on the host
     --- stderr
     ");
     assert_eq!(fs::read_to_string(fixture.file()).unwrap(), "{\n  \"credentials\": {}\n}");
@@ -57,7 +57,7 @@ fn login_stores_the_token_and_logout_removes_it() {
     assert_snapshot!(fixture.run(["logout", &host]), @"
     code: 0
     --- stdout
-    no token for `localhost:[PORT]` was stored
+    no token for localhost:[PORT] was stored
     --- stderr
     ");
 }

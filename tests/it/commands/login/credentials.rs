@@ -43,10 +43,10 @@ fn status_reports_which_source_wins_and_no_token() {
     code: 0
     --- stdout
     host       token     source
-    a.example  yes       `[TEMP]/home/.terraformrc:1`
-    b.example  unusable  `[TEMP]/home/.terraformrc:4`
-    c.example  yes       the environment variable `TF_TOKEN_c_example`
-    d.example  unusable  the environment variable `TF_TOKEN_d_example`
+    a.example  yes       [TEMP]/home/.terraformrc:1
+    b.example  unusable  [TEMP]/home/.terraformrc:4
+    c.example  yes       the environment variable TF_TOKEN_c_example
+    d.example  unusable  the environment variable TF_TOKEN_d_example
     --- stderr
     ");
 
@@ -182,16 +182,16 @@ fn stored_token_that_the_tools_do_not_read_is_reported() {
 
 #[test]
 fn without_a_token_the_hint_names_the_variable() {
-    assert_snapshot!(registry_with_token().mirror([NET]), @r#"
+    assert_snapshot!(registry_with_token().mirror([NET]), @"
     code: 4
     --- stdout
     1 failure
     --- stderr
     error: cannot find the versions of `registry.example.test/acme/net`
-      caused by: host `registry.example.test` requires credentials (401 from `https://localhost:[PORT]/v1/providers/acme/net/versions`), but none are configured
+      caused by: host `registry.example.test` requires credentials (401 from `https://localhost:[PORT]/v1/providers/acme/net/versions`), but none were sent
 
-    hint: log in with `provender login registry.example.test`, or set a token for it in `TF_TOKEN_registry_example_test` or in a `credentials "registry.example.test"` block of the CLI configuration
-    "#);
+    hint: log in with `provender login registry.example.test`, or set `TF_TOKEN_registry_example_test` to a token
+    ");
 }
 
 #[test]

@@ -43,13 +43,13 @@ fn login_and_logout_go_through_the_helper() {
     install(&fixture, SCRIPT);
 
     let outcome = fixture.log_in();
-    assert!(outcome.stdout.contains("is stored in the credentials helper `foo`"), "{outcome}");
+    assert!(outcome.stdout.contains("is stored in the credentials helper foo"), "{outcome}");
     assert!(!fixture.file().exists());
     fixture.mirror().expect_code(0);
 
     let host = fixture.host();
     let outcome = fixture.run(["auth", "status", &host]).expect_code(0);
-    assert!(outcome.stdout.contains("yes    the credentials helper `foo`"), "{outcome}");
+    assert!(outcome.stdout.contains("yes    the credentials helper foo"), "{outcome}");
 
     fixture.run(["logout", &host]).expect_code(0);
     fixture.run(["auth", "token", &host]).expect_code(4);
@@ -74,7 +74,7 @@ fn logout_reports_a_token_of_the_helper_that_the_file_has_hidden() {
     fs::write(plugins(&fixture).join(format!("token.{host}")), r#"{"token": "other"}"#).unwrap();
 
     let outcome = fixture.run(["logout", &host]).expect_code(0);
-    assert!(outcome.stdout.contains("helper `foo` still provides a token"), "{outcome}");
+    assert!(outcome.stdout.contains("helper foo still provides a token"), "{outcome}");
 }
 
 #[test]
@@ -307,13 +307,11 @@ fn status_lists_the_hosts_whose_tokens_are_in_the_keyring() {
 
     let outcome = fixture.run(["auth", "status"]).expect_code(0);
     assert!(
-        outcome
-            .stdout
-            .contains("\nexample.com  unknown  the credentials helper `provender` failed"),
+        outcome.stdout.contains("\nexample.com  unknown  the credentials helper provender failed"),
         "{outcome}"
     );
     assert!(
-        outcome.stdout.contains("cannot get the token for `example.com` from the keyring"),
+        outcome.stdout.contains("cannot get the token for example.com from the keyring"),
         "{outcome}"
     );
 }

@@ -63,7 +63,7 @@ fn token_from_standard_input_is_validated_unless_offline() {
     assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file("wrong"));
 
     let outcome = send_input(&fixture, &["--token-stdin"], TOKEN).expect_code(0);
-    assert!(outcome.stdout.contains("as `ann[2Ja`"), "{outcome}");
+    assert!(outcome.stdout.contains("as ann[2Ja"), "{outcome}");
 }
 
 #[test]

@@ -132,7 +132,7 @@ fn export_has_only_what_the_receipt_lacks() {
     assert_snapshot!(fixture.run(["mirror", "receipt", "receipt.json"]), @"
     code: 0
     --- stdout
-    wrote `receipt.json`, which lists 2 packages
+    wrote receipt.json, which lists 2 packages
     --- stderr
     ");
 
@@ -143,7 +143,7 @@ fn export_has_only_what_the_receipt_lacks() {
     --- stdout
     sha256:[DIGEST]
     --- stderr
-    wrote `update.tar` with 1 package (1.3 KiB)
+    wrote update.tar with 1 package (1.3 KiB)
     ");
     assert_eq!(count_exported_packages(&fixture), 1);
 
@@ -154,7 +154,7 @@ fn export_has_only_what_the_receipt_lacks() {
     --- stdout
     mirrored 1 package (1.3 KiB)
     --- stderr
-    mirrored `registry.example.test/acme/net` 1.2.0 for `linux_amd64` (signed, 1.3 KiB)
+    + registry.example.test/acme/net 1.2.0
     ");
     assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
@@ -327,7 +327,7 @@ fn denial_is_transferred_and_only_a_later_export_lifts_it() {
     fs::remove_file(project_file).unwrap();
 
     let outcome = transfer(&fixture, "near", "far");
-    assert_eq!(outcome.stdout, format!("`{NET}` 1.1.0 is denied: CVE-1\n"));
+    assert_eq!(outcome.stdout, format!("{NET} 1.1.0 is denied: CVE-1\n"));
     assert_eq!(fixture.names("far"), fixture.names("near"));
     assert_eq!(export(&fixture, "near", "far"), None);
 
@@ -342,7 +342,7 @@ fn denial_is_transferred_and_only_a_later_export_lifts_it() {
     // `new` has never had the packages of that version.
     for inside in ["far", "new"] {
         let outcome = transfer(&fixture, "near", inside);
-        assert!(outcome.stdout.starts_with(&format!("`{NET}` 1.1.0 is allowed\n")), "{outcome}");
+        assert!(outcome.stdout.starts_with(&format!("{NET} 1.1.0 is allowed\n")), "{outcome}");
         assert_eq!(files(&fixture, inside), files(&fixture, "near"));
         fixture.run(["mirror", "verify", "--mirror", inside]).expect_code(0);
     }

@@ -23,7 +23,7 @@ fn address_is_mirrored_with_its_catalog_and_index_files() {
     --- stdout
     mirrored 1 package (1.3 KiB)
     --- stderr
-    mirrored `registry.example.test/acme/net` 2.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    + registry.example.test/acme/net 2.0.0
     ");
 
     assert_eq!(fixture.names("mirror/catalogs/providers"), [format!("{NET}.json")]);
@@ -174,7 +174,6 @@ fn packages_with_checksums_alone_are_mirrored_unless_a_signature_is_required() {
     --- stdout
     1 failure
     --- stderr
-    failed `acme/net` 1.0.0 for `linux_amd64`
     error: cannot mirror `acme/net` 1.0.0 for `linux_amd64`
       caused by: the package is not signed, and `--require-signature` is set
 
@@ -187,7 +186,7 @@ fn packages_with_checksums_alone_are_mirrored_unless_a_signature_is_required() {
     --- stdout
     mirrored 1 package (1.3 KiB)
     --- stderr
-    mirrored `acme/net` 1.0.0 for `linux_amd64` (checksum only, 1.3 KiB)
+    + acme/net 1.0.0 (checksum only)
     ");
 
     // The package is refused even though the mirror already has it.
@@ -205,7 +204,6 @@ fn provider_without_keys_is_refused_outside_the_opentofu_registry() {
     --- stdout
     1 failure
     --- stderr
-    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
     error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the SHA256SUMS document of `registry.example.test/acme/net` 1.0.0 is not authentic
       caused by: the signature is by key `[KEY]`, and the registry lists no key for it

@@ -117,7 +117,7 @@ fn uppercase_version_is_stored_packed_and_unpacked() {
     --- stdout
     mirrored 1 package (1.4 KiB)
     --- stderr
-    mirrored `registry.example.test/acme/net` 1.0.0-Beta1 for `linux_amd64` (signed, 1.4 KiB)
+    + registry.example.test/acme/net 1.0.0-Beta1
     ");
 
     assert_eq!(
@@ -170,7 +170,7 @@ fn international_host_has_packages_under_unicode_and_documents_under_punycode() 
     --- stdout
     mirrored 1 package (1.3 KiB)
     --- stderr
-    mirrored `bücher.example/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    + bücher.example/acme/net 1.0.0
     ");
 
     assert_eq!(
@@ -211,8 +211,8 @@ fn host_with_a_port_is_mirrored_with_a_warning() {
     mirrored 2 packages (2.7 KiB)
     --- stderr
     warning: `localhost:[PORT]` has a port in its hostname, so the tools can use this mirror for it as a filesystem mirror or through `host` blocks, but not as a network mirror
-    mirrored `localhost:[PORT]/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-    mirrored `localhost:[PORT]/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    + localhost:[PORT]/acme/dns 1.0.0
+    + localhost:[PORT]/acme/net 1.0.0
     ");
 }
 
@@ -311,7 +311,7 @@ fn h1_that_a_registry_reports_is_marked_and_verify_computes_it() {
     fixture.cx.write(&catalog, fixture.cx.read(&catalog).replace(&h1, &wrong));
 
     let outcome = fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(10);
-    assert!(outcome.to_string().contains("its registry reported another `h1` hash"), "{outcome}");
+    assert!(outcome.to_string().contains("its registry reported another h1 hash"), "{outcome}");
 
     fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(0);
     let text = fixture.cx.read(&catalog);

@@ -28,7 +28,6 @@ fn tampered_archive_is_refused() {
     --- stdout
     1 failure
     --- stderr
-    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
     error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the archive has SHA-256 `[DIGEST]`, expected `[DIGEST]`
 
@@ -43,7 +42,6 @@ fn digest_that_differs_from_the_sums_is_refused() {
     --- stdout
     1 failure
     --- stderr
-    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
     error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the SHA256SUMS document lists `[DIGEST]`, but the registry reports `[DIGEST]`
 
@@ -58,7 +56,6 @@ fn archive_missing_from_the_sums_is_refused() {
     --- stdout
     1 failure
     --- stderr
-    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
     error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the SHA256SUMS document does not list `terraform-provider-net_1.0.0_linux_amd64.zip`
 
@@ -73,7 +70,6 @@ fn signature_by_another_key_is_refused() {
     --- stdout
     1 failure
     --- stderr
-    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
     error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the SHA256SUMS document of `registry.example.test/acme/net` 1.0.0 is not authentic
       caused by: the signature is by key `[UNTRUSTED_KEY]`, and the registry lists only `[KEY]`
@@ -89,7 +85,6 @@ fn signature_of_another_document_is_refused() {
     --- stdout
     1 failure
     --- stderr
-    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
     error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the SHA256SUMS document of `registry.example.test/acme/net` 1.0.0 is not authentic
       caused by: the signature by key `[KEY]` does not match the document
@@ -105,7 +100,6 @@ fn armored_signature_is_refused() {
     --- stdout
     1 failure
     --- stderr
-    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
     error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the SHA256SUMS document of `registry.example.test/acme/net` 1.0.0 is not authentic
       caused by: the signature is armored text instead of a binary detached signature
@@ -121,7 +115,6 @@ fn malformed_signature_is_refused() {
     --- stdout
     1 failure
     --- stderr
-    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
     error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the SHA256SUMS document of `registry.example.test/acme/net` 1.0.0 is not authentic
       caused by: the signature is not a binary detached OpenPGP signature
@@ -168,8 +161,7 @@ fn one_failed_package_stops_no_other_and_the_most_serious_code_wins() {
     --- stdout
     mirrored 1 package (1.3 KiB), 2 failures
     --- stderr
-    failed `registry.example.test/acme/bad` 1.0.0 for `linux_amd64`
-    mirrored `registry.example.test/acme/good` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    + registry.example.test/acme/good 1.0.0
     error: cannot mirror `registry.example.test/acme/bad` 1.0.0 for `linux_amd64`
       caused by: the archive has SHA-256 `[DIGEST]`, expected `[DIGEST]`
 
@@ -208,12 +200,11 @@ fn persistent_server_error_fails_after_retries() {
     --- stdout
     1 failure
     --- stderr
-    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
     error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: cannot download the package
       caused by: `https://localhost:[PORT]/archives/acme/net/1.0.0/terraform-provider-net_1.0.0_linux_amd64.zip` responded with status 503 after 2 attempts
 
-    hint: the server has a problem; try again later
+    hint: `localhost:[PORT]` has a problem; try again later
     ");
 
     let files = fixture.names("mirror");

@@ -154,10 +154,10 @@ fn module_is_mirrored_with_its_modules_and_providers() {
     --- stdout
     mirrored 2 packages (2.7 KiB) and 2 modules
     --- stderr
-    mirrored module `registry.example.test/acme/app/any` 1.0.0
-    mirrored module `base` from `registry.example.test/acme/base/any` 1.1.0 (<package>/main.tf:1 in module `registry.example.test/acme/app/any` 1.0.0)
-    mirrored `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-    mirrored `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    + registry.example.test/acme/dns 1.0.0
+    + registry.example.test/acme/net 1.0.0
+    + module registry.example.test/acme/app/any 1.0.0
+    + module registry.example.test/acme/base/any 1.1.0
     ");
 
     let mut names = tree::names(&mirror_dir(&fixture));

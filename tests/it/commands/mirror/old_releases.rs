@@ -42,7 +42,7 @@ fn suggested_block(outcome: &Outcome) -> Option<&str> {
 #[test]
 fn unsupported_releases_are_skipped_and_counted() {
     let fixture = with_unsupported_releases();
-    let line = format!("skipped 2 versions of `{NET}` that neither `terraform` nor `tofu` can run");
+    let line = format!("skipped 2 versions of {NET} that neither terraform nor tofu can run");
 
     let dry_run = fixture.mirror([NET, "--all-versions", "--dry-run"]).expect_code(0);
     let run = fixture.mirror([NET, "--all-versions"]).expect_code(0);

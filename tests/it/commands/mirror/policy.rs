@@ -11,7 +11,7 @@ use crate::support::ProviderSpec;
 
 pub(super) const NET: &str = "registry.example.test/acme/net";
 const DNS: &str = "registry.example.test/acme/dns";
-const DENIED: &str = "`registry.example.test/acme/net` 1.1.0 is denied: deletes buckets\n";
+const DENIED: &str = "registry.example.test/acme/net 1.1.0 is denied: deletes buckets\n";
 
 fn net() -> ProviderSpec {
     ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0").version("1.2.0")
@@ -88,7 +88,7 @@ fn denied_version_disappears_for_everybody_until_it_is_allowed() {
 
     fixture.cx.write("provender.hcl", format!("allow \"{NET}@1.1.0\" {{}}\n"));
     let outcome = fixture.mirror([DNS]).expect_code(0);
-    assert!(outcome.stdout.starts_with(&format!("`{NET}` 1.1.0 is allowed\n")), "{outcome}");
+    assert!(outcome.stdout.starts_with(&format!("{NET} 1.1.0 is allowed\n")), "{outcome}");
     assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
     assert_eq!(fixture.downloads("acme/net", "1.1.0"), 1);
     assert_eq!(warnings(&fixture), Value::Null);
@@ -178,7 +178,7 @@ fn held_back_version_appears_as_a_registry_warning() {
 
     for _ in 0..2 {
         let outcome = fixture.mirror([NET]).expect_code(0);
-        let line = format!("`{NET}` 1.1.0 is held back until 20");
+        let line = format!("{NET} 1.1.0 is held back until 20");
         assert!(
             outcome.stdout.starts_with(&line) && !outcome.stderr.contains("warning"),
             "{outcome}"

@@ -34,8 +34,8 @@ fn latest_counts_the_newest_matching_versions() {
     --- stdout
     mirrored 2 packages (2.7 KiB)
     --- stderr
-    mirrored `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
-    mirrored `registry.example.test/acme/net` 2.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    + registry.example.test/acme/net 1.1.0
+    + registry.example.test/acme/net 2.0.0
     ");
     assert_eq!(mirrored_packages(&fixture), ["1.1.0_linux_amd64", "2.0.0_linux_amd64"]);
 
@@ -83,9 +83,8 @@ fn platform_all_selects_every_listed_platform() {
     --- stdout
     mirrored 3 packages (4.1 KiB)
     --- stderr
-    mirrored `registry.example.test/acme/net` 1.0.0 for `darwin_arm64` (signed, 1.3 KiB)
-    mirrored `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-    mirrored `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    + registry.example.test/acme/net 1.0.0 (darwin_arm64, linux_amd64)
+    + registry.example.test/acme/net 1.1.0
     ");
     assert_eq!(
         mirrored_packages(&fixture),
@@ -102,10 +101,8 @@ fn missing_platform_is_an_error_and_the_rest_is_mirrored() {
     --- stdout
     mirrored 3 packages (4.1 KiB), 1 failure
     --- stderr
-    failed `registry.example.test/acme/net` 1.1.0 for `darwin_arm64`
-    mirrored `registry.example.test/acme/net` 1.0.0 for `darwin_arm64` (signed, 1.3 KiB)
-    mirrored `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-    mirrored `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    + registry.example.test/acme/net 1.0.0 (darwin_arm64, linux_amd64)
+    + registry.example.test/acme/net 1.1.0
     error: cannot mirror `registry.example.test/acme/net` 1.1.0 for `darwin_arm64`
       caused by: `registry.example.test/acme/net` 1.1.0 is not published for `darwin_arm64`
 
@@ -127,8 +124,8 @@ fn missing_platform_can_be_skipped() {
     --- stdout
     mirrored 1 package (1.3 KiB), skipped 1 package
     --- stderr
-    mirrored `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
-    skipped `registry.example.test/acme/net` 1.1.0 for `darwin_arm64`
+    + registry.example.test/acme/net 1.1.0
+    skipped registry.example.test/acme/net 1.1.0 (darwin_arm64)
     ");
 
     let dry_run = ["mirror", "--to", "mirror", "--platform", LINUX, "--dry-run"];
@@ -153,8 +150,7 @@ fn platform_that_is_listed_but_not_published_is_missing_too() {
     --- stdout
     mirrored 1 package (1.3 KiB), 1 failure
     --- stderr
-    failed `registry.example.test/acme/net` 1.0.0 for `darwin_arm64`
-    mirrored `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    + registry.example.test/acme/net 1.0.0
     error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `darwin_arm64`
       caused by: `registry.example.test/acme/net` 1.0.0 is not published for `darwin_arm64`
 
@@ -240,9 +236,9 @@ fn requirements_for_one_provider_are_merged() {
     --- stdout
     mirrored 3 packages (4.1 KiB)
     --- stderr
-    mirrored `registry.example.test/acme/dns` 0.1.0 for `linux_amd64` (signed, 1.3 KiB)
-    mirrored `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-    mirrored `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    + registry.example.test/acme/dns 0.1.0
+    + registry.example.test/acme/net 1.0.0
+    + registry.example.test/acme/net 1.1.0
     ");
     assert_eq!(mirrored_packages(&fixture), ["1.0.0_linux_amd64", "1.1.0_linux_amd64"]);
 }
@@ -286,8 +282,8 @@ fn platforms_of_the_mirror_are_the_default() {
     --- stdout
     mirrored 1 package (1.3 KiB), skipped 1 package
     --- stderr
-    mirrored `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-    skipped `registry.example.test/acme/dns` 1.0.0 for `darwin_arm64`
+    + registry.example.test/acme/dns 1.0.0
+    skipped registry.example.test/acme/dns 1.0.0 (darwin_arm64)
     ");
 
     let outcome = fixture.run(["mirror", "--to", "mirror", "registry.example.test/acme/odd"]);

@@ -36,7 +36,7 @@ fn dry_run_lists_files_without_state_secrets_and_ignored_ones() {
     README.md
     docs/keep.md
     main.tf
-    would publish `tf.example.test/acme/vpc/aws` 1.0.0 (4 files, 530 B)
+    would publish tf.example.test/acme/vpc/aws 1.0.0 (4 files, 530 B)
     --- stderr
     warning: leaving out what may have secrets: `a.auto.tfvars`, `a/.envrc`, `a/B.TFVARS.json`
     leaving out what `.terraformignore` names: `docs/a.md`, `x/tmp/log`

@@ -39,7 +39,7 @@ fn large_release_is_uploaded_to_a_bucket_and_installed_at_once() {
     assert_snapshot!(run(&cx, &format!("publish {host}/acme/net@1.0.0 dist --key key.asc")), @"
     code: 0
     --- stdout
-    published `127.0.0.1:[PORT]/acme/net` 1.0.0 (4 files, 12.0 MiB)
+    published 127.0.0.1:[PORT]/acme/net 1.0.0 (4 files, 12.0 MiB)
     --- stderr
     ");
 

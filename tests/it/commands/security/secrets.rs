@@ -195,7 +195,7 @@ fn refused_token_is_reported_but_not_shown() {
     fixture.cx.env(VARIABLE, "wrong-token");
     let outcome = fixture.mirror(["-vv", NET]).expect_code(4);
     assert!(!outcome.to_string().contains("wrong-token"), "{outcome}");
-    assert_snapshot!(fixture.mirror([NET]), @r#"
+    assert_snapshot!(fixture.mirror([NET]), @"
     code: 4
     --- stdout
     1 failure
@@ -203,8 +203,8 @@ fn refused_token_is_reported_but_not_shown() {
     error: cannot find the versions of `registry.example.test/acme/net`
       caused by: host `registry.example.test` rejected its credentials (401 from `https://localhost:[PORT]/v1/providers/acme/net/versions`)
 
-    hint: the token for `registry.example.test` may have expired or lack access to this address; log in with `provender login registry.example.test`, or set a token for it in `TF_TOKEN_registry_example_test` or in a `credentials "registry.example.test"` block of the CLI configuration
-    "#);
+    hint: the token in `TF_TOKEN_registry_example_test` may have expired or lack access to this address; set it to a new token
+    ");
 }
 
 #[test]

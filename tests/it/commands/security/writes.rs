@@ -195,7 +195,6 @@ fn entry_with_path_traversal_is_refused() {
     --- stdout
     1 failure
     --- stderr
-    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
     error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the name of entry `../../escaped` leads out of its directory
 

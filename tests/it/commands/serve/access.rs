@@ -110,7 +110,7 @@ fn git_and_provender_work_with_the_downloaded_settings() {
     let server = MirrorServer::start_with_token(&modules.fixture.cx, &["mirror"]);
     let install = ["-C", "a", "install", "--mirror", &server.url];
     let refused = modules.fixture.run(install);
-    assert!(refused.code == 4 && refused.stderr.contains("requires credentials"), "{refused}");
+    assert!(refused.code == 4 && refused.stderr.contains("without credentials"), "{refused}");
 
     server.configure(&mut modules.fixture.cx);
     modules.requests();

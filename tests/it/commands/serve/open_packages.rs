@@ -33,8 +33,10 @@ fn open_package_reaches_no_private_location_whoever_asks() {
     let options = format!(
         "mirror --open-public-packages --upstream {HOST} --upstream {host} --allow-host {host}"
     );
-    let server =
-        MirrorServer::start_with_token(&private.fixture.cx, &Vec::from_iter(options.split(' ')));
+    let server = MirrorServer::start_with_token(
+        &private.fixture.cx,
+        &options.split(' ').collect::<Vec<_>>(),
+    );
     let package =
         |registry, version| format!("modules/{registry}/acme/evil/any/{version}/module.zip");
 

@@ -183,11 +183,11 @@ fn sigterm_lets_a_running_download_finish() {
 
     let (code, stdout, stderr) = server.wait();
     assert_eq!((code, &*stderr), (Some(0), ""));
-    assert_snapshot!(stdout.replace(&server.url, "[URL]/").trim(), @r"
+    assert_snapshot!(stdout.replace(&server.url, "[URL]/").trim(), @"
     Upstreams: none
-    Rules: no project file; name one with `--config`
+    Rules: no project file; name one with --config
 
-    To use this mirror with `terraform` or `tofu`, run on each client:
+    To use this mirror with terraform or tofu, run on each client:
 
       mkdir -p ~/.terraform.d
       curl -fsS [URL]/settings/provender.tfrc -o ~/.terraform.d/provender.tfrc
@@ -199,7 +199,7 @@ fn sigterm_lets_a_running_download_finish() {
       git config --global --add 'includeIf.gitdir:**/.terragrunt-cache/.path' ~/.terraform.d/provender.gitconfig
       git config --global --add 'includeIf.gitdir:**/getter[0-9]*/temp/.path' ~/.terraform.d/provender.gitconfig
 
-    `provender` needs no settings:
+    provender needs no settings:
 
       provender install --mirror [URL]/
     ");

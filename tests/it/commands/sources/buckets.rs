@@ -330,7 +330,7 @@ fn mirror_has_a_module_from_a_bucket_and_what_it_requires() {
     fixture.cx.write("root/main.tf", call("own", &source(&bucket, "dir")));
 
     let outcome = fixture.mirror(["--root", "root"]).expect_code(0);
-    assert!(outcome.stderr.contains(&format!("mirrored `{HOST}/acme/net` 1.0.0")), "{outcome}");
+    assert!(outcome.stderr.contains(&format!("+ {HOST}/acme/net 1.0.0")), "{outcome}");
     assert!(fixture.names("mirror").iter().any(|name| name.starts_with("archives")));
 }
 

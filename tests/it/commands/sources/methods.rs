@@ -240,7 +240,7 @@ fn mirror_at_which_the_tools_would_fail_is_named() {
         assert_eq!(outcome.stderr.contains(warning), is_named, "{outcome}");
 
         let outcome = fixture.run(explain).expect_code(0);
-        let line = "`terraform` and `tofu` fail at 1";
+        let line = "terraform and tofu fail at 1";
         assert_eq!(outcome.stdout.contains(line), is_named, "{outcome}");
     }
 }

@@ -60,7 +60,10 @@ const HELD: &str =
 fn assert_held_back(outcome: &Outcome) {
     let outcome = redact_times(outcome);
     assert_eq!(outcome.code, 0, "{outcome}");
-    assert_eq!(outcome.to_string().matches(HELD).count(), 1, "{outcome}");
+
+    // A warning has backticks, and a result has none.
+    let text = outcome.to_string().replace('`', "");
+    assert_eq!(text.matches(&HELD.replace('`', "")).count(), 1, "{outcome}");
 }
 
 #[track_caller]
@@ -246,7 +249,7 @@ fn latest_known_date_counts_and_other_registries_are_not_queried() {
     fixture.cx.config(&fixture.registry.host_block("registry.terraform.io"));
     let mirror = |fixture: &Fixture| fixture.mirror(["acme/net", "--tool", "terraform"]);
     let outcome = redact_times(&mirror(&fixture)).expect_code(0);
-    assert!(outcome.stdout.contains("`acme/net` 2.0.0 is held back until"));
+    assert!(outcome.stdout.contains("acme/net 2.0.0 is held back until"));
 
     // A mirror behind a web server has no dates.
     for page in [Reply::status(403), Reply::body("<h1>Index of /</h1>")] {
@@ -265,7 +268,7 @@ fn latest_known_date_counts_and_other_registries_are_not_queried() {
     fixture.registry.route(&paths::versions("acme/net"), versions);
     fixture.cx.config(&fixture.registry.host_block("registry.opentofu.org"));
     let outcome = fixture.mirror(["acme/net", "--tool", "tofu"]).expect_code(0);
-    assert!(outcome.stdout.contains("`acme/net` 2.0.0 is held back until"));
+    assert!(outcome.stdout.contains("acme/net 2.0.0 is held back until"));
 }
 
 /// A platform that the tests never run on.
@@ -358,8 +361,8 @@ fn modules_are_held_back_where_their_registry_has_dates() {
     std::fs::remove_file(fixture.cx.work_dir().join(".provender.lock.hcl")).unwrap();
     for outcome in [fixture.run(upgrade), fixture.run(["outdated"]), fixture.mirror([&base])] {
         let outcome = redact_times(&outcome.expect_code(0));
-        let held = format!("`{base}` 1.1.0 is held back until [TIME], because it is too new");
-        assert_eq!(outcome.to_string().matches(&held).count(), 1, "{outcome}");
+        let held = format!("{base} 1.1.0 is held back until [TIME], because it is too new");
+        assert_eq!(outcome.to_string().replace('`', "").matches(&held).count(), 1, "{outcome}");
     }
     assert!(locked(&fixture, "1.0.0"));
 }

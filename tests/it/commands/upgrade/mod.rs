@@ -132,9 +132,9 @@ fn only_the_characters_of_versions_change() {
     +  version = "~> 1.1.0" # "1.0.0"
     --- stderr
     warning: `registry.example.test/acme/net` 1.2.0 is held back: module `far` from `registry.example.test/acme/far/any` 1.1.0 requires `< 1.2.0` (<package>/main.tf:3)
-    would upgrade `registry.example.test/acme/net` from 1.0.0 to 1.1.0
-    would upgrade `registry.example.test/acme/far/any` from 1.0.0 to 1.1.0
-    would edit `main.tf`
+    ~ registry.example.test/acme/net 1.0.0 -> 1.1.0
+    ~ registry.example.test/acme/far/any 1.0.0 -> 1.1.0
+    would edit main.tf
     "#);
     assert_eq!(fixture.cx.read("main.tf"), text("=1.0.0", "~> 1.0.0"));
     assert_eq!(fixture.lock_file(), None);
@@ -142,15 +142,13 @@ fn only_the_characters_of_versions_change() {
     assert_snapshot!(upgrade(&fixture, &[]), @"
     code: 0
     --- stdout
-    upgraded `registry.example.test/acme/net` from 1.0.0 to 1.1.0
-    upgraded `registry.example.test/acme/far/any` from 1.0.0 to 1.1.0
-    edited `main.tf`
+    ~ registry.example.test/acme/net 1.0.0 -> 1.1.0
+    ~ registry.example.test/acme/far/any 1.0.0 -> 1.1.0
+    edited main.tf
+    wrote .terraform.lock.hcl
+    wrote .provender.lock.hcl
     locked 1 package (1.3 KiB) and 1 module
-    wrote `.terraform.lock.hcl`
-    wrote `.provender.lock.hcl`
     --- stderr
-    locked `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
-    locked module `far` from `registry.example.test/acme/far/any` 1.1.0
     warning: `registry.example.test/acme/net` 1.2.0 is held back: module `far` from `registry.example.test/acme/far/any` 1.1.0 requires `< 1.2.0` (<package>/main.tf:3)
     ");
     assert_eq!(fixture.cx.read("main.tf"), text("=1.1.0", "~> 1.1.0"));
@@ -246,12 +244,10 @@ fn named_module_is_held_back_by_a_pinned_provider() {
     code: 0
     --- stdout
     no version changes
+    wrote .terraform.lock.hcl
+    wrote .provender.lock.hcl
     locked 1 package (1.3 KiB) and 1 module
-    wrote `.terraform.lock.hcl`
-    wrote `.provender.lock.hcl`
     --- stderr
-    locked `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-    locked module `far` from `registry.example.test/acme/far/any` 1.0.0
     warning: `registry.example.test/acme/far/any` 1.1.0 is held back: it requires `registry.example.test/acme/net` `>= 1.1.0`, which other constraints exclude; upgrade both together
     ");
     assert_eq!(fixture.cx.read("main.tf"), text);
@@ -264,8 +260,6 @@ fn conflict_with_a_named_version_lists_only_what_excludes_it() {
 
     let outcome = upgrade(&fixture, &[&format!("{HOST}/acme/net@1.2.0")]).expect_code(12);
     assert_snapshot!(outcome.stderr, @"
-    locked `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-    locked module `far` from `registry.example.test/acme/far/any` 1.1.0
     error: cannot select `registry.example.test/acme/net` 1.2.0
       caused by: module `far` from `registry.example.test/acme/far/any` 1.1.0 requires `< 1.2.0` (<package>/main.tf:3)
 
@@ -287,8 +281,6 @@ fn json_is_edited_but_computed_and_outside_versions_are_reported() {
     fixture.root_in("outside", [("acme/net", "~> 1.1.0")]);
 
     assert_snapshot!(upgrade(&fixture, &["-C", "repo", "--tool", "tofu"]).expect_code(0).stderr, @"
-    locked `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
-    locked module `far` from `registry.example.test/acme/far/any` 1.0.0
     warning: `registry.example.test/acme/far/any` 1.1.0 is held back: cannot edit `repo/main.tf:3`, because it is not a plain string
     warning: `registry.example.test/acme/net` 1.2.0 is held back: cannot edit `outside/main.tf:3`, because it is not a file of the repository
     ");

@@ -279,7 +279,7 @@ mismatch  registry.example.test/acme/far/any  1.0.0
     path: .terraform/modules/far
     got: {got}
     expected: {expected}
-    changed `main.tf`
+    changed main.tf
 verified 1 package, 1 problem
 --- stderr
 error: verification found 1 problem

@@ -57,7 +57,7 @@ fn verify_with_fix_does_not_disturb_a_run() {
     fixture.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
     fixture.registry.fault(&archive("2.0.0"), Fault::Stall { after: 10 });
 
-    let arguments = ["mirror", "--to", "mirror", "--platform", LINUX, NET, "--all-versions"];
+    let arguments = ["mirror", "--to", "mirror", "--platform", LINUX, NET, "--all-versions", "-v"];
     let run = fixture.cx.spawn_interactive(arguments);
     run.wait_for_line(|line| line.starts_with("mirrored "));
     fixture.registry.wait_for(&archive("2.0.0"), 1);
