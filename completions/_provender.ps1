@@ -38,21 +38,21 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
             [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
-            [CompletionResult]::new('install', 'install', [CompletionResultType]::ParameterValue, 'Install providers and modules as `terraform init` does, or single ones')
-            [CompletionResult]::new('exec', 'exec', [CompletionResultType]::ParameterValue, 'Run a command in which `terraform init` and `tofu init` use `provender`')
-            [CompletionResult]::new('mirror', 'mirror', [CompletionResultType]::ParameterValue, 'Add providers and modules to a mirror, by address or for root modules')
+            [CompletionResult]::new('install', 'install', [CompletionResultType]::ParameterValue, 'Install providers and modules, as `terraform init` does')
+            [CompletionResult]::new('exec', 'exec', [CompletionResultType]::ParameterValue, 'Run a command whose `terraform init` uses `provender`')
+            [CompletionResult]::new('mirror', 'mirror', [CompletionResultType]::ParameterValue, 'Add providers and modules to a mirror')
             [CompletionResult]::new('serve', 'serve', [CompletionResultType]::ParameterValue, 'Serve a mirror to unmodified `terraform`, `tofu` and `git`')
             [CompletionResult]::new('publish', 'publish', [CompletionResultType]::ParameterValue, 'Publish your own module or provider')
             [CompletionResult]::new('lock', 'lock', [CompletionResultType]::ParameterValue, 'Lock providers, for several platforms at once, and modules')
             [CompletionResult]::new('outdated', 'outdated', [CompletionResultType]::ParameterValue, 'Show which providers and modules have newer versions')
             [CompletionResult]::new('upgrade', 'upgrade', [CompletionResultType]::ParameterValue, 'Upgrade the versions in the configuration, and lock them')
             [CompletionResult]::new('tree', 'tree', [CompletionResultType]::ParameterValue, 'Show the modules and providers of a root module as a tree')
-            [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'List what a root module has locked and installed, or print an SBOM')
+            [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'List what is locked and installed, or print an SBOM')
             [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Verify lock files and installed packages')
             [CompletionResult]::new('versions', 'versions', [CompletionResultType]::ParameterValue, 'List the available versions of a provider or module')
             [CompletionResult]::new('explain', 'explain', [CompletionResultType]::ParameterValue, 'Show where a provider would be downloaded from, and why')
-            [CompletionResult]::new('cache', 'cache', [CompletionResultType]::ParameterValue, 'Manage the package cache: `info`, `verify`, `gc`')
-            [CompletionResult]::new('login', 'login', [CompletionResultType]::ParameterValue, 'Log in to a host and store the token where `terraform` and `tofu` find it')
+            [CompletionResult]::new('cache', 'cache', [CompletionResultType]::ParameterValue, 'Manage the cache: `info`, `dir`, `verify`, `gc`, `clean`')
+            [CompletionResult]::new('login', 'login', [CompletionResultType]::ParameterValue, 'Log in to a registry, also for `terraform` and `tofu`')
             [CompletionResult]::new('logout', 'logout', [CompletionResultType]::ParameterValue, 'Remove the stored token of a host')
             [CompletionResult]::new('auth', 'auth', [CompletionResultType]::ParameterValue, 'Manage credentials: `status`, `token`, `install-helper`')
             [CompletionResult]::new('completions', 'completions', [CompletionResultType]::ParameterValue, 'Print the completion script for a shell')
@@ -93,6 +93,8 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--providers-only', '--providers-only', [CompletionResultType]::ParameterName, 'Install only providers, using the modules that are already installed')
             [CompletionResult]::new('--modules-only', '--modules-only', [CompletionResultType]::ParameterName, 'Install only modules, leaving providers and their lock file alone')
             [CompletionResult]::new('--no-mirror', '--no-mirror', [CompletionResultType]::ParameterName, 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)')
+            [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Show what would be downloaded and installed')
+            [CompletionResult]::new('--check', '--check', [CompletionResultType]::ParameterName, 'Like `--dry-run`, but exit with 11 if anything would change')
             [CompletionResult]::new('--no-cache', '--no-cache', [CompletionResultType]::ParameterName, 'Do not read or write the package cache')
             [CompletionResult]::new('--trust-filenames', '--trust-filenames', [CompletionResultType]::ParameterName, 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)')
             [CompletionResult]::new('--offline', '--offline', [CompletionResultType]::ParameterName, 'Do not use the network')
@@ -199,16 +201,16 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'List the providers and modules in a mirror')
             [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Verify a mirror, or check that it has what lock files need')
             [CompletionResult]::new('prune', 'prune', [CompletionResultType]::ParameterValue, 'Remove unused versions from a mirror')
-            [CompletionResult]::new('delete', 'delete', [CompletionResultType]::ParameterValue, 'Delete a published version, such as one with a leaked secret')
+            [CompletionResult]::new('delete', 'delete', [CompletionResultType]::ParameterValue, 'Delete a published version, e.g. after a leaked secret')
             [CompletionResult]::new('copy', 'copy', [CompletionResultType]::ParameterValue, 'Copy everything from one mirror to another')
-            [CompletionResult]::new('export', 'export', [CompletionResultType]::ParameterValue, 'Write the contents of a mirror into one file, to carry it across an air gap')
+            [CompletionResult]::new('export', 'export', [CompletionResultType]::ParameterValue, 'Write a mirror into one file, to cross an air gap')
             [CompletionResult]::new('import', 'import', [CompletionResultType]::ParameterValue, 'Verify an exported file, and add its contents to a mirror')
             [CompletionResult]::new('receipt', 'receipt', [CompletionResultType]::ParameterValue, 'Write a list of what a mirror has, for `export --since`')
             [CompletionResult]::new('settings', 'settings', [CompletionResultType]::ParameterValue, 'Print the settings for clients of a mirror on a web server')
             break
         }
         'provender;mirror;list' {
-            [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]')
+            [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'Same as LOCATION')
             [CompletionResult]::new('--ca-file', '--ca-file', [CompletionResultType]::ParameterName, 'Trust these CA certificates in addition to the system''s; repeatable')
             [CompletionResult]::new('--client-cert', '--client-cert', [CompletionResultType]::ParameterName, 'Client certificate for servers that ask for one; needs `--client-key`')
             [CompletionResult]::new('--client-key', '--client-key', [CompletionResultType]::ParameterName, 'Private key of `--client-cert`, unencrypted')
@@ -232,7 +234,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             break
         }
         'provender;mirror;verify' {
-            [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]')
+            [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'Same as LOCATION')
             [CompletionResult]::new('--var', '--var', [CompletionResultType]::ParameterName, 'Set a variable that is used in module sources; repeatable')
             [CompletionResult]::new('--var-file', '--var-file', [CompletionResultType]::ParameterName, 'File with values of variables, like `terraform.tfvars`; repeatable')
             [CompletionResult]::new('--allow-env', '--allow-env', [CompletionResultType]::ParameterName, 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`')
@@ -276,7 +278,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             break
         }
         'provender;mirror;prune' {
-            [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]')
+            [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'Same as LOCATION')
             [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]')
             [CompletionResult]::new('--var', '--var', [CompletionResultType]::ParameterName, 'Set a variable that is used in module sources; repeatable')
             [CompletionResult]::new('--var-file', '--var-file', [CompletionResultType]::ParameterName, 'File with values of variables, like `terraform.tfvars`; repeatable')
@@ -916,12 +918,35 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
             [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
             [CompletionResult]::new('info', 'info', [CompletionResultType]::ParameterValue, 'Show what the package cache contains, its location and its size')
+            [CompletionResult]::new('dir', 'dir', [CompletionResultType]::ParameterValue, 'Print the directory of the package cache')
             [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Check every file in the package cache for damage')
             [CompletionResult]::new('gc', 'gc', [CompletionResultType]::ParameterValue, 'Delete packages from the cache')
+            [CompletionResult]::new('clean', 'clean', [CompletionResultType]::ParameterValue, 'Delete all packages from the cache')
             [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Print this message or the help of the given subcommand(s)')
             break
         }
         'provender;cache;info' {
+            [CompletionResult]::new('--cache-dir', '--cache-dir', [CompletionResultType]::ParameterName, 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user''s cache directory]')
+            [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
+            [CompletionResult]::new('--chdir', '--chdir', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
+            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]')
+            [CompletionResult]::new('--tool', '--tool', [CompletionResultType]::ParameterName, 'Tool to act for')
+            [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'Format of the result on stdout')
+            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)')
+            [CompletionResult]::new('--offline', '--offline', [CompletionResultType]::ParameterName, 'Do not use the network')
+            [CompletionResult]::new('-q', '-q', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
+            [CompletionResult]::new('--quiet', '--quiet', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
+            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
+            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
+            [CompletionResult]::new('--json', '--json', [CompletionResultType]::ParameterName, 'Short for `--format json`')
+            [CompletionResult]::new('--no-progress', '--no-progress', [CompletionResultType]::ParameterName, 'Do not show progress bars')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
+            [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
+            break
+        }
+        'provender;cache;dir' {
             [CompletionResult]::new('--cache-dir', '--cache-dir', [CompletionResultType]::ParameterName, 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user''s cache directory]')
             [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
             [CompletionResult]::new('--chdir', '--chdir', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
@@ -990,20 +1015,49 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
             break
         }
+        'provender;cache;clean' {
+            [CompletionResult]::new('--cache-dir', '--cache-dir', [CompletionResultType]::ParameterName, 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user''s cache directory]')
+            [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
+            [CompletionResult]::new('--chdir', '--chdir', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
+            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]')
+            [CompletionResult]::new('--tool', '--tool', [CompletionResultType]::ParameterName, 'Tool to act for')
+            [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'Format of the result on stdout')
+            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)')
+            [CompletionResult]::new('--offline', '--offline', [CompletionResultType]::ParameterName, 'Do not use the network')
+            [CompletionResult]::new('-q', '-q', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
+            [CompletionResult]::new('--quiet', '--quiet', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
+            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
+            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
+            [CompletionResult]::new('--json', '--json', [CompletionResultType]::ParameterName, 'Short for `--format json`')
+            [CompletionResult]::new('--no-progress', '--no-progress', [CompletionResultType]::ParameterName, 'Do not show progress bars')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
+            [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
+            break
+        }
         'provender;cache;help' {
             [CompletionResult]::new('info', 'info', [CompletionResultType]::ParameterValue, 'Show what the package cache contains, its location and its size')
+            [CompletionResult]::new('dir', 'dir', [CompletionResultType]::ParameterValue, 'Print the directory of the package cache')
             [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Check every file in the package cache for damage')
             [CompletionResult]::new('gc', 'gc', [CompletionResultType]::ParameterValue, 'Delete packages from the cache')
+            [CompletionResult]::new('clean', 'clean', [CompletionResultType]::ParameterValue, 'Delete all packages from the cache')
             [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Print this message or the help of the given subcommand(s)')
             break
         }
         'provender;cache;help;info' {
             break
         }
+        'provender;cache;help;dir' {
+            break
+        }
         'provender;cache;help;verify' {
             break
         }
         'provender;cache;help;gc' {
+            break
+        }
+        'provender;cache;help;clean' {
             break
         }
         'provender;cache;help;help' {
@@ -1255,21 +1309,21 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             break
         }
         'provender;help' {
-            [CompletionResult]::new('install', 'install', [CompletionResultType]::ParameterValue, 'Install providers and modules as `terraform init` does, or single ones')
-            [CompletionResult]::new('exec', 'exec', [CompletionResultType]::ParameterValue, 'Run a command in which `terraform init` and `tofu init` use `provender`')
-            [CompletionResult]::new('mirror', 'mirror', [CompletionResultType]::ParameterValue, 'Add providers and modules to a mirror, by address or for root modules')
+            [CompletionResult]::new('install', 'install', [CompletionResultType]::ParameterValue, 'Install providers and modules, as `terraform init` does')
+            [CompletionResult]::new('exec', 'exec', [CompletionResultType]::ParameterValue, 'Run a command whose `terraform init` uses `provender`')
+            [CompletionResult]::new('mirror', 'mirror', [CompletionResultType]::ParameterValue, 'Add providers and modules to a mirror')
             [CompletionResult]::new('serve', 'serve', [CompletionResultType]::ParameterValue, 'Serve a mirror to unmodified `terraform`, `tofu` and `git`')
             [CompletionResult]::new('publish', 'publish', [CompletionResultType]::ParameterValue, 'Publish your own module or provider')
             [CompletionResult]::new('lock', 'lock', [CompletionResultType]::ParameterValue, 'Lock providers, for several platforms at once, and modules')
             [CompletionResult]::new('outdated', 'outdated', [CompletionResultType]::ParameterValue, 'Show which providers and modules have newer versions')
             [CompletionResult]::new('upgrade', 'upgrade', [CompletionResultType]::ParameterValue, 'Upgrade the versions in the configuration, and lock them')
             [CompletionResult]::new('tree', 'tree', [CompletionResultType]::ParameterValue, 'Show the modules and providers of a root module as a tree')
-            [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'List what a root module has locked and installed, or print an SBOM')
+            [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'List what is locked and installed, or print an SBOM')
             [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Verify lock files and installed packages')
             [CompletionResult]::new('versions', 'versions', [CompletionResultType]::ParameterValue, 'List the available versions of a provider or module')
             [CompletionResult]::new('explain', 'explain', [CompletionResultType]::ParameterValue, 'Show where a provider would be downloaded from, and why')
-            [CompletionResult]::new('cache', 'cache', [CompletionResultType]::ParameterValue, 'Manage the package cache: `info`, `verify`, `gc`')
-            [CompletionResult]::new('login', 'login', [CompletionResultType]::ParameterValue, 'Log in to a host and store the token where `terraform` and `tofu` find it')
+            [CompletionResult]::new('cache', 'cache', [CompletionResultType]::ParameterValue, 'Manage the cache: `info`, `dir`, `verify`, `gc`, `clean`')
+            [CompletionResult]::new('login', 'login', [CompletionResultType]::ParameterValue, 'Log in to a registry, also for `terraform` and `tofu`')
             [CompletionResult]::new('logout', 'logout', [CompletionResultType]::ParameterValue, 'Remove the stored token of a host')
             [CompletionResult]::new('auth', 'auth', [CompletionResultType]::ParameterValue, 'Manage credentials: `status`, `token`, `install-helper`')
             [CompletionResult]::new('completions', 'completions', [CompletionResultType]::ParameterValue, 'Print the completion script for a shell')
@@ -1287,9 +1341,9 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'List the providers and modules in a mirror')
             [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Verify a mirror, or check that it has what lock files need')
             [CompletionResult]::new('prune', 'prune', [CompletionResultType]::ParameterValue, 'Remove unused versions from a mirror')
-            [CompletionResult]::new('delete', 'delete', [CompletionResultType]::ParameterValue, 'Delete a published version, such as one with a leaked secret')
+            [CompletionResult]::new('delete', 'delete', [CompletionResultType]::ParameterValue, 'Delete a published version, e.g. after a leaked secret')
             [CompletionResult]::new('copy', 'copy', [CompletionResultType]::ParameterValue, 'Copy everything from one mirror to another')
-            [CompletionResult]::new('export', 'export', [CompletionResultType]::ParameterValue, 'Write the contents of a mirror into one file, to carry it across an air gap')
+            [CompletionResult]::new('export', 'export', [CompletionResultType]::ParameterValue, 'Write a mirror into one file, to cross an air gap')
             [CompletionResult]::new('import', 'import', [CompletionResultType]::ParameterValue, 'Verify an exported file, and add its contents to a mirror')
             [CompletionResult]::new('receipt', 'receipt', [CompletionResultType]::ParameterValue, 'Write a list of what a mirror has, for `export --since`')
             [CompletionResult]::new('settings', 'settings', [CompletionResultType]::ParameterValue, 'Print the settings for clients of a mirror on a web server')
@@ -1354,17 +1408,25 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
         }
         'provender;help;cache' {
             [CompletionResult]::new('info', 'info', [CompletionResultType]::ParameterValue, 'Show what the package cache contains, its location and its size')
+            [CompletionResult]::new('dir', 'dir', [CompletionResultType]::ParameterValue, 'Print the directory of the package cache')
             [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Check every file in the package cache for damage')
             [CompletionResult]::new('gc', 'gc', [CompletionResultType]::ParameterValue, 'Delete packages from the cache')
+            [CompletionResult]::new('clean', 'clean', [CompletionResultType]::ParameterValue, 'Delete all packages from the cache')
             break
         }
         'provender;help;cache;info' {
+            break
+        }
+        'provender;help;cache;dir' {
             break
         }
         'provender;help;cache;verify' {
             break
         }
         'provender;help;cache;gc' {
+            break
+        }
+        'provender;help;cache;clean' {
             break
         }
         'provender;help;login' {

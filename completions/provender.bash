@@ -112,6 +112,12 @@ _provender() {
             provender__subcmd__auth__subcmd__help,token)
                 cmd="provender__subcmd__auth__subcmd__help__subcmd__token"
                 ;;
+            provender__subcmd__cache,clean)
+                cmd="provender__subcmd__cache__subcmd__clean"
+                ;;
+            provender__subcmd__cache,dir)
+                cmd="provender__subcmd__cache__subcmd__dir"
+                ;;
             provender__subcmd__cache,gc)
                 cmd="provender__subcmd__cache__subcmd__gc"
                 ;;
@@ -123,6 +129,12 @@ _provender() {
                 ;;
             provender__subcmd__cache,verify)
                 cmd="provender__subcmd__cache__subcmd__verify"
+                ;;
+            provender__subcmd__cache__subcmd__help,clean)
+                cmd="provender__subcmd__cache__subcmd__help__subcmd__clean"
+                ;;
+            provender__subcmd__cache__subcmd__help,dir)
+                cmd="provender__subcmd__cache__subcmd__help__subcmd__dir"
                 ;;
             provender__subcmd__cache__subcmd__help,gc)
                 cmd="provender__subcmd__cache__subcmd__help__subcmd__gc"
@@ -210,6 +222,12 @@ _provender() {
                 ;;
             provender__subcmd__help__subcmd__auth,token)
                 cmd="provender__subcmd__help__subcmd__auth__subcmd__token"
+                ;;
+            provender__subcmd__help__subcmd__cache,clean)
+                cmd="provender__subcmd__help__subcmd__cache__subcmd__clean"
+                ;;
+            provender__subcmd__help__subcmd__cache,dir)
+                cmd="provender__subcmd__help__subcmd__cache__subcmd__dir"
                 ;;
             provender__subcmd__help__subcmd__cache,gc)
                 cmd="provender__subcmd__help__subcmd__cache__subcmd__gc"
@@ -661,12 +679,96 @@ _provender() {
             return 0
             ;;
         provender__subcmd__cache)
-            opts="-C -q -v -h -V --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version info verify gc help"
+            opts="-C -q -v -h -V --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version info dir verify gc clean help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
+                --chdir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                -C)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --config)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --tool)
+                    COMPREPLY=($(compgen -W "terraform tofu both" -- "${cur}"))
+                    return 0
+                    ;;
+                --format)
+                    COMPREPLY=($(compgen -W "text json" -- "${cur}"))
+                    return 0
+                    ;;
+                --color)
+                    COMPREPLY=($(compgen -W "auto always never" -- "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        provender__subcmd__cache__subcmd__clean)
+            opts="-C -q -v -h -V --cache-dir --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --cache-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --chdir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                -C)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --config)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --tool)
+                    COMPREPLY=($(compgen -W "terraform tofu both" -- "${cur}"))
+                    return 0
+                    ;;
+                --format)
+                    COMPREPLY=($(compgen -W "text json" -- "${cur}"))
+                    return 0
+                    ;;
+                --color)
+                    COMPREPLY=($(compgen -W "auto always never" -- "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        provender__subcmd__cache__subcmd__dir)
+            opts="-C -q -v -h -V --cache-dir --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --cache-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --chdir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -749,8 +851,36 @@ _provender() {
             return 0
             ;;
         provender__subcmd__cache__subcmd__help)
-            opts="info verify gc help"
+            opts="info dir verify gc clean help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        provender__subcmd__cache__subcmd__help__subcmd__clean)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        provender__subcmd__cache__subcmd__help__subcmd__dir)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
@@ -1195,8 +1325,36 @@ _provender() {
             return 0
             ;;
         provender__subcmd__help__subcmd__cache)
-            opts="info verify gc"
+            opts="info dir verify gc clean"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        provender__subcmd__help__subcmd__cache__subcmd__clean)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        provender__subcmd__help__subcmd__cache__subcmd__dir)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
@@ -1629,7 +1787,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__install)
-            opts="-r -j -C -q -v -h -V --dir --platform --upgrade --locked --recursive --no-recursive --root --exclude --providers-only --modules-only --mirror --no-mirror --expired-keys --var --var-file --allow-env --min-age --jobs --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
+            opts="-r -j -C -q -v -h -V --dir --platform --upgrade --locked --recursive --no-recursive --root --exclude --providers-only --modules-only --mirror --no-mirror --expired-keys --var --var-file --allow-env --dry-run --check --min-age --jobs --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

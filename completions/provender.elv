@@ -35,21 +35,21 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --help 'Print help (see more with ''--help'')'
             cand -V 'Print version'
             cand --version 'Print version'
-            cand install 'Install providers and modules as `terraform init` does, or single ones'
-            cand exec 'Run a command in which `terraform init` and `tofu init` use `provender`'
-            cand mirror 'Add providers and modules to a mirror, by address or for root modules'
+            cand install 'Install providers and modules, as `terraform init` does'
+            cand exec 'Run a command whose `terraform init` uses `provender`'
+            cand mirror 'Add providers and modules to a mirror'
             cand serve 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
             cand publish 'Publish your own module or provider'
             cand lock 'Lock providers, for several platforms at once, and modules'
             cand outdated 'Show which providers and modules have newer versions'
             cand upgrade 'Upgrade the versions in the configuration, and lock them'
             cand tree 'Show the modules and providers of a root module as a tree'
-            cand list 'List what a root module has locked and installed, or print an SBOM'
+            cand list 'List what is locked and installed, or print an SBOM'
             cand verify 'Verify lock files and installed packages'
             cand versions 'List the available versions of a provider or module'
             cand explain 'Show where a provider would be downloaded from, and why'
-            cand cache 'Manage the package cache: `info`, `verify`, `gc`'
-            cand login 'Log in to a host and store the token where `terraform` and `tofu` find it'
+            cand cache 'Manage the cache: `info`, `dir`, `verify`, `gc`, `clean`'
+            cand login 'Log in to a registry, also for `terraform` and `tofu`'
             cand logout 'Remove the stored token of a host'
             cand auth 'Manage credentials: `status`, `token`, `install-helper`'
             cand completions 'Print the completion script for a shell'
@@ -89,6 +89,8 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --providers-only 'Install only providers, using the modules that are already installed'
             cand --modules-only 'Install only modules, leaving providers and their lock file alone'
             cand --no-mirror 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
+            cand --dry-run 'Show what would be downloaded and installed'
+            cand --check 'Like `--dry-run`, but exit with 11 if anything would change'
             cand --no-cache 'Do not read or write the package cache'
             cand --trust-filenames 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
             cand --offline 'Do not use the network'
@@ -193,15 +195,15 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand list 'List the providers and modules in a mirror'
             cand verify 'Verify a mirror, or check that it has what lock files need'
             cand prune 'Remove unused versions from a mirror'
-            cand delete 'Delete a published version, such as one with a leaked secret'
+            cand delete 'Delete a published version, e.g. after a leaked secret'
             cand copy 'Copy everything from one mirror to another'
-            cand export 'Write the contents of a mirror into one file, to carry it across an air gap'
+            cand export 'Write a mirror into one file, to cross an air gap'
             cand import 'Verify an exported file, and add its contents to a mirror'
             cand receipt 'Write a list of what a mirror has, for `export --since`'
             cand settings 'Print the settings for clients of a mirror on a web server'
         }
         &'provender;mirror;list'= {
-            cand --mirror 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]'
+            cand --mirror 'Same as LOCATION'
             cand --ca-file 'Trust these CA certificates in addition to the system''s; repeatable'
             cand --client-cert 'Client certificate for servers that ask for one; needs `--client-key`'
             cand --client-key 'Private key of `--client-cert`, unencrypted'
@@ -224,7 +226,7 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --version 'Print version'
         }
         &'provender;mirror;verify'= {
-            cand --mirror 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]'
+            cand --mirror 'Same as LOCATION'
             cand --var 'Set a variable that is used in module sources; repeatable'
             cand --var-file 'File with values of variables, like `terraform.tfvars`; repeatable'
             cand --allow-env 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`'
@@ -267,7 +269,7 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --version 'Print version'
         }
         &'provender;mirror;prune'= {
-            cand --mirror 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]'
+            cand --mirror 'Same as LOCATION'
             cand --exclude 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]'
             cand --var 'Set a variable that is used in module sources; repeatable'
             cand --var-file 'File with values of variables, like `terraform.tfvars`; repeatable'
@@ -890,11 +892,33 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand -V 'Print version'
             cand --version 'Print version'
             cand info 'Show what the package cache contains, its location and its size'
+            cand dir 'Print the directory of the package cache'
             cand verify 'Check every file in the package cache for damage'
             cand gc 'Delete packages from the cache'
+            cand clean 'Delete all packages from the cache'
             cand help 'Print this message or the help of the given subcommand(s)'
         }
         &'provender;cache;info'= {
+            cand --cache-dir 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user''s cache directory]'
+            cand -C 'Run as if `provender` was started in DIR (the root module)'
+            cand --chdir 'Run as if `provender` was started in DIR (the root module)'
+            cand --config 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]'
+            cand --tool 'Tool to act for'
+            cand --format 'Format of the result on stdout'
+            cand --color 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)'
+            cand --offline 'Do not use the network'
+            cand -q 'Print only errors and requested output, such as the list of `versions`'
+            cand --quiet 'Print only errors and requested output, such as the list of `versions`'
+            cand -v 'Print decisions and requests; use twice to add headers (never secrets)'
+            cand --verbose 'Print decisions and requests; use twice to add headers (never secrets)'
+            cand --json 'Short for `--format json`'
+            cand --no-progress 'Do not show progress bars'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+            cand -V 'Print version'
+            cand --version 'Print version'
+        }
+        &'provender;cache;dir'= {
             cand --cache-dir 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user''s cache directory]'
             cand -C 'Run as if `provender` was started in DIR (the root module)'
             cand --chdir 'Run as if `provender` was started in DIR (the root module)'
@@ -960,17 +984,43 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand -V 'Print version'
             cand --version 'Print version'
         }
+        &'provender;cache;clean'= {
+            cand --cache-dir 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user''s cache directory]'
+            cand -C 'Run as if `provender` was started in DIR (the root module)'
+            cand --chdir 'Run as if `provender` was started in DIR (the root module)'
+            cand --config 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]'
+            cand --tool 'Tool to act for'
+            cand --format 'Format of the result on stdout'
+            cand --color 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)'
+            cand --offline 'Do not use the network'
+            cand -q 'Print only errors and requested output, such as the list of `versions`'
+            cand --quiet 'Print only errors and requested output, such as the list of `versions`'
+            cand -v 'Print decisions and requests; use twice to add headers (never secrets)'
+            cand --verbose 'Print decisions and requests; use twice to add headers (never secrets)'
+            cand --json 'Short for `--format json`'
+            cand --no-progress 'Do not show progress bars'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+            cand -V 'Print version'
+            cand --version 'Print version'
+        }
         &'provender;cache;help'= {
             cand info 'Show what the package cache contains, its location and its size'
+            cand dir 'Print the directory of the package cache'
             cand verify 'Check every file in the package cache for damage'
             cand gc 'Delete packages from the cache'
+            cand clean 'Delete all packages from the cache'
             cand help 'Print this message or the help of the given subcommand(s)'
         }
         &'provender;cache;help;info'= {
         }
+        &'provender;cache;help;dir'= {
+        }
         &'provender;cache;help;verify'= {
         }
         &'provender;cache;help;gc'= {
+        }
+        &'provender;cache;help;clean'= {
         }
         &'provender;cache;help;help'= {
         }
@@ -1203,21 +1253,21 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --version 'Print version'
         }
         &'provender;help'= {
-            cand install 'Install providers and modules as `terraform init` does, or single ones'
-            cand exec 'Run a command in which `terraform init` and `tofu init` use `provender`'
-            cand mirror 'Add providers and modules to a mirror, by address or for root modules'
+            cand install 'Install providers and modules, as `terraform init` does'
+            cand exec 'Run a command whose `terraform init` uses `provender`'
+            cand mirror 'Add providers and modules to a mirror'
             cand serve 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
             cand publish 'Publish your own module or provider'
             cand lock 'Lock providers, for several platforms at once, and modules'
             cand outdated 'Show which providers and modules have newer versions'
             cand upgrade 'Upgrade the versions in the configuration, and lock them'
             cand tree 'Show the modules and providers of a root module as a tree'
-            cand list 'List what a root module has locked and installed, or print an SBOM'
+            cand list 'List what is locked and installed, or print an SBOM'
             cand verify 'Verify lock files and installed packages'
             cand versions 'List the available versions of a provider or module'
             cand explain 'Show where a provider would be downloaded from, and why'
-            cand cache 'Manage the package cache: `info`, `verify`, `gc`'
-            cand login 'Log in to a host and store the token where `terraform` and `tofu` find it'
+            cand cache 'Manage the cache: `info`, `dir`, `verify`, `gc`, `clean`'
+            cand login 'Log in to a registry, also for `terraform` and `tofu`'
             cand logout 'Remove the stored token of a host'
             cand auth 'Manage credentials: `status`, `token`, `install-helper`'
             cand completions 'Print the completion script for a shell'
@@ -1232,9 +1282,9 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand list 'List the providers and modules in a mirror'
             cand verify 'Verify a mirror, or check that it has what lock files need'
             cand prune 'Remove unused versions from a mirror'
-            cand delete 'Delete a published version, such as one with a leaked secret'
+            cand delete 'Delete a published version, e.g. after a leaked secret'
             cand copy 'Copy everything from one mirror to another'
-            cand export 'Write the contents of a mirror into one file, to carry it across an air gap'
+            cand export 'Write a mirror into one file, to cross an air gap'
             cand import 'Verify an exported file, and add its contents to a mirror'
             cand receipt 'Write a list of what a mirror has, for `export --since`'
             cand settings 'Print the settings for clients of a mirror on a web server'
@@ -1279,14 +1329,20 @@ set edit:completion:arg-completer[provender] = {|@words|
         }
         &'provender;help;cache'= {
             cand info 'Show what the package cache contains, its location and its size'
+            cand dir 'Print the directory of the package cache'
             cand verify 'Check every file in the package cache for damage'
             cand gc 'Delete packages from the cache'
+            cand clean 'Delete all packages from the cache'
         }
         &'provender;help;cache;info'= {
+        }
+        &'provender;help;cache;dir'= {
         }
         &'provender;help;cache;verify'= {
         }
         &'provender;help;cache;gc'= {
+        }
+        &'provender;help;cache;clean'= {
         }
         &'provender;help;login'= {
         }

@@ -41,21 +41,21 @@ complete -c provender -n "__fish_provender_needs_command" -l json -d 'Short for 
 complete -c provender -n "__fish_provender_needs_command" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_needs_command" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_needs_command" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_needs_command" -f -a "install" -d 'Install providers and modules as `terraform init` does, or single ones'
-complete -c provender -n "__fish_provender_needs_command" -f -a "exec" -d 'Run a command in which `terraform init` and `tofu init` use `provender`'
-complete -c provender -n "__fish_provender_needs_command" -f -a "mirror" -d 'Add providers and modules to a mirror, by address or for root modules'
+complete -c provender -n "__fish_provender_needs_command" -f -a "install" -d 'Install providers and modules, as `terraform init` does'
+complete -c provender -n "__fish_provender_needs_command" -f -a "exec" -d 'Run a command whose `terraform init` uses `provender`'
+complete -c provender -n "__fish_provender_needs_command" -f -a "mirror" -d 'Add providers and modules to a mirror'
 complete -c provender -n "__fish_provender_needs_command" -f -a "serve" -d 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
 complete -c provender -n "__fish_provender_needs_command" -f -a "publish" -d 'Publish your own module or provider'
 complete -c provender -n "__fish_provender_needs_command" -f -a "lock" -d 'Lock providers, for several platforms at once, and modules'
 complete -c provender -n "__fish_provender_needs_command" -f -a "outdated" -d 'Show which providers and modules have newer versions'
 complete -c provender -n "__fish_provender_needs_command" -f -a "upgrade" -d 'Upgrade the versions in the configuration, and lock them'
 complete -c provender -n "__fish_provender_needs_command" -f -a "tree" -d 'Show the modules and providers of a root module as a tree'
-complete -c provender -n "__fish_provender_needs_command" -f -a "list" -d 'List what a root module has locked and installed, or print an SBOM'
+complete -c provender -n "__fish_provender_needs_command" -f -a "list" -d 'List what is locked and installed, or print an SBOM'
 complete -c provender -n "__fish_provender_needs_command" -f -a "verify" -d 'Verify lock files and installed packages'
 complete -c provender -n "__fish_provender_needs_command" -f -a "versions" -d 'List the available versions of a provider or module'
 complete -c provender -n "__fish_provender_needs_command" -f -a "explain" -d 'Show where a provider would be downloaded from, and why'
-complete -c provender -n "__fish_provender_needs_command" -f -a "cache" -d 'Manage the package cache: `info`, `verify`, `gc`'
-complete -c provender -n "__fish_provender_needs_command" -f -a "login" -d 'Log in to a host and store the token where `terraform` and `tofu` find it'
+complete -c provender -n "__fish_provender_needs_command" -f -a "cache" -d 'Manage the cache: `info`, `dir`, `verify`, `gc`, `clean`'
+complete -c provender -n "__fish_provender_needs_command" -f -a "login" -d 'Log in to a registry, also for `terraform` and `tofu`'
 complete -c provender -n "__fish_provender_needs_command" -f -a "logout" -d 'Remove the stored token of a host'
 complete -c provender -n "__fish_provender_needs_command" -f -a "auth" -d 'Manage credentials: `status`, `token`, `install-helper`'
 complete -c provender -n "__fish_provender_needs_command" -f -a "completions" -d 'Print the completion script for a shell'
@@ -97,6 +97,8 @@ complete -c provender -n "__fish_provender_using_subcommand install" -l no-recur
 complete -c provender -n "__fish_provender_using_subcommand install" -l providers-only -d 'Install only providers, using the modules that are already installed'
 complete -c provender -n "__fish_provender_using_subcommand install" -l modules-only -d 'Install only modules, leaving providers and their lock file alone'
 complete -c provender -n "__fish_provender_using_subcommand install" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
+complete -c provender -n "__fish_provender_using_subcommand install" -l dry-run -d 'Show what would be downloaded and installed'
+complete -c provender -n "__fish_provender_using_subcommand install" -l check -d 'Like `--dry-run`, but exit with 11 if anything would change'
 complete -c provender -n "__fish_provender_using_subcommand install" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand install" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand install" -l offline -d 'Do not use the network'
@@ -195,13 +197,13 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fi
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "list" -d 'List the providers and modules in a mirror'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "verify" -d 'Verify a mirror, or check that it has what lock files need'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "prune" -d 'Remove unused versions from a mirror'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "delete" -d 'Delete a published version, such as one with a leaked secret'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "delete" -d 'Delete a published version, e.g. after a leaked secret'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "copy" -d 'Copy everything from one mirror to another'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "export" -d 'Write the contents of a mirror into one file, to carry it across an air gap'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "export" -d 'Write a mirror into one file, to cross an air gap'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "import" -d 'Verify an exported file, and add its contents to a mirror'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "receipt" -d 'Write a list of what a mirror has, for `export --since`'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "settings" -d 'Print the settings for clients of a mirror on a web server'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -l mirror -d 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -l mirror -d 'Same as LOCATION' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -222,7 +224,7 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l mirror -d 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l mirror -d 'Same as LOCATION' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
@@ -263,7 +265,7 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l mirror -d 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l mirror -d 'Same as LOCATION' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
@@ -827,27 +829,29 @@ complete -c provender -n "__fish_provender_using_subcommand explain" -l json -d 
 complete -c provender -n "__fish_provender_using_subcommand explain" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand explain" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand explain" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
 tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
 json\t'One JSON document, even if the command fails'"
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l json -d 'Short for `--format json`'
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l no-progress -d 'Do not show progress bars'
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -f -a "info" -d 'Show what the package cache contains, its location and its size'
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -f -a "verify" -d 'Check every file in the package cache for damage'
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -f -a "gc" -d 'Delete packages from the cache'
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -l json -d 'Short for `--format json`'
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -f -a "info" -d 'Show what the package cache contains, its location and its size'
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -f -a "dir" -d 'Print the directory of the package cache'
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -f -a "verify" -d 'Check every file in the package cache for damage'
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -f -a "gc" -d 'Delete packages from the cache'
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -f -a "clean" -d 'Delete all packages from the cache'
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
@@ -866,6 +870,24 @@ complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_se
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from dir" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from dir" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from dir" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from dir" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from dir" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from dir" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+always\t'Always'
+never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from dir" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from dir" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from dir" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from dir" -l json -d 'Short for `--format json`'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from dir" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from dir" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from dir" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
@@ -907,9 +929,29 @@ complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_se
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from clean" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from clean" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from clean" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from clean" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from clean" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from clean" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+always\t'Always'
+never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from clean" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from clean" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from clean" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from clean" -l json -d 'Short for `--format json`'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from clean" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from clean" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from clean" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from help" -f -a "info" -d 'Show what the package cache contains, its location and its size'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from help" -f -a "dir" -d 'Print the directory of the package cache'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from help" -f -a "verify" -d 'Check every file in the package cache for damage'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from help" -f -a "gc" -d 'Delete packages from the cache'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from help" -f -a "clean" -d 'Delete all packages from the cache'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c provender -n "__fish_provender_using_subcommand login" -l timeout -d 'How long to wait for the browser, e.g. `90s`' -r
 complete -c provender -n "__fish_provender_using_subcommand login" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
@@ -1105,21 +1147,21 @@ complete -c provender -n "__fish_provender_using_subcommand man" -s v -l verbose
 complete -c provender -n "__fish_provender_using_subcommand man" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand man" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand man" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "install" -d 'Install providers and modules as `terraform init` does, or single ones'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "exec" -d 'Run a command in which `terraform init` and `tofu init` use `provender`'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "mirror" -d 'Add providers and modules to a mirror, by address or for root modules'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "install" -d 'Install providers and modules, as `terraform init` does'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "exec" -d 'Run a command whose `terraform init` uses `provender`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "mirror" -d 'Add providers and modules to a mirror'
 complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "serve" -d 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
 complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "publish" -d 'Publish your own module or provider'
 complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "lock" -d 'Lock providers, for several platforms at once, and modules'
 complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "outdated" -d 'Show which providers and modules have newer versions'
 complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "upgrade" -d 'Upgrade the versions in the configuration, and lock them'
 complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "tree" -d 'Show the modules and providers of a root module as a tree'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "list" -d 'List what a root module has locked and installed, or print an SBOM'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "list" -d 'List what is locked and installed, or print an SBOM'
 complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "verify" -d 'Verify lock files and installed packages'
 complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "versions" -d 'List the available versions of a provider or module'
 complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "explain" -d 'Show where a provider would be downloaded from, and why'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "cache" -d 'Manage the package cache: `info`, `verify`, `gc`'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "login" -d 'Log in to a host and store the token where `terraform` and `tofu` find it'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "cache" -d 'Manage the cache: `info`, `dir`, `verify`, `gc`, `clean`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "login" -d 'Log in to a registry, also for `terraform` and `tofu`'
 complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "logout" -d 'Remove the stored token of a host'
 complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "auth" -d 'Manage credentials: `status`, `token`, `install-helper`'
 complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "completions" -d 'Print the completion script for a shell'
@@ -1128,15 +1170,17 @@ complete -c provender -n "__fish_provender_using_subcommand help; and not __fish
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "list" -d 'List the providers and modules in a mirror'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "verify" -d 'Verify a mirror, or check that it has what lock files need'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "prune" -d 'Remove unused versions from a mirror'
-complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "delete" -d 'Delete a published version, such as one with a leaked secret'
+complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "delete" -d 'Delete a published version, e.g. after a leaked secret'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "copy" -d 'Copy everything from one mirror to another'
-complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "export" -d 'Write the contents of a mirror into one file, to carry it across an air gap'
+complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "export" -d 'Write a mirror into one file, to cross an air gap'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "import" -d 'Verify an exported file, and add its contents to a mirror'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "receipt" -d 'Write a list of what a mirror has, for `export --since`'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "settings" -d 'Print the settings for clients of a mirror on a web server'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from cache" -f -a "info" -d 'Show what the package cache contains, its location and its size'
+complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from cache" -f -a "dir" -d 'Print the directory of the package cache'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from cache" -f -a "verify" -d 'Check every file in the package cache for damage'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from cache" -f -a "gc" -d 'Delete packages from the cache'
+complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from cache" -f -a "clean" -d 'Delete all packages from the cache'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from auth" -f -a "login" -d 'Same as `provender login`'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from auth" -f -a "logout" -d 'Same as `provender logout`'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from auth" -f -a "status" -d 'List the credentials source used for each host, without showing tokens'
