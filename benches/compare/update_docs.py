@@ -36,7 +36,12 @@ def table_lines(results):
             ours = medians["provender1"]
             floor = f"{medians['floor'][0]:.2f}" if "floor" in medians else ""
             ratio = format_ratio(medians[peer][0] / ours[0])
-            yield f"| {job} | `{peer}` | {figures(*medians[peer])} | {figures(*ours)} | {floor} | {ratio} |"
+            yield f"| {job}{' ¹' if does_less(job) else ''} | `{peer}` | {figures(*medians[peer])} | {figures(*ours)} | {floor} | {ratio} |"
+
+
+def does_less(job):
+    """Whether the other tool runs `init`, which also hashes each provider. For modules, it runs `get`."""
+    return job.startswith("install") and " calls of " not in job
 
 
 def figures(seconds, cpu, kib):
