@@ -386,7 +386,7 @@ impl Demo {
 
 /// The variables that programs need to start and to display output.
 fn inherited_variables() -> impl Iterator<Item = (&'static str, std::ffi::OsString)> {
-    ["PATH", "TERM", "NO_COLOR", "SystemRoot", "TEMP", "TMP", "TMPDIR"]
+    ["PATH", "TERM", "NO_COLOR", "CLICOLOR_FORCE", "SystemRoot", "TEMP", "TMP", "TMPDIR"]
         .into_iter()
         .filter_map(|name| Some((name, env::var_os(name)?)))
 }
