@@ -139,7 +139,7 @@ impl<'s> Shim<'s> {
         };
 
         with_session(&self.cli, &self.environment, &self.printer, async |session| {
-            let next = install_for_call(session, self.call, &self.dir, progress).await;
+            let next = Box::pin(install_for_call(session, self.call, &self.dir, progress)).await;
             self.printer.print_changes();
             next
         })
