@@ -2,16 +2,39 @@
 
 use std::fs::File;
 use std::io::{Read, Write};
-use std::process::{Command, Stdio};
+use std::process::{Child, Command, Stdio};
 
 use rustix::pty::{OpenptFlags, ioctl_tiocgptpeer, openpt, unlockpt};
 
 use super::process::Outcome;
 
 /// Types one line. The outcome's `stderr` is what the terminal has shown.
-pub fn run_with_input(mut command: Command, line: &str) -> Outcome {
+pub fn run_with_input(command: Command, line: &str) -> Outcome {
+    let (child, mut screen) = start(command);
+    writeln!(screen, "{line}").expect("type the line");
+    finish(child, screen, Vec::new())
+}
+
+/// Calls `action` as soon as the terminal has shown `text`. Panics if the program ends first.
+pub fn run_until_shown(command: Command, text: &str, action: impl FnOnce()) -> Outcome {
+    let (child, mut screen) = start(command);
+
+    let mut shown = Vec::new();
+    let mut buffer = [0; 4096];
+    while !String::from_utf8_lossy(&shown).contains(text) {
+        let count = screen.read(&mut buffer).unwrap_or_default();
+        assert!(count > 0, "no `{text}` in {}", String::from_utf8_lossy(&shown));
+        shown.extend(&buffer[..count]);
+    }
+
+    action();
+    finish(child, screen, shown)
+}
+
+/// Returns the program and the other end of its terminal.
+fn start(mut command: Command) -> (Child, File) {
     let flags = OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC;
-    let mut screen = File::from(openpt(flags).expect("open a terminal"));
+    let screen = File::from(openpt(flags).expect("open a terminal"));
     unlockpt(&screen).expect("unlock the terminal");
     let terminal = ioctl_tiocgptpeer(&screen, flags).expect("open its other end");
 
@@ -19,12 +42,11 @@ pub fn run_with_input(mut command: Command, line: &str) -> Outcome {
         .stdin(terminal.try_clone().expect("clone the terminal"))
         .stderr(terminal)
         .stdout(Stdio::piped());
-    let child = command.spawn().expect("start the program");
-    drop(command);
-    writeln!(screen, "{line}").expect("type the line");
+    (command.spawn().expect("start the program"), screen)
+}
 
+fn finish(child: Child, mut screen: File, mut shown: Vec<u8>) -> Outcome {
     // Linux reports the end of a terminal as an error.
-    let mut shown = Vec::new();
     let _end = screen.read_to_end(&mut shown);
 
     let output = child.wait_with_output().expect("wait for the program");

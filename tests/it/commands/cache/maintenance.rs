@@ -1,11 +1,13 @@
-//! `cache info`, `cache verify` and `cache gc`.
+//! The subcommands of `cache`.
 
 use std::fs::{self, File};
 use std::time::{Duration, SystemTime};
 
 use insta::assert_snapshot;
+use serde_json::json;
 
 use crate::commands::fixture::{Fixture, HOST, LINUX, without_digests};
+use crate::commands::install::modules;
 use crate::support::tree;
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
@@ -222,4 +224,31 @@ fn gc_without_limits_deletes_no_package() {
     fixture.run(["cache", "gc"]).expect_code(0);
     assert_eq!(versions(&fixture).len(), 3);
     fixture.run(["cache", "gc", "--max-size", "much"]).expect_code(2);
+}
+
+#[test]
+fn dir_prints_only_the_directory() {
+    let outcome = Fixture::standard().run(["cache", "dir"]).expect_code(0);
+    assert_eq!(outcome.stdout, "[TEMP]/cache\n");
+}
+
+#[test]
+fn clean_removes_all_packages_and_keeps_installed_ones() {
+    let fixture = with_filled_cache();
+
+    fixture.run(["cache", "clean"]).expect_code(0);
+    assert_eq!(versions(&fixture), [""; 0]);
+    fixture.run(["-C", "2.0.0", "verify", "--platform", LINUX]).expect_code(0);
+}
+
+#[test]
+fn clean_removes_modules() {
+    let fixture = modules::registry_with_modules();
+    fixture.cx.write("main.tf", modules::far());
+    fixture.run(["lock", "--modules-only"]).expect_code(0);
+    let cached = || fixture.run(["cache", "info", "--json"]).result()["cache"]["modules"].clone();
+    assert_ne!(cached(), json!([]));
+
+    fixture.run(["cache", "clean"]).expect_code(0);
+    assert_eq!(cached(), json!([]));
 }

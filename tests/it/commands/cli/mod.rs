@@ -1,5 +1,6 @@
 //! What all commands share: arguments, settings, output and errors.
 
+mod company_network;
 mod errors;
 mod help;
 mod hinted_commands;
@@ -14,3 +15,5 @@ mod project_file;
 mod root_settings;
 mod tool_choice;
 mod usage;
+#[cfg(target_os = "linux")]
+mod waiting;

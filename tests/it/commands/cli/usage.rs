@@ -133,3 +133,33 @@ fn completions_and_manual_pages_come_from_the_program() {
         assert!(names.iter().any(|page| page == name), "{names:?}");
     }
 }
+
+#[test]
+fn command_of_another_package_manager_gets_a_tip() {
+    let fixture = Fixture::standard();
+
+    for (command, tip) in [
+        ("why", "`provender tree --invert ADDRESS`"),
+        ("sync", "`provender install --locked`"),
+        ("add", "`required_providers`"),
+        ("remove", "`provender lock --prune`"),
+        ("whoami", "`provender auth status`"),
+    ] {
+        let outcome = fixture.run(["-q", command, "acme/net"]).expect_code(2);
+        assert!(outcome.stderr.contains(tip), "{outcome}");
+    }
+}
+
+#[test]
+fn mirror_is_an_argument_or_an_option() {
+    let fixture = Fixture::standard();
+    fixture.mirror([NET]).expect_code(0);
+
+    for command in [&["list"][..], &["verify"], &["prune", "--dry-run", "--unused-for", "1d"]] {
+        let run = |location: &[&str]| fixture.cx.run([&["mirror"], command, location].concat());
+
+        let outcome = run(&["mirror"]).expect_code(0);
+        assert_eq!(outcome.stdout, run(&["--mirror", "mirror"]).stdout);
+        run(&["mirror", "--mirror", "other"]).expect_code(2);
+    }
+}

@@ -126,3 +126,17 @@ fn failing_method_is_shown_and_the_run_fails_as_an_installation_would() {
     assert_eq!(explanation["methods"][1]["versions"], 3);
     assert_eq!(explanation["version"], Value::Null);
 }
+
+#[test]
+fn root_module_decides_the_version() {
+    let fixture = Fixture::standard();
+    assert_eq!(explain(&fixture, 0)["version"], "2.0.0");
+
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install([]).expect_code(0);
+    fixture.root([("acme/net", "~> 1.0")]);
+    assert_eq!(explain(&fixture, 0)["version"], "1.0.0");
+
+    std::fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
+    assert_eq!(explain(&fixture, 0)["version"], "1.1.0");
+}

@@ -16,6 +16,7 @@ mod module_concurrency;
 pub(super) mod modules;
 mod native_syntax;
 mod plugin_dir;
+mod preview;
 pub(super) mod provider_archives;
 #[cfg(unix)]
 mod provider_links;

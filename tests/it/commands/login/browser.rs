@@ -142,6 +142,18 @@ fn pasted_url_works_for_a_browser_on_another_machine() {
     assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(TOKEN));
 }
 
+#[cfg(unix)]
+#[test]
+fn pasted_url_works_after_a_browser_has_started_and_failed() {
+    let mut fixture = LoginFixture::new();
+    fixture.cx.env("BROWSER", "false");
+
+    let mut login = fixture.cx.spawn_interactive(["login", &fixture.host()]);
+    login.send_line(&redirect_target(&login.wait_for_url()));
+    login.wait().expect_code(0);
+    assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(TOKEN));
+}
+
 #[test]
 fn end_of_standard_input_does_not_end_the_wait() {
     let fixture = LoginFixture::new();

@@ -1,0 +1,106 @@
+//! Proxies, block pages and stale tokens: the message names the real cause.
+
+use std::io::{BufRead, BufReader, Write};
+use std::net::TcpListener;
+use std::thread;
+
+use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::support::registry::paths;
+use crate::support::{ProviderSpec, Reply, TestRegistry};
+
+fn block_page() -> Reply {
+    Reply::file("text/html", "<html>Blocked by policy</html>")
+}
+
+/// Starts a proxy that answers every request with `status`. Returns its URL.
+fn refusing_proxy(status: &'static str) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+
+    thread::spawn(move || {
+        for mut stream in listener.incoming().flatten() {
+            let lines = BufReader::new(&stream).lines().map_while(Result::ok);
+            lines.take_while(|line| !line.is_empty()).for_each(drop);
+            let _gone = write!(stream, "HTTP/1.1 {status}\r\nContent-Length: 0\r\n\r\n");
+        }
+    });
+    url
+}
+
+#[test]
+fn block_page_is_a_failed_download_of_any_file() {
+    for path in [
+        paths::sums("acme/net", "1.0.0"),
+        paths::signature("acme/net", "1.0.0"),
+        paths::archive("acme/net", "1.0.0", LINUX),
+    ] {
+        let fixture = Fixture::standard();
+        fixture.root([("acme/net", "1.0.0")]);
+        fixture.registry.route(&path, block_page());
+
+        let outcome = fixture.install([]).expect_code(13);
+        assert!(outcome.stderr.contains("a web page instead of the file"), "{outcome}");
+        assert!(outcome.stderr.contains("hint: a proxy or a firewall may block"), "{outcome}");
+        assert_eq!(fixture.lock_file(), None, "{path}");
+    }
+}
+
+#[test]
+fn forbidden_download_asks_for_no_password() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    let archive = paths::archive("acme/net", "1.0.0", LINUX);
+    fixture.registry.route(&archive, block_page().with_status(403));
+
+    let outcome = fixture.install([]);
+    assert!(outcome.stderr.contains("hint: a proxy or a firewall may block"), "{outcome}");
+    assert!(!outcome.stderr.contains("password"), "{outcome}");
+}
+
+#[test]
+fn status_of_a_proxy_is_shown() {
+    for (status, expected) in
+        [("403 Forbidden", "403"), ("407 Proxy Authentication Required", "user name and password")]
+    {
+        let mut fixture = Fixture::standard();
+        fixture.cx.env("HTTPS_PROXY", refusing_proxy(status));
+
+        let outcome = fixture.run(["versions", "behind.example.test/acme/net"]);
+        assert!(outcome.stderr.contains(expected), "{outcome}");
+    }
+}
+
+#[test]
+fn stale_variable_that_hides_a_good_token_is_named() {
+    let net = ProviderSpec::new("acme/net").version("1.0.0");
+    let mut fixture =
+        Fixture::from_builder(TestRegistry::builder().provider(net).bearer_token("good"));
+    let credentials = format!("credentials \"{HOST}\" {{\n  token = \"good\"\n}}\n");
+    fixture.cx.config(&(fixture.registry.host_block(HOST) + &credentials));
+    fixture.cx.env("TF_TOKEN_registry_example_test", "stale");
+    fixture.root([("acme/net", "")]);
+
+    let outcome = fixture.install([]).expect_code(4);
+    assert!(outcome.stderr.contains("`TF_TOKEN_registry_example_test`"), "{outcome}");
+    assert!(outcome.stderr.contains("unset it to use the token in"), "{outcome}");
+
+    fixture.cx.env_remove("TF_TOKEN_registry_example_test");
+    fixture.install([]).expect_code(0);
+}
+
+#[test]
+fn unreachable_registry_names_the_option_for_the_network_mirror() {
+    let mut fixture = Fixture::standard();
+    let url = "https://mirror.example.test/";
+    let installation =
+        format!("provider_installation {{\n  network_mirror {{\n    url = \"{url}\"\n  }}\n}}\n");
+    fixture.cx.config(&installation);
+    fixture.cx.env("HTTPS_PROXY", refusing_proxy("403 Forbidden"));
+    fixture.root([("acme/net", "")]);
+
+    let outcome = fixture.run(["providers", "lock"]).expect_code(13);
+    assert!(outcome.stderr.contains(&format!("pass `--mirror {url}`")), "{outcome}");
+
+    let outcome = fixture.mirror(["--root", "."]).expect_code(13);
+    assert!(outcome.stderr.contains(&format!("pass `--from {url}`")), "{outcome}");
+}

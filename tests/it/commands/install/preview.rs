@@ -1,0 +1,57 @@
+//! `install --dry-run` and `install --check`.
+
+use insta::assert_snapshot;
+
+use super::modules::{far, registry_with_modules};
+use crate::commands::fixture::{Fixture, LINUX};
+use crate::support::registry::paths;
+
+#[test]
+fn dry_run_lists_downloads_and_changes_nothing() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "~> 1.0")]);
+
+    assert_snapshot!(fixture.install(["--dry-run"]), @"
+    code: 0
+    --- stdout
+    would fetch 1 provider
+    --- stderr
+    + registry.example.test/acme/net 1.1.0
+    ");
+    assert_eq!(fixture.names("."), ["main.tf"]);
+
+    let requests = fixture.registry.requests_for(&paths::archive("acme/net", "1.1.0", LINUX));
+    assert!(requests.iter().all(|request| request.method == "HEAD"));
+}
+
+#[test]
+fn dry_run_tells_installed_and_cached_packages_from_downloads() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install([]).expect_code(0);
+    let action = || {
+        fixture.install(["--dry-run", "--json"]).expect_code(0).result()["packages"][0]["action"]
+            .clone()
+    };
+
+    assert_eq!(action(), "kept");
+
+    fixture.uninstall_in(".");
+    assert_eq!(action(), "would_install");
+
+    fixture.run(["cache", "clean"]).expect_code(0);
+    assert_eq!(action(), "would_fetch");
+}
+
+#[test]
+fn check_fails_until_modules_are_installed() {
+    let fixture = registry_with_modules();
+    fixture.cx.write("main.tf", far());
+
+    let outcome = fixture.install(["--modules-only", "--check"]).expect_code(11);
+    assert!(outcome.stderr.contains("hint: run `provender install`"), "{outcome}");
+    assert_eq!(fixture.names("."), ["main.tf"]);
+
+    fixture.install(["--modules-only"]).expect_code(0);
+    fixture.install(["--modules-only", "--check"]).expect_code(0);
+}
