@@ -183,10 +183,7 @@ impl<'r> ModulePackages<'r> {
 
     fn report(&self, call: &ResolvedModuleJob, action: Action, trees: &dyn CallTrees) {
         if action == Action::Skipped && self.mode == WriteMode::Write {
-            let label = self.label(&call.job, trees);
-            tracing::warn!(
-                "{label} is on a local disk and is not mirrored; clients need it at the same path"
-            );
+            warn_of_local_disk(&self.label(&call.job, trees));
         }
 
         let source = match &call.package {
@@ -221,6 +218,13 @@ impl<'r> ModulePackages<'r> {
         let subdir = call.subdir.with_prefix(&stored.prefix);
         Some(FetchedModulePackage { downloaded: stored.files.clone(), subdir })
     }
+}
+
+/// Says that no mirror has the module that `label` names.
+pub(crate) fn warn_of_local_disk(label: &str) {
+    tracing::warn!(
+        "{label} is on a local disk and is not mirrored; clients need it at the same path"
+    );
 }
 
 /// The commit that a call of a repository is locked at.

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use provender_configuration::lockfile::Locks;
-use provender_foundation::address::PackageId;
+use provender_foundation::address::{ModuleSource, PackageId};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Scope, with_causes};
 use provender_foundation::version::Prereleases;
 use provender_packages::context::{MirrorLocation, Purpose};
@@ -20,6 +20,7 @@ use provender_project::{
 };
 
 use crate::MirrorContext;
+use crate::modules::warn_of_local_disk;
 use crate::roots::{unknown_provider_errors, warn_if_stale};
 use crate::targets::{TargetGroup, TargetGroups};
 
@@ -137,6 +138,12 @@ impl RootNeeds {
             |kind| Finding { lock_name: root.name.clone(), ..Finding::new(kind, subject) };
 
         match &module.package {
+            CallPackage::Hashed(_) | CallPackage::Installed if is_on_local_disk(module) => {
+                let place =
+                    root.name.as_ref().map(|name| format!(" in `{name}`")).unwrap_or_default();
+                warn_of_local_disk(&format!("module `{key}` from `{source}`{place}"));
+                outcome.action = Action::Skipped;
+            }
             CallPackage::Hashed(_) | CallPackage::Installed => outcome.action = Action::Verified,
             CallPackage::Failed { mismatch: Some(mismatch), .. } => {
                 self.findings.push(finding(FindingKind::Mismatch).because(mismatch).manual());
@@ -155,6 +162,10 @@ impl RootNeeds {
 
         self.summary.modules.push(outcome);
     }
+}
+
+fn is_on_local_disk(module: &ResolvedCall) -> bool {
+    matches!(&module.call.source, ModuleSource::Remote(source) if source.is_local_path())
 }
 
 fn is_repeated(error: &Diagnostic) -> bool {

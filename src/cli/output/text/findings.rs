@@ -129,6 +129,10 @@ fn verification_line(verification: &VerifyReport) -> String {
     if modules > 0 {
         parts.push(pluralize(modules, "module"));
     }
+    let skipped = module_count(&[summary], Action::Skipped);
+    if skipped > 0 {
+        parts.push(format!("skipped {}", pluralize(skipped, "module")));
+    }
 
     let remaining = verification.specific_findings().filter(|finding| !finding.fixed).count();
     let fixed = verification.findings.iter().filter(|finding| finding.fixed).count();

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use insta::assert_snapshot;
 
 use super::prune::{expire_requests, prune};
-use crate::commands::fixture::{Fixture, HOST, module};
+use crate::commands::fixture::{Fixture, HOST, LINUX, module};
 use crate::commands::module_fixture::file;
 use crate::support::archive::{ArchiveEntry, zip};
 use crate::support::module::call;
@@ -251,6 +251,20 @@ fn source_that_cannot_be_mirrored_is_reported_and_stops_nothing() {
         assert!(outcome.stderr.contains(words), "{outcome}");
     }
     assert!(outcome.stdout.contains("mirrored 2 packages (2.7 KiB) and 3 modules"), "{outcome}");
+}
+
+#[test]
+fn verify_does_not_count_a_module_on_the_local_disk() {
+    let fixture = registry_with_modules();
+    let disk = fixture.cx.write("disk/main.tf", "");
+    let calls = call("disk", &disk.parent().unwrap().to_string_lossy()) + &call("app", &app());
+    fixture.cx.write("root/main.tf", calls);
+    fixture.mirror(["--root", "root"]).expect_code(0);
+
+    let arguments = ["mirror", "verify", "mirror", "--root", "root", "--platform", LINUX];
+    let outcome = fixture.run(arguments).expect_code(0);
+    assert!(outcome.stdout.ends_with("2 modules, skipped 1 module, no problems\n"), "{outcome}");
+    assert!(outcome.stderr.contains("is on a local disk and is not mirrored"), "{outcome}");
 }
 
 #[test]
