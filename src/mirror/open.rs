@@ -6,7 +6,7 @@ use std::sync::Arc;
 use tokio::sync::Mutex;
 
 use provender_foundation::address::Tool;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_foundation::settings::Environment;
 use provender_packages::context::{
     Console, MirrorLocation, RemoteAccess, RunContext, RunOptions, not_a_directory,
@@ -77,7 +77,12 @@ pub async fn existing_mirror(
     if let MirrorLocation::Dir(dir) = location
         && !dir.is_dir()
     {
-        return Err(not_a_directory(dir));
+        let hint = hint!(
+            "check the path; a mirror exists once ",
+            ["mirror"],
+            " has stored a package in it"
+        );
+        return Err(not_a_directory(dir).hint(hint));
     }
 
     open_mirror(context, location).await

@@ -163,3 +163,15 @@ fn mirror_is_an_argument_or_an_option() {
         run(&["mirror", "--mirror", "other"]).expect_code(2);
     }
 }
+
+#[test]
+fn missing_mirror_gets_a_hint() {
+    assert_snapshot!(Fixture::standard().run(["mirror", "list", "nowhere"]), @"
+    code: 1
+    --- stdout
+    --- stderr
+    error: `nowhere` is not a directory
+
+    hint: check the path; a mirror exists once `provender mirror` has stored a package in it
+    ");
+}
