@@ -226,15 +226,21 @@ impl ModuleLockCheck {
         match self.mode {
             LockMode::Locked => {}
             LockMode::Upgrade => reporter.note(&locked_versions_note()),
-            LockMode::Keep if self.unlocked.is_empty() => {}
-            LockMode::Keep => {
-                let unlocked = describe_unlocked(&self.unlocked);
-                let text = format!("note: {unlocked}; run `provender lock` to lock them");
-                let for_all = "note: some modules are not locked; run `provender lock --recursive` to lock them";
-                reporter.note_in_root(&text, Some(for_all));
-            }
+            LockMode::Keep => note_unlocked_calls(&self.unlocked, reporter),
         }
     }
+}
+
+/// Prints a note about the calls that an existing module lock does not cover, if there are any.
+pub fn note_unlocked_calls(unlocked: &BTreeMap<CallKey, ModuleLockGap>, reporter: &dyn Reporter) {
+    if unlocked.is_empty() {
+        return;
+    }
+
+    let text = format!("note: {}; run `provender lock` to lock them", describe_unlocked(unlocked));
+    let for_all =
+        "note: some modules are not locked; run `provender lock --recursive` to lock them";
+    reporter.note_in_root(&text, Some(for_all));
 }
 
 /// Lists the calls that are not locked, grouped by the reason.

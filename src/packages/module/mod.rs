@@ -55,7 +55,7 @@ pub use installed::ChangedFiles;
 pub use job::{ModuleJob, ModulePackage, ResolvedModuleJob};
 pub use lock_check::{
     ModuleLockGap, find_entry_of_source, find_lock_entry, find_lock_gap, locked_versions_note,
-    module_lock_differs, pins_package, read_module_lock,
+    module_lock_differs, note_unlocked_calls, pins_package, read_module_lock,
 };
 pub use manifest_format::{ModuleRecord, ModulesManifest, ModulesManifestError};
 pub use mirror::{MirroredRelease, ModuleMirror};

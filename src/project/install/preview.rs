@@ -9,7 +9,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_foundation::fs::run_blocking;
 use provender_foundation::hash::PackageHash;
 use provender_packages::context::{Purpose, RunContext};
-use provender_packages::module::ModulesDir;
+use provender_packages::module::{ModulesDir, find_lock_gap, note_unlocked_calls};
 use provender_packages::provider::{
     CachedFetcher, LockedHashes, PackageError, ProviderFetcher, ProvidersDir,
 };
@@ -176,6 +176,17 @@ impl Preview<'_> {
             outcomes.push(outcome);
         }
 
+        self.note_lock_gaps(resolved);
         Ok(outcomes)
+    }
+
+    fn note_lock_gaps(&self, resolved: &ResolvedRoot) {
+        let Some(lock) = &resolved.locks().modules else { return };
+
+        let calls = resolved.calls().values().map(|called| &called.call);
+        let gaps = calls
+            .filter(|call| call.needs_lock_entry())
+            .filter_map(|call| Some((call.key.clone(), find_lock_gap(lock, call)?)));
+        note_unlocked_calls(&gaps.collect(), self.fetcher.reporter);
     }
 }

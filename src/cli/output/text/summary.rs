@@ -93,11 +93,13 @@ impl SummaryFormat {
         };
 
         let location = self.roots_suffix(roots, action);
+        // The duration of a preview would read as a prediction.
+        let is_preview = matches!(action, Action::WouldFetch | Action::WouldInstall);
         match self {
-            Self::Providers { duration } => {
+            Self::Providers { duration } if !is_preview => {
                 format!("{location} in {:.1} s", duration.as_secs_f64())
             }
-            Self::Packages => location,
+            Self::Providers { .. } | Self::Packages => location,
         }
     }
 

@@ -55,3 +55,15 @@ fn check_fails_until_modules_are_installed() {
     fixture.install(["--modules-only"]).expect_code(0);
     fixture.install(["--modules-only", "--check"]).expect_code(0);
 }
+
+#[test]
+fn dry_run_notes_a_call_that_the_module_lock_lacks() {
+    let fixture = registry_with_modules();
+    fixture.cx.write("main.tf", far());
+    fixture.run(["lock", "--modules-only"]).expect_code(0);
+    let preview = || fixture.install(["--modules-only", "--dry-run"]).expect_code(0).stderr;
+    assert!(!preview().contains("note:"));
+
+    fixture.cx.write("more.tf", far().replace("\"far\"", "\"more\""));
+    assert!(preview().contains("note: missing from `.provender.lock.hcl`: `more`"));
+}
