@@ -133,7 +133,17 @@ pub(crate) fn compat_hint(args: &[OsString]) -> Option<Hint> {
         return Some(hint.into());
     }
 
-    single_hyphen_hint(args).or_else(|| mirror_address_hint(args)).map(Hint::from)
+    let hint = port_hint(args).or_else(|| single_hyphen_hint(args));
+    hint.or_else(|| mirror_address_hint(args)).map(Hint::from)
+}
+
+/// The hint for `serve --port`, which most other servers have.
+fn port_hint(args: &[OsString]) -> Option<String> {
+    let (command, rest) = args[command_index(args)?..].split_first()?;
+    let is_port = |arg: &OsString| arg_to_string(arg).split('=').next() == Some("--port");
+
+    (command == "serve" && rest.iter().any(is_port))
+        .then(|| "set the port with `--listen`, e.g. `--listen 127.0.0.1:8080`".to_owned())
 }
 
 /// The hint for a command that other package managers have.
@@ -223,6 +233,8 @@ mod tests {
             ("p install -upgrade", "`--upgrade`"),
             ("p lock -platform=linux_amd64", "`--platform=linux_amd64`"),
             ("p install -chdir=a", "`--chdir=a`"),
+            ("p serve --port 80", "`--listen`"),
+            ("p -q serve dir --port=80", "`--listen`"),
         ] {
             let hint = compat_hint(&split_args(line)).unwrap_or_default().to_string();
             assert!(hint.contains(expected), "{line}: {hint}");
