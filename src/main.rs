@@ -53,6 +53,11 @@ use std::process::ExitCode;
 
 use provender_foundation::settings::Environment;
 
+/// With musl's own allocator, commands that read many root modules take half as long again.
+#[cfg(target_env = "musl")]
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> ExitCode {
     provender_cli::run(std::env::args_os(), &Environment::from_process())
 }
