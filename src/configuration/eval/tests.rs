@@ -62,6 +62,8 @@ fn uncertain_errors_do_not_select_a_fallback() {
         r#"true ? 1 : {for x in ["a", "a"]: x => x}.a"#,
         r#"can(jsondecode("{\"a\": 1, \"a\": \"1\"}"))"#,
         r#"can(jsondecode("{\"é\": 1, \"e\\u0301\": 2}"))"#,
+        // Windows reports a missing file here.
+        #[cfg(unix)]
         r#"can(fileexists("f.json/x"))"#,
         "can(1) ? [1] : (true ? null : tolist(null))",
         r#"lookup(tomap({k = {a = tolist(null)}}), "b", {a = [1]})"#,

@@ -1,10 +1,10 @@
 //! The expected paths and precedence are those that `terragrunt render --json` shows.
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::{MAIN_SEPARATOR, PathBuf};
 
 use provender_foundation::address::Tool;
-use provender_foundation::fs::{ReadRoot, to_slash_string};
+use provender_foundation::fs::{ReadRoot, canonicalize, to_slash_string};
 
 use crate::terragrunt::{IfExists, Unit, UnitEnvironment, UnitSource};
 
@@ -22,7 +22,7 @@ struct Repository {
 impl Repository {
     fn new(files: &[(&str, &str)]) -> Self {
         let parent = tempfile::tempdir().unwrap();
-        let dir = parent.path().canonicalize().unwrap().join("repository");
+        let dir = canonicalize(parent.path()).unwrap().join("repository");
         for (name, text) in [(".git/config", "locals { v = 1 }")].iter().chain(files) {
             fs::create_dir_all(dir.join(name).parent().unwrap()).unwrap();
             fs::write(dir.join(name), text).unwrap();
@@ -45,7 +45,7 @@ impl Repository {
     fn source(&self) -> String {
         let unit = self.unit();
         let text = unit.unknown.first().map_or(unit.source.to_string(), ToString::to_string);
-        text.replace(&to_slash_string(&self.dir), "/R")
+        text.replace(MAIN_SEPARATOR, "/").replace(&to_slash_string(&self.dir), "/R")
     }
 }
 
@@ -76,7 +76,10 @@ fn sources_are_classified() {
         ("acme/net/aws", "/R/live/a/unit/acme/net/aws"),
         ("${get_repo_root()}/modules///app", "/R/modules//app"),
         ("file://${get_repo_root()}//app", "/R//app"),
+        #[cfg(unix)]
         ("git::../../..//app?ref=v1", "git::file:///R//app?ref=v1"),
+        #[cfg(windows)]
+        ("git::../../..//app?ref=v1", "git::file:////R//app?ref=v1"),
         ("github.com/acme/m//app?ref=v1", "git::https://github.com/acme/m.git//app?ref=v1"),
         ("git::git@example.com:m.git//.?ref=v1", "git::ssh://git@example.com/m.git?ref=v1"),
         ("https://example.com/m.zip//app", "https://example.com/m.zip//app"),
@@ -293,8 +296,8 @@ fn include_path_is_evaluated_without_other_includes() {
     for function in ["path_relative_to_include", "get_parent_terragrunt_dir"] {
         let second = format!("include \"b\" {{ path = \"${{{function}()}}/../b.hcl\" }}");
         let unit = format!("{INCLUDE}{second}");
-        let source = source_block("/b");
+        let source = source_block("b");
         let repository = Repository::new(&[(ROOT, ""), ("live/a/b.hcl", &source), (UNIT, &unit)]);
-        assert_eq!(repository.source(), "/b", "{function}");
+        assert_eq!(repository.source(), "/R/live/a/unit/b", "{function}");
     }
 }

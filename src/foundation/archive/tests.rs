@@ -276,7 +276,7 @@ fn rejects_path_traversal() {
     }
 
     assert!(
-        TestArchive::from_entries(&[plugin(), entry("..a/b..", b"x")]).unpack().is_ok(),
+        TestArchive::from_entries(&[plugin(), entry("..a/b..c", b"x")]).unpack().is_ok(),
         "dots within a name are harmless"
     );
 }

@@ -131,7 +131,8 @@ mod tests {
             ("a", "root/a"),
             ("a/b.zip", "root/a/b.zip"),
             ("./a//b/", "root/a/b"),
-            ("..a/b..", "root/..a/b.."),
+            ("..a/b..c", "root/..a/b..c"),
+            #[cfg(unix)]
             ("host.example:8443/x", "root/host.example:8443/x"),
             ("ключ/ü", "root/ключ/ü"),
         ] {

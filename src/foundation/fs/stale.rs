@@ -161,7 +161,8 @@ mod tests {
         fs::write(path("below/.provender-left.tmp"), "").unwrap();
         let dir = RootedPath::new(root.path());
 
-        assert_eq!(remove_stale_temps(&dir).unwrap(), 2);
+        // Windows cannot lock a directory, so a new one counts as in use.
+        assert_eq!(remove_stale_temps(&dir).unwrap(), if cfg!(windows) { 1 } else { 2 });
         assert!(others.iter().all(|path| path.exists()));
 
         remove_stale_temps_below(&dir, 1).unwrap();

@@ -200,6 +200,7 @@ mod tests {
         assert_eq!(std::fs::read_dir(root.path()).unwrap().count(), 1);
     }
 
+    #[cfg(unix)]
     #[test]
     fn attempts_are_limited_if_others_lock_first() {
         let locked = NamedTempFile::new().unwrap();

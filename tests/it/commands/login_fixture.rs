@@ -29,7 +29,7 @@ impl LoginFixture {
 
         let mut cx = TestContext::new(env!("CARGO_BIN_EXE_provender"));
         cx.env("TF_REGISTRY_DISCOVERY_RETRY", "1");
-        oauth.confirm_origins(&registry, &cx.home());
+        oauth.confirm_origins(&registry, &cx);
 
         Self { cx, registry, oauth }
     }
@@ -77,8 +77,7 @@ impl LoginFixture {
 
     /// The credentials file.
     pub(super) fn file(&self) -> PathBuf {
-        let dir = if cfg!(windows) { "Roaming/terraform.d" } else { ".terraform.d" };
-        self.cx.home().join(dir).join("credentials.tfrc.json")
+        self.cx.terraform_dir().join("credentials.tfrc.json")
     }
 
     /// The expected content of the credentials file once `token` is stored.
@@ -97,7 +96,7 @@ impl LoginFixture {
 
     /// A file in the data directory of `provender`.
     pub(super) fn data_file(&self, name: &str) -> PathBuf {
-        self.cx.home().join(".local/share/provender").join(name)
+        self.cx.data_dir().join(name)
     }
 }
 

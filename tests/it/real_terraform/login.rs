@@ -23,7 +23,7 @@ fn setup() -> Option<(Fixture, TestRegistry, OAuthServer)> {
 
     let source = format!("{}/acme/net", registry.host());
     fixture.root("a", &[(&source, "")]);
-    server.confirm_origins(&registry, &fixture.context.home());
+    server.confirm_origins(&registry, &fixture.context);
     Some((fixture, registry, server))
 }
 

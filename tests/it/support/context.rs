@@ -53,6 +53,10 @@ impl TestContext {
 
         let mut filters = Filters::default();
         filters.add_path(root.path(), "[TEMP]");
+        if cfg!(windows) {
+            filters.add(r"Roaming\terraform.rc", ".terraformrc");
+            filters.add(r"Roaming\terraform.d", ".terraform.d");
+        }
         filters.add_path(ca.path(), "[CA]");
 
         let work_dir = root.path().join("place");
@@ -135,6 +139,26 @@ impl TestContext {
     /// The home directory.
     pub fn home(&self) -> PathBuf {
         self.path("home")
+    }
+
+    /// Writes the user's CLI configuration, which is `~/.terraformrc` on Unix.
+    pub fn user_config(&self, text: &str) {
+        write(&self.user_path(".terraformrc", "Roaming/terraform.rc"), text.as_bytes());
+    }
+
+    /// The directory of the credentials file, which is `~/.terraform.d` on Unix.
+    pub fn terraform_dir(&self) -> PathBuf {
+        self.user_path(".terraform.d", "Roaming/terraform.d")
+    }
+
+    /// The data directory of `provender`.
+    pub fn data_dir(&self) -> PathBuf {
+        self.user_path(".local/share/provender", "Local/provender/data")
+    }
+
+    fn user_path(&self, on_unix: &str, on_windows: &str) -> PathBuf {
+        let relative = if cfg!(windows) { on_windows } else { on_unix };
+        relative.split('/').fold(self.home(), |path, name| path.join(name))
     }
 
     /// The package cache.

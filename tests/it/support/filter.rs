@@ -29,7 +29,7 @@ impl Filters {
     /// `text` with everything replaced.
     pub fn apply(&self, text: &str) -> String {
         let text = self.0.iter().fold(text.to_owned(), |text, (from, to)| text.replace(from, to));
-        let text = without_durations(&with_slashes(text));
+        let text = without_usual_platform(&without_durations(&with_slashes(text)));
         LOOPBACK.iter().fold(text, |text, name| without_ports(&text, name))
     }
 }
@@ -43,6 +43,19 @@ fn with_slashes(text: String) -> String {
     } else {
         text.replace(MAIN_SEPARATOR, "/")
     }
+}
+
+/// `text` with its lines of changes as a machine with the tests' usual platform prints them. The
+/// program names a platform only if it is not its own.
+fn without_usual_platform(text: &str) -> String {
+    let filter = |line: &str| {
+        if line.starts_with(['+', '-', '~']) {
+            line.replace(" (linux_amd64)", "").replace("(linux_amd64; ", "(")
+        } else {
+            line.to_owned()
+        }
+    };
+    text.split_inclusive('\n').map(filter).collect()
 }
 
 /// `text` with the time of each summary, such as `in 0.9 s`, replaced by `in [TIME]`.

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::io::{Read, Write};
 use std::net::TcpStream;
-use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use base64::Engine;
@@ -13,6 +12,7 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use url::{Url, form_urlencoded};
 
+use super::context::TestContext;
 use super::registry::paths;
 use super::reply::Reply;
 use super::request::Request;
@@ -111,7 +111,7 @@ impl OAuthServer {
     }
 
     /// Records that the user has confirmed this server's page for logins to `host`.
-    pub fn confirm_origins(&self, host: &TestServer, home: &Path) {
+    pub fn confirm_origins(&self, host: &TestServer, cx: &TestContext) {
         let page = self.page.url("");
         let origins = json!({
             "login page": page.trim_end_matches('/'),
@@ -119,11 +119,7 @@ impl OAuthServer {
         });
         let record = json!({ host.host(): origins });
 
-        let dir = home.join(if cfg!(windows) {
-            "Local/provender/data"
-        } else {
-            ".local/share/provender"
-        });
+        let dir = cx.data_dir();
         fs::create_dir_all(&dir).expect("the temporary directory can be filled");
         fs::write(dir.join("login-hosts.json"), record.to_string())
             .expect("the temporary directory can be filled");

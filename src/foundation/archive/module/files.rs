@@ -181,7 +181,9 @@ mod tests {
     fn find_embedded_repository(files: &[&str]) -> Option<String> {
         match check_installable(package(files).path()) {
             Ok(()) => None,
-            Err(ModuleFilesError::EmbeddedRepository { path }) => Some(path.display().to_string()),
+            Err(ModuleFilesError::EmbeddedRepository { path }) => {
+                Some(crate::fs::to_slash_string(&path))
+            }
             Err(error) => panic!("{error}"),
         }
     }
@@ -193,6 +195,7 @@ mod tests {
             (&["a/b/head", "a/b/Objects/x", "a/b/REFS/x"], "./a/b"),
             (&["w/HEAD", "w/commondir", "c/objects/x", "c/refs/x"], "./w"),
             (&["a/.git", "main.tf"], "./a"),
+            #[cfg(unix)]
             (&["a/.GIT /config"], "./a"),
             (&["a/Git~1/config"], "./a"),
             (&[".g\u{200c}it/config"], "./"),

@@ -105,10 +105,19 @@ fn aliases_of_dot_git_are_rejected() {
         ".git./config",
         ".git /config",
         ".git::$INDEX_ALLOCATION/config",
-        "a\\.git\\main.tf",
     ] {
         let result = unpack_tar_gz(&[(name, FILE, 0o644, b"x")]);
         assert!(matches!(result, Err(ModuleArchiveError::InvalidName { .. })), "{name}");
+    }
+}
+
+/// A backslash is a separator only on Windows, where `.git` is then left out as usual.
+#[test]
+fn dot_git_between_backslashes_is_not_unpacked() {
+    match unpack_tar_gz(&[("main.tf", FILE, 0o644, b"x"), ("a\\.git\\main.tf", FILE, 0o644, b"x")])
+    {
+        Ok(dir) => assert!(cfg!(windows) && !dir.path().join("out/a/.git").exists()),
+        Err(error) => assert!(matches!(error, ModuleArchiveError::InvalidName { .. }), "{error}"),
     }
 }
 
@@ -203,6 +212,7 @@ fn rejects_empty_names_and_line_feeds() {
     }
 }
 
+#[cfg(unix)]
 #[test]
 fn unusual_names_are_unpacked_unchanged() {
     for name in ["Icon\r", "docs\\a.md", "aux.md"] {

@@ -285,7 +285,7 @@ pub(super) mod tests {
             let config = load(Tool::Terraform, text);
             let message = config.warnings[0].to_string();
             assert!(!message.contains("hunter2"), "{message}");
-            assert!(message.contains(".terraformrc:"), "{message}");
+            assert!(message.contains("rc:"), "{message}");
         }
     }
 

@@ -110,7 +110,7 @@ mod tests {
     /// The project file that is found from `dir`, relative to a directory with these files.
     fn discovered_path(dir: &str, files: &[&str]) -> Option<String> {
         let root = tempfile::tempdir().unwrap();
-        let root = root.path().canonicalize().unwrap();
+        let root = crate::fs::canonicalize(root.path()).unwrap();
         fs::create_dir_all(root.join(dir)).unwrap();
         for name in files {
             let file = root.join(name);
@@ -119,7 +119,7 @@ mod tests {
         }
 
         let loaded = ProjectFiles::discover(&root.join(dir), Some(&root.join("home"))).unwrap();
-        Some(loaded.for_run().path()?.strip_prefix(&root).unwrap().display().to_string())
+        Some(crate::fs::to_slash_string(loaded.for_run().path()?.strip_prefix(&root).unwrap()))
     }
 
     #[test]

@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 use insta::assert_snapshot;
 use serde_json::json;
 
+use provender_foundation::address::Platform;
+
 use crate::commands::fixture::{Fixture, LINUX, module};
 use crate::commands::install::modules;
 use crate::support::ProviderSpec;
@@ -243,4 +245,18 @@ fn untrusted_text_stays_on_one_line_and_is_truncated() {
         format!("warning: the registry has a warning about `{NET}`: moved error: forged xxx");
     assert!(outcome.stderr.starts_with(&start), "{outcome}");
     assert!(outcome.stderr.len() < 700, "{outcome}");
+}
+
+#[test]
+fn change_names_a_platform_unless_it_is_that_of_this_machine() {
+    let current = Platform::current().to_string();
+    let net = ProviderSpec::new("acme/net").version("1.0.0").platforms([&*current, "plan9_arm"]);
+    let fixture = Fixture::with_providers([net]);
+
+    for (platform, suffix) in [(&*current, ""), ("plan9_arm", " (plan9_arm)")] {
+        // The filters of the tests would remove the usual platform.
+        let arguments = ["mirror", NET, "--to", platform, "--platform", platform];
+        let output = fixture.cx.command(arguments).output().unwrap();
+        assert_eq!(String::from_utf8_lossy(&output.stderr), format!("+ {NET} 1.0.0{suffix}\n"));
+    }
 }

@@ -2,6 +2,8 @@
 
 use insta::assert_snapshot;
 
+use provender_foundation::fs::to_slash_string;
+
 use crate::commands::fixture::{Fixture, HOST, module};
 use crate::support::archive::{ArchiveEntry, zip};
 use crate::support::module::call;
@@ -134,8 +136,9 @@ fn providers_and_modules_can_be_installed_separately() {
 fn refuses_a_location_on_the_local_disk() {
     let fixture = registry_with_modules();
     let secret = fixture.cx.write("secret.zip", zip(&[file("main.tf", "")]));
+    let secret = to_slash_string(&secret);
 
-    for location in [format!("file://{}", secret.display()), format!("git::{}", secret.display())] {
+    for location in [format!("file://{secret}"), format!("git::{secret}")] {
         let reply = Reply::status(204).header("X-Terraform-Get", &location);
         fixture.registry.route("/v1/modules/acme/far/any/1.0.0/download", reply);
         fixture.cx.write("main.tf", far());

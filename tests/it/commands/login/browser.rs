@@ -239,7 +239,7 @@ fn login_finds_its_services_in_a_host_block() {
         "host \"registry.example.test\" {{\n  services = {{\n    \"login.v1\" = {{\n      client = \"{}\"\n      authz = \"{authz}\"\n      token = \"{token}\"\n      scopes = [\"one\", \"two\"]\n    }}\n  }}\n}}\n",
         crate::support::oauth::CLIENT_ID,
     );
-    fs::write(fixture.cx.home().join(".terraformrc"), config).unwrap();
+    fixture.cx.user_config(&config);
 
     let login = fixture.cx.spawn_interactive(["login", "registry.example.test", "--no-browser"]);
     assert!(browse(&login.wait_for_url()).starts_with("HTTP/1.1 200"));

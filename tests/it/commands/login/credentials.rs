@@ -18,7 +18,7 @@ fn store_token(fixture: &LoginFixture) -> Outcome {
 }
 
 fn main_config(fixture: &LoginFixture, text: &str) {
-    fs::write(fixture.cx.home().join(".terraformrc"), text).unwrap();
+    fixture.cx.user_config(text);
 }
 
 #[test]
@@ -113,6 +113,7 @@ fn logout_json_names_the_removed_and_the_remaining_token() {
     assert_eq!(result["remaining"]["source"], "variable");
 }
 
+#[cfg(unix)]
 #[test]
 fn tofu_keeps_its_tokens_in_its_own_directory() {
     let mut fixture = LoginFixture::new();
@@ -122,7 +123,7 @@ fn tofu_keeps_its_tokens_in_its_own_directory() {
     store_token(&fixture).expect_code(0);
     let file = fixture.cx.home().join("config/opentofu/credentials.tfrc.json");
     assert_eq!(fs::read_to_string(&file).unwrap(), fixture.expected_file(TOKEN));
-    assert!(!fixture.cx.home().join(".terraform.d").exists());
+    assert!(!fixture.cx.terraform_dir().exists());
 
     // A login for terraform creates `~/.terraform.d`, which hides that file from tofu.
     fixture.cx.env("PROVENDER_TOOL", "terraform");
@@ -211,16 +212,14 @@ fn hint_spells_the_variable_of_a_host_with_hyphens_and_port() {
 #[test]
 fn credentials_file_is_used() {
     let mut fixture = registry_with_token();
-    let mut file = fixture.cx.home();
-    file.push(".terraform.d/credentials.tfrc.json");
+    let file = fixture.cx.terraform_dir().join("credentials.tfrc.json");
     std::fs::create_dir_all(file.parent().unwrap()).unwrap();
     let document = serde_json::json!({ "credentials": { HOST: { "token": TOKEN } } });
     std::fs::write(file, document.to_string()).unwrap();
 
     // With this variable set, the files in the home directory would be ignored.
     fixture.cx.env_remove("TF_CLI_CONFIG_FILE");
-    std::fs::write(fixture.cx.home().join(".terraformrc"), fixture.registry.host_block(HOST))
-        .unwrap();
+    fixture.cx.user_config(&fixture.registry.host_block(HOST));
 
     let outcome = fixture.mirror(["-vv", NET]).expect_code(0);
     assert_no_token_shown(&outcome);

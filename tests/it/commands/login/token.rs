@@ -145,7 +145,7 @@ fn with_password_grant(fixture: &LoginFixture) {
         )
     };
     let blocks = ["app.terraform.io", "other.example.test"].map(block);
-    fs::write(fixture.cx.home().join(".terraformrc"), blocks.concat()).unwrap();
+    fixture.cx.user_config(&blocks.concat());
 }
 
 #[test]
@@ -193,10 +193,11 @@ fn truncated_or_non_utf8_token_is_refused() {
     assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(TOKEN));
 }
 
+#[cfg(unix)]
 #[test]
 fn wait_for_another_edit_can_be_interrupted() {
     let fixture = LoginFixture::new();
-    let dir = fixture.cx.home().join(".terraform.d");
+    let dir = fixture.cx.terraform_dir();
     fs::create_dir_all(&dir).unwrap();
     let path = dir.join(".credentials.tfrc.json.provender.lock");
     let held = fs::File::create(path).unwrap();

@@ -124,10 +124,9 @@ fn json_findings_have_the_documented_fields() {
 
     let document = verify(&fixture, &["--json"]).result();
 
-    let path = file(&fixture, &archive("1.0.0", LINUX));
     let finding = serde_json::json!({
         "kind": "missing", "address": NET, "version": "1.0.0", "platform": LINUX,
-        "path": path.display().to_string().replace(&fixture.cx.path("").display().to_string(), "[TEMP]/"),
+        "path": format!("[TEMP]/place/mirror/{HOST}/acme/net/{}", archive("1.0.0", LINUX)),
         "got": null, "expected": null, "explanation": "the catalog lists it", "exit_code": 11, "fixed": false,
     });
     assert_eq!(document["findings"], serde_json::json!([finding]));
