@@ -172,7 +172,7 @@ fn detect_s3(source: &str, _: Tool) -> DetectResult {
     Ok(Some(expansion(Some("s3"), url)))
 }
 
-/// An absolute path. The tools treat Windows paths with a drive letter as URLs (facts/modules 1.4).
+/// An absolute path. A path with a drive letter already parses as a URL, and stays as it is.
 fn detect_absolute_path(source: &str) -> Option<DetectedSource> {
     let is_absolute = source.starts_with('/');
     is_absolute.then(|| expansion(None, format!("file://{source}")))

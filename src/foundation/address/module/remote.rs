@@ -77,6 +77,7 @@ impl RemoteModule {
     pub fn getter(&self) -> Getter {
         match split_forced_getter(&self.package) {
             (Some(getter), _) => Getter::from_name(getter),
+            (None, url) if is_drive_path(url) => Getter::File,
             (None, url) => Getter::from_name(&go_url::scheme(url).unwrap_or_default()),
         }
     }
@@ -102,6 +103,7 @@ impl RemoteModule {
     pub fn is_local_path(&self) -> bool {
         self.getter().name().eq_ignore_ascii_case("file")
             || go_url::scheme(self.url()).is_some_and(|scheme| scheme == "file")
+            || is_drive_path(self.url())
     }
 
     /// Why a server may not refer to this package, or `None` if it may. A server must not choose
@@ -173,6 +175,11 @@ impl RemoteModule {
     pub fn redacted(&self) -> String {
         redact_url(&self.to_string())
     }
+}
+
+/// Whether `url` is an absolute path such as `C:/modules`. On other systems, `C` is a scheme.
+fn is_drive_path(url: &str) -> bool {
+    cfg!(windows) && matches!(url.as_bytes(), [b'A'..=b'Z' | b'a'..=b'z', b':', b'/' | b'\\', ..])
 }
 
 impl fmt::Display for RemoteModule {
