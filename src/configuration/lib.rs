@@ -13,8 +13,6 @@
 //! - `state` reads the providers in a local state file.
 //! - [`lockfile`] has the formats of `.terraform.lock.hcl` and of the module lock.
 
-#![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests are exempt"))]
-
 mod backend_host;
 mod eval;
 mod init_args;

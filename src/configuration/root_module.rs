@@ -435,7 +435,7 @@ mod tests {
     #[test]
     fn data_directory_in_a_repository_must_not_be_a_symlink() {
         let top = tempfile::tempdir().unwrap();
-        let repository = top.path().canonicalize().unwrap().join("repository");
+        let repository = fs::canonicalize(top.path()).unwrap().join("repository");
         std::fs::create_dir_all(repository.join(".git")).unwrap();
         std::fs::create_dir(top.path().join("victim")).unwrap();
         std::os::unix::fs::symlink("../victim", repository.join("data")).unwrap();
