@@ -77,11 +77,7 @@ pub async fn existing_mirror(
     if let MirrorLocation::Dir(dir) = location
         && !dir.is_dir()
     {
-        let hint = hint!(
-            "check the path; a mirror exists once ",
-            ["mirror"],
-            " has stored a package in it"
-        );
+        let hint = hint!("check the path; ", ["mirror"], " creates it with the first package");
         return Err(not_a_directory(dir).hint(hint));
     }
 

@@ -172,6 +172,6 @@ fn missing_mirror_gets_a_hint() {
     --- stderr
     error: `nowhere` is not a directory
 
-    hint: check the path; a mirror exists once `provender mirror` has stored a package in it
+    hint: check the path; `provender mirror` creates it with the first package
     ");
 }
