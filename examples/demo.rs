@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 use std::{env, fs, io, thread};
 
 use provender_foundation::address::Platform;
-use provender_foundation::settings::Environment;
+use provender_settings::Environment;
 use support::oauth::OAuthClient;
 use support::serve::MirrorServer;
 use support::{InteractiveProcess, OAuthServer, ProviderSpec, TestRegistry};

@@ -19,7 +19,8 @@
 //! | `provender_packages` | finding, downloading, verifying and caching providers and modules |
 //! | `provender_protocols` | HTTP, registries, signatures, credentials, `login`, OCI, buckets and git |
 //! | `provender_configuration` | reading `.tf` files and lock files, finding root modules |
-//! | [`provender_foundation`] | addresses, versions, hashes, errors, files, archives and settings |
+//! | [`provender_settings`] | the environment, the CLI configuration and `provender.hcl` |
+//! | `provender_foundation` | addresses, versions, hashes, errors, files and archives |
 //!
 //! Comments name the source of a rule. "promise 3" is in `SECURITY.md`. "facts/providers 6.4" is in
 //! `docs/facts`, and its test cases are in `tests/vectors`.
@@ -51,7 +52,7 @@
 
 use std::process::ExitCode;
 
-use provender_foundation::settings::Environment;
+use provender_settings::Environment;
 
 /// With musl's own allocator, commands that read many root modules take half as long again.
 #[cfg(target_env = "musl")]

@@ -15,10 +15,10 @@ use serde_json::Value;
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::secret::{Secret, sanitize_server_text};
-use provender_foundation::settings::{Environment, user_data_dir};
 use provender_protocols::credentials::{
     CredentialsResponse, HELPER_PROGRAM, KeyringError, KeyringHosts, keyring, token_variable_name,
 };
+use provender_settings::{Environment, user_data_dir};
 
 use crate::output::Printer;
 

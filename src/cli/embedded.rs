@@ -5,8 +5,8 @@ use std::future::pending;
 use url::Url;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::settings::Environment;
 use provender_server::serve;
+use provender_settings::Environment;
 
 use crate::definition::{Cli, Command};
 use crate::output::Format;

@@ -8,8 +8,8 @@ use std::process;
 use clap::{CommandFactory as _, Parser};
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::settings::Environment;
 use provender_project::ToolProgram;
+use provender_settings::Environment;
 
 use crate::compatibility::translate_args;
 use crate::credentials_helper::{is_helper_call, run_helper};

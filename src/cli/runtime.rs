@@ -9,7 +9,7 @@ use tokio::runtime::{Builder, Runtime};
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::process::{kill_all, raise_open_file_limit, share_terminal};
-use provender_foundation::settings::{Environment, environment, find_invalid_duration_variable};
+use provender_settings::{Environment, environment, find_invalid_duration_variable};
 
 use crate::args::{ColorChoice, GlobalArgs};
 use crate::definition::{Cli, Command};

@@ -12,11 +12,11 @@ use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command, CommandFactory as _};
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::settings::Environment;
-use provender_foundation::settings::environment::{
+use provender_server::RequiredClaim;
+use provender_settings::Environment;
+use provender_settings::environment::{
     PROVENDER_SERVE_OIDC_CLIENT_SECRET, PROVENDER_SERVE_PREFIX, PROVENDER_SERVE_SIGNING_SECRET,
 };
-use provender_server::RequiredClaim;
 
 use crate::definition::Cli;
 

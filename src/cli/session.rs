@@ -7,10 +7,10 @@ use std::sync::Arc;
 use provender_configuration::VariableArg;
 use provender_foundation::address::{DirPattern, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, shorten_paths_in};
-use provender_foundation::settings::Environment;
 use provender_mirror::MirrorContext;
 use provender_packages::context::{Console, Recursion, RunOptions, SourceArg};
 use provender_packages::report::Reporter;
+use provender_settings::Environment;
 
 use crate::args::{GlobalArgs, KeyArgs, RootArgs, ToolName, VariableArgs};
 use crate::output::{Abbreviations, Format, Printer, ProgressReporter};

@@ -10,12 +10,12 @@ use clap::Parser as _;
 
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::settings::Environment;
 use provender_packages::context::resolve_mirror;
 use provender_project::{
     Invocation, NextStep, RealTool, ShimProgress, Snapshot, ToolCall, ToolProgram, WorkingDir,
     install_for_call,
 };
+use provender_settings::Environment;
 
 use crate::args::{ColorChoice, ToolName};
 use crate::definition::{Cli, Command};

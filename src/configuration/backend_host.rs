@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use provender_foundation::address::{Hostname, Tool};
-use provender_foundation::settings::Environment;
+use provender_settings::Environment;
 
 use crate::eval::{InputValue, ModuleInputs, Value};
 use crate::root_module::RootModule;

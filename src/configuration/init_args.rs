@@ -4,7 +4,7 @@
 use std::path::PathBuf;
 
 use provender_foundation::address::clean_path;
-use provender_foundation::settings::{Environment, environment};
+use provender_settings::{Environment, environment};
 
 use crate::scan::DEFAULT_TEST_DIR;
 

@@ -6,9 +6,7 @@ use std::path::{Component, Path, PathBuf};
 use provender_foundation::address::{Platform, Tool};
 use provender_foundation::fs;
 use provender_foundation::fs::{ReadRoot, RootedPath, normalize_path};
-use provender_foundation::settings::{
-    Environment, environment, find_repository_root, home_dir, user_data_dir,
-};
+use provender_settings::{Environment, environment, find_repository_root, home_dir, user_data_dir};
 
 use crate::eval::{FileAccess, InputValue, ModuleInputs, ValueRestriction};
 use crate::init_args::{VariableArg, backend_args, clean_test_dir, test_dir};

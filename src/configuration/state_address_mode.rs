@@ -1,7 +1,7 @@
 //! OpenTofu's translation of provider addresses in a state that Terraform wrote.
 
 use provender_foundation::address::{ProviderAddr, Tool};
-use provender_foundation::settings::{Environment, environment};
+use provender_settings::{Environment, environment};
 
 /// How provider addresses in a state are read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

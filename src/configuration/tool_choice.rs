@@ -14,7 +14,7 @@ use std::path::Path;
 use provender_foundation::address::{Hostname, Tool};
 use provender_foundation::fs::{self, ReadRoot};
 use provender_foundation::hcl::MAX_HCL_BYTES;
-use provender_foundation::settings::{
+use provender_settings::{
     Environment, ProjectSettings, environment, find_repository_root, tofu_only_config_file,
 };
 

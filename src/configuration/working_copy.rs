@@ -8,7 +8,7 @@ use sha1::{Digest as _, Sha1};
 
 use provender_foundation::address::{ModuleSource, query_pairs, split_query, split_subdir};
 use provender_foundation::fs::{self, WalkLimits};
-use provender_foundation::settings::find_repository_root;
+use provender_settings::find_repository_root;
 
 use crate::root_kind::{DOWNLOAD_DIR, SOURCE_VERSION_FILE};
 use crate::terragrunt::{GENERATED_UNITS_DIR, UnitDownload, unit_file};

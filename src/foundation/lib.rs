@@ -1,5 +1,4 @@
-//! What all other crates build on: values, errors, files and the user's settings. Nothing here uses
-//! the network.
+//! What all other crates build on: values, errors and files. Nothing here uses the network.
 //!
 //! | folder | holds |
 //! |---|---|
@@ -11,7 +10,6 @@
 //! | [`archive`] | unpacking zip and tar, and computing `h1:` hashes |
 //! | [`process`] | child processes |
 //! | [`waiting`] | what the process is waiting for |
-//! | [`settings`] | the environment, the CLI configuration (`.terraformrc`), `provender.hcl` |
 
 #![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests are exempt"))]
 
@@ -24,6 +22,5 @@ pub mod hcl;
 pub mod json;
 pub mod process;
 pub mod secret;
-pub mod settings;
 pub mod version;
 pub mod waiting;

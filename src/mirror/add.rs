@@ -6,13 +6,13 @@ use std::slice;
 use provender_configuration::has_configuration;
 use provender_foundation::address::{Platform, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::settings::PROJECT_FILE_NAME;
 use provender_foundation::version::Prereleases;
 use provender_packages::context::{Clients, RunContext};
 use provender_packages::provider::{MissingPlatformPolicy, PlatformChoice, VersionLimit};
 use provender_packages::report::{Reporter, Summary};
 use provender_project::{CachedSupplier, ModuleFiles, ModuleReading, Needs, find_needs};
 use provender_protocols::http::SpecifiedBy;
+use provender_settings::PROJECT_FILE_NAME;
 
 use crate::destination::{PackageSelection, ProviderWriter, reads_registries};
 use crate::modules::{MirroredModules, ModuleOptions, ModuleRun, OfferedVersions};

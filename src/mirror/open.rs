@@ -7,13 +7,13 @@ use tokio::sync::Mutex;
 
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
-use provender_foundation::settings::Environment;
 use provender_packages::context::{
     Console, MirrorLocation, RemoteAccess, RunContext, RunOptions, not_a_directory,
 };
 use provender_protocols::bucket::BucketSettings;
 use provender_protocols::credentials::Credentials;
 use provender_protocols::http::Client;
+use provender_settings::Environment;
 
 use crate::backend::{BucketStore, FileBackend, HttpBackend, MirrorWrite, OciBackend};
 use crate::{Mirror, ReadOnlyMirror};

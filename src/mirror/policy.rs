@@ -10,13 +10,13 @@ use futures_util::TryStreamExt;
 use jiff::Timestamp;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::settings::{
-    AgeLimit, BlockReason, BlockedRelease, KnownProviders, ReleaseName, ReleaseRules, Rule,
-    RuleAction,
-};
 use provender_packages::provider::{ReleasePolicy, RetainedVersions};
 use provender_packages::report::{
     Action, PackageOutcome, PolicyDecision, PolicyOutcome, Summary, WriteMode,
+};
+use provender_settings::{
+    AgeLimit, BlockReason, BlockedRelease, KnownProviders, ReleaseName, ReleaseRules, Rule,
+    RuleAction,
 };
 
 use crate::catalog::{ModuleRelease, ProviderRelease};
@@ -428,7 +428,7 @@ pub(super) fn outcome(catalog: &Catalog, entry: &Entry) -> PolicyOutcome {
 mod tests {
     use provender_foundation::address::{ModuleAddr, Tool};
 
-    use provender_foundation::settings::ProjectFile;
+    use provender_settings::ProjectFile;
 
     use super::*;
     use crate::catalog::ModulePackage;

@@ -2,12 +2,12 @@
 
 use provender_foundation::address::{ModuleRequest, ModuleSource};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint, with_causes};
-use provender_foundation::settings::display_path_in_repository;
 use provender_foundation::version::Prereleases;
 use provender_packages::provider::VersionLimit;
 use provender_packages::report::{Action, ModuleOutcome, Summary};
 use provender_project::{NamedRoot, Needs, ResolvedCall};
 use provender_protocols::http::SpecifiedBy;
+use provender_settings::display_path_in_repository;
 
 use crate::modules::ModuleMirrorRequirement;
 use crate::targets::Requirements;

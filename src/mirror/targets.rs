@@ -7,13 +7,13 @@ use provender_configuration::lockfile::MODULE_LOCK_NAME;
 use provender_configuration::{DiscoveredRootModule, RootModulesError, ToolChoice};
 use provender_foundation::address::{ModuleRequest, ProviderRequest};
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::settings::LoadedProjectFile;
 use provender_packages::context::RunContext;
 use provender_packages::provider::{ProviderRequirement, VersionLimit};
 use provender_project::{
     FoundRoots, NamedRoot, add_root_dirs, find_readable_roots, locate_lock_files,
     warn_about_unknown_parts,
 };
+use provender_settings::LoadedProjectFile;
 
 use crate::modules::ModuleMirrorRequirement;
 use crate::providers::{LockedHosts, requirements_from_lock_file, requirements_from_requests};

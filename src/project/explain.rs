@@ -4,7 +4,6 @@ use serde::Serialize;
 
 use provender_foundation::address::{Hostname, Platform, ProviderRequest};
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::settings::InstallationMethodKind;
 use provender_foundation::version::Version;
 use provender_packages::context::{NetworkMode, PackageSources, Purpose, RunContext};
 use provender_packages::provider::{
@@ -12,6 +11,7 @@ use provender_packages::provider::{
 };
 use provender_protocols::credentials::Credentials;
 use provender_protocols::registry::mirror_host;
+use provender_settings::InstallationMethodKind;
 
 use crate::resolve::resolve_for_display;
 use crate::roots::{DependencyScope, RootModules, SearchMode};

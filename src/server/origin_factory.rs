@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::settings::InstallationMethodKind;
 use provender_packages::context::{PackageSources, Purpose, RunContext};
 use provender_packages::module::{ModuleFetcher, ModuleResolver, ModuleVersionCache};
 use provender_packages::provider::{OriginPolicy, OriginSource};
@@ -12,6 +11,7 @@ use provender_protocols::http::RetryPolicy;
 use provender_protocols::registry::{
     DiscoveryClient, ModuleRegistryClient, ProviderRegistryClient,
 };
+use provender_settings::InstallationMethodKind;
 
 use crate::pull_through::{OriginFactory, Origins, Upstreams};
 

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use clap::{Arg, ArgMatches, Args, Command};
 
-use provender_foundation::settings::parse_duration;
 use provender_packages::cache::LinkMode;
 use provender_protocols::http::AllowedHost;
+use provender_settings::parse_duration;
 
 use crate::args::size::parse_positive;
 

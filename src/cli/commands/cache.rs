@@ -5,10 +5,10 @@ use std::time::{Duration, SystemTime};
 use clap::{Args, Subcommand};
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::settings::parse_duration;
 use provender_packages::cache::{CacheDir, CacheGcRequest};
 use provender_packages::context::not_a_directory;
 use provender_packages::report::WriteMode;
+use provender_settings::parse_duration;
 
 use crate::args::{Group, PreviewArgs, parse_size, shared_options};
 use crate::output::AnyReport;

@@ -7,8 +7,8 @@ use clap::Args;
 
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::settings::parse_duration;
 use provender_protocols::login::{BrowserMode, LoginOutcome, LoginRequest, TokenSource, log_in};
+use provender_settings::parse_duration;
 
 use crate::output::TerminalDialog;
 use crate::session::Session;

@@ -18,7 +18,7 @@ fn call(name: &str, source: &str) -> String {
 fn start(dir: &std::path::Path, tool: Tool) -> Result<ModuleWalk, ScanError> {
     let root = RootModule::new(
         dir,
-        &provender_foundation::settings::Environment::default(),
+        &provender_settings::Environment::default(),
         crate::tool_choice::ToolChoice::explicit(tool),
     );
     ModuleWalk::start(&root, &ModuleInputs::for_root())

@@ -40,12 +40,15 @@ use provender_foundation::address::{DirPattern, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs::{DiskError, ReadRoot};
 use provender_foundation::hcl::parallel_map;
-use provender_foundation::settings::{
+use provender_settings::{
     Environment, ProjectFiles, find_repository_root, home_dir, is_linked_worktree,
 };
 
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use crate::root_module::RootModule;
+use crate::root_modules::call_graph::CallGraph;
+use crate::root_modules::candidate::{Candidate, Link, UnitReferences, is_config_file};
+use crate::root_modules::classification::RootReason;
 use crate::root_modules::error::{
     GENERATE_HINT, SkippedDirectory, TEMPLATE_HINT, UngeneratedStack, describe_ungenerated,
     ungenerated_error,
@@ -56,10 +59,6 @@ use crate::terragrunt::{
     find_generation, unit_file, unused_lock_dirs,
 };
 use crate::tool_choice::{ChosenBy, ToolChoice};
-
-use crate::root_modules::call_graph::CallGraph;
-use crate::root_modules::candidate::{Candidate, Link, UnitReferences, is_config_file};
-use crate::root_modules::classification::RootReason;
 
 /// The maximum depth of directories.
 const MAX_DEPTH: usize = 128;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use provender_foundation::settings::{Environment, environment};
+use provender_settings::{Environment, environment};
 
 use crate::eval::{EvalError, ValueRestriction};
 

@@ -44,7 +44,7 @@ impl DirPattern {
     /// The same pattern for a search in `search_dir`, a path from the pattern's base directory.
     /// `None` if it matches that directory, because the user chose the directory explicitly.
     #[must_use]
-    pub(crate) fn for_search_in(self, search_dir: &Path) -> Option<Self> {
+    pub fn for_search_in(self, search_dir: &Path) -> Option<Self> {
         let is_excluded = search_dir.ancestors().any(|dir| self.matches(dir));
         if is_excluded {
             return None;

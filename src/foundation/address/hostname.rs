@@ -67,7 +67,7 @@ impl Hostname {
         BACKEND_ALIASES.contains(&self.for_comparison())
     }
 
-    pub(crate) fn backend_aliases() -> impl Iterator<Item = Self> {
+    pub fn backend_aliases() -> impl Iterator<Item = Self> {
         BACKEND_ALIASES.into_iter().flat_map(str::parse)
     }
 

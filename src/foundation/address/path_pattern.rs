@@ -29,7 +29,7 @@ pub struct PathPattern(GlobMatcher);
 impl PathPattern {
     /// Whether a label is meant as such a pattern, and not as the address of a provider or of a
     /// registry module.
-    pub(crate) fn looks_like(text: &str) -> bool {
+    pub fn looks_like(text: &str) -> bool {
         let is_shorthand = SHORTHAND_HOSTS.iter().any(|host| text.starts_with(host));
 
         text.contains("**")
@@ -40,7 +40,7 @@ impl PathPattern {
     }
 
     /// Parses any spelling of a source. The error is a reason for use after a colon.
-    pub(crate) fn parse(text: &str) -> Result<Self, String> {
+    pub fn parse(text: &str) -> Result<Self, String> {
         let path = text.split_once("://").map_or(text, |(_, rest)| rest);
         if text.contains('?') || path.contains("//") {
             return Err("a rule covers a whole repository or archive; remove `//` and `?`".into());
@@ -59,7 +59,7 @@ impl PathPattern {
     }
 
     /// Whether it matches `package`: a source without its subdirectory, or an address with its host.
-    pub(crate) fn matches(&self, package: &str) -> bool {
+    pub fn matches(&self, package: &str) -> bool {
         match package_name(package) {
             Some(name) => self.0.is_match(name + "/"),
             None => self.0.glob().glob() == "**",

@@ -12,7 +12,7 @@ pub struct PerTool<T> {
 impl<T> PerTool<T> {
     /// Parses an address for both tools. Fails only if both refuse it: only Terraform allows `_` in
     /// the namespaces of providers.
-    pub(crate) fn parse<E>(parse: impl Fn(Tool) -> Result<T, E>) -> Result<Self, E> {
+    pub fn parse<E>(parse: impl Fn(Tool) -> Result<T, E>) -> Result<Self, E> {
         match (parse(Tool::Terraform), parse(Tool::Tofu)) {
             (Err(error), Err(_)) => Err(error),
             (terraform, tofu) => Ok(Self { terraform: terraform.ok(), tofu: tofu.ok() }),
@@ -28,7 +28,7 @@ impl<T> PerTool<T> {
     }
 
     /// Whether `is_match` holds for the address of either tool.
-    pub(crate) fn any(&self, is_match: impl Fn(&T) -> bool) -> bool {
+    pub fn any(&self, is_match: impl Fn(&T) -> bool) -> bool {
         self.terraform.iter().chain(&self.tofu).any(is_match)
     }
 }

@@ -167,7 +167,7 @@ impl HclDecoder {
     }
 
     /// The number of the line with the offset `offset`.
-    pub(crate) fn line(&self, offset: usize) -> usize {
+    pub fn line(&self, offset: usize) -> usize {
         self.source.position(offset).line
     }
 
@@ -213,7 +213,7 @@ impl HclDecoder {
     }
 
     /// Like [`Self::decode_value`] for each item of a list. Invalid items are left out.
-    pub(crate) fn decode_values<T, R: Into<HclMessage>>(
+    pub fn decode_values<T, R: Into<HclMessage>>(
         &mut self,
         argument: &Attribute<'_>,
         read: impl Fn(&str) -> Result<T, R>,

@@ -4,8 +4,6 @@
 //! expressions that are needed. `constant` evaluates constant expressions, and `decoder`
 //! reads files that have only those, such as lock files. Full evaluation is in
 //! `configuration::eval`.
-//!
-//! [`v1`] is a separate parser for HCL 1, the language of the CLI configuration.
 
 mod constant;
 mod decoder;
@@ -18,7 +16,6 @@ mod parallel;
 mod parser;
 pub mod structure;
 mod template;
-pub mod v1;
 
 pub use constant::{Constant, MAX_VALUE_DEPTH};
 pub use decoder::{HclDecoder, HclFileError, HclMessage, HclProblem, read_hcl_file};
@@ -32,8 +29,7 @@ pub use literal::{Arguments, leading_comments};
 pub use number::{Number, may_be_number};
 pub use parallel::parallel_map;
 pub use parser::{parse_expression, parse_template};
-pub(crate) use structure::list_item_offsets;
-pub use structure::{Attribute, Block, scan};
+pub use structure::{Attribute, Block, list_item_offsets, scan};
 
 /// The maximum size in bytes of one expression, and of a file that is parsed completely. Parsing may
 /// take about 50 times as much memory.

@@ -58,7 +58,7 @@ pub fn scan(text: &str) -> Result<Body<'_>, SyntaxError> {
 }
 
 /// The offsets of the items in the text of a list expression.
-pub(crate) fn list_item_offsets(list: &str) -> Vec<usize> {
+pub fn list_item_offsets(list: &str) -> Vec<usize> {
     let mut offsets = Vec::new();
     let mut lexer = Lexer::new(list);
     let mut is_before_item = false;

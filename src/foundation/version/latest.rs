@@ -9,8 +9,8 @@ use crate::version::provider_version::Version;
 /// Selects the newest `count` versions of each group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LatestVersions {
-    pub(crate) count: NonZeroUsize,
-    pub(crate) per: VersionGrouping,
+    pub count: NonZeroUsize,
+    pub per: VersionGrouping,
 }
 
 /// Which versions are counted together.

@@ -5,7 +5,7 @@ use std::fmt;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use provender_foundation::settings::format_utc_minute;
+use provender_settings::format_utc_minute;
 
 const MAX_REASON_LEN: usize = 300;
 

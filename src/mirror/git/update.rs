@@ -11,13 +11,13 @@ use jiff::tz::Offset;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::hash::CommitId;
-use provender_foundation::settings::ReleaseRules;
 use provender_packages::report::{Action, WriteMode};
 use provender_protocols::git::{
     BRANCH_PREFIX, CheckoutJob, CommitLookup, GitClient, GitError, GitSource, Head, Refs,
     TAG_PREFIX, no_such_ref_error,
 };
 use provender_protocols::http::SpecifiedBy;
+use provender_settings::ReleaseRules;
 
 use crate::catalog::{Bundle, KEPT_TAG_PREFIX, Repository};
 use crate::git::copy::{RepositoryCopy, bundle_files, stored_repository};

@@ -13,12 +13,12 @@ use provender_foundation::archive::{
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::fs::{DiskError, RootedPath, open_file, run_blocking};
 use provender_foundation::hash::{CommitId, PackageIdentity, Sha256Digest};
-use provender_foundation::settings::ReleaseRules;
 use provender_packages::module::{ModuleFetchError, ModuleFetcher, verify_checksum};
 use provender_protocols::git::{
     CommitLookup, GitCheckout, GitSource, LockedCommit, Refs, no_such_ref_error, source_errors,
 };
 use provender_protocols::registry::SpecifiedModule;
+use provender_settings::ReleaseRules;
 
 use crate::backend::PullTarget;
 use crate::catalog::ModulePackage;

@@ -7,7 +7,6 @@ use futures_util::future::{BoxFuture, LocalBoxFuture};
 
 use provender_foundation::address::ModuleAddr;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::settings::display_path_in_repository;
 use provender_foundation::version::{ModuleVersion, VersionSortKey};
 use provender_packages::module::{
     MirroredVersions, ModuleJob, ModuleResolver, OfflineVersions, ResolvedModuleJob, ScratchDir,
@@ -17,6 +16,7 @@ use provender_packages::report::{ModuleOutcome, Reporter};
 use provender_project::{
     ModuleFiles, ModuleReading, ModuleSupplier, NamedRoot, Needs, SuppliedPackage, find_needs,
 };
+use provender_settings::display_path_in_repository;
 
 use crate::modules::addresses::AddressWalk;
 use crate::modules::packages::{CallTrees, ModulePackages};

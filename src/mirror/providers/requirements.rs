@@ -8,13 +8,13 @@ use provender_configuration::lockfile::{ProviderLock, no_lock_file};
 use provender_foundation::address::{PackageId, ProviderAddr, ProviderRequest, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::fs::{WalkLimits, run_blocking, walk};
-use provender_foundation::settings::display_path_in_repository;
 use provender_foundation::version::VersionConstraints;
 use provender_packages::provider::{
     ProviderRequirement, VersionChoice, VersionLimit, find_packages,
 };
 use provender_project::read_lock_file;
 use provender_protocols::http::SpecifiedBy;
+use provender_settings::display_path_in_repository;
 
 use crate::adopt::Survey;
 use crate::providers::batch::find_package;

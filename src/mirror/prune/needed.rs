@@ -6,11 +6,11 @@ use std::sync::Arc;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::fs::real_path;
-use provender_foundation::settings::display_path_in_repository;
 use provender_packages::context::{MirrorLocation, RunContext};
 use provender_packages::module::ModuleResolver;
 use provender_packages::provider::{ProviderRequirement, ReleasePolicy, VersionLimit};
 use provender_packages::report::{SilentReporter, WriteMode};
+use provender_settings::display_path_in_repository;
 
 use crate::modules::{ModuleMirrorRequirement, ModuleOptions, ModuleRun, OfferedVersions};
 use crate::roots::unknown_provider_errors;

@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 use provender_foundation::diagnostic::{
     Diagnostic, ExitCode, ResultExt as _, UserDisplay as _, with_causes,
 };
-use provender_foundation::settings::{find_repository_root, home_dir};
 use provender_packages::context::RunContext;
 use provender_protocols::git::{GitClient, TrackedFile, WorkTree};
+use provender_settings::{find_repository_root, home_dir};
 
 use crate::catalog::ReleaseSource;
 use crate::publish::error::invalid;

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay as _};
 use provender_foundation::fs::{DiskError, canonicalize};
-use provender_foundation::settings::{find_repository_root, home_dir};
 use provender_packages::context::RunContext;
+use provender_settings::{find_repository_root, home_dir};
 
 use crate::publish::error::invalid;
 

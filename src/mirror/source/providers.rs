@@ -10,7 +10,6 @@ use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::run_cpu_bound;
 use provender_foundation::hash::PackageHash;
-use provender_foundation::settings::{BlockedRelease, ReleaseRules};
 use provender_foundation::version::Version;
 use provender_packages::package::TrustSource;
 use provender_packages::provider::{
@@ -19,6 +18,7 @@ use provender_packages::provider::{
 };
 use provender_protocols::registry::{AvailableVersion, AvailableVersions};
 use provender_protocols::signature::Verdict;
+use provender_settings::{BlockedRelease, ReleaseRules};
 
 use crate::backend::PullTarget;
 use crate::catalog::{

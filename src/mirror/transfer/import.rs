@@ -11,12 +11,12 @@ use provender_foundation::address::Platform;
 use provender_foundation::archive::hash_zip;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::fs::{RootedPath, TempFile, copy_hashed_to, run_blocking, run_cpu_bound};
-use provender_foundation::settings::ReleaseRules;
 use provender_packages::provider::{PackageError, SignaturePolicy};
 use provender_packages::report::{
     Action, ModuleOutcome, PackageOutcome, PolicyDecision, PolicyOutcome, Reporter, Summary,
     WriteMode,
 };
+use provender_settings::ReleaseRules;
 
 use crate::catalog::{ProviderPackage, ProviderRelease, Reservation, ReservationState};
 use crate::policy::{apply_rules, outcome};

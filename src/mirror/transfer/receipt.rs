@@ -13,7 +13,7 @@ use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json::JsonError;
-use provender_foundation::settings::format_utc_minute;
+use provender_settings::format_utc_minute;
 
 use crate::catalog::{KEPT_TAG_PREFIX, Reservation, ReservationState};
 use crate::{

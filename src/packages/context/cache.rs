@@ -4,7 +4,7 @@ use std::cell::OnceCell;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{Diagnostic, ResultExt};
-use provender_foundation::settings::{Checkout, Environment, default_cache_dir, environment};
+use provender_settings::{Checkout, Environment, default_cache_dir, environment};
 
 use crate::cache::{LinkMode, PackageCache, trim_cache};
 use crate::context::options::RunOptions;

@@ -9,10 +9,10 @@ use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::archive::ModuleLimits;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::RootedPath;
-use provender_foundation::settings::{CliConfig, environment, home_dir, netrc_passwords};
 use provender_protocols::git::{GitClient, LfsPointers, secrets_in_address};
 use provender_protocols::http::{AccessRules, AllowedHosts, Client, RetryPolicy};
 use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
+use provender_settings::{CliConfig, environment, home_dir, netrc_passwords};
 
 use crate::cache::PackageCache;
 use crate::context::mirror_location::MirrorLocation;

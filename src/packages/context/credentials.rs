@@ -1,9 +1,9 @@
 //! Gives the user's credentials to the registry clients, and to `login`, `logout` and `auth`.
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::settings::CliConfig;
 use provender_protocols::credentials::{Credentials, CredentialsPaths};
 use provender_protocols::login::AuthSession;
+use provender_settings::CliConfig;
 
 use crate::context::run_context::RunContext;
 

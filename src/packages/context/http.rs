@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt};
-use provender_foundation::settings::{CliConfig, NetrcEntry, environment, read_netrc};
 use provender_protocols::credentials::Credentials;
 use provender_protocols::http::{
     AccessRules, BasicCredentials, Client, ClientOptions, NoProxy, Proxies, ProxyUrl, RetryPolicy,
     TrustStore,
 };
 use provender_protocols::registry::DiscoveryClient;
+use provender_settings::{CliConfig, NetrcEntry, environment, read_netrc};
 
 use crate::context::run_context::RunContext;
 

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs::ResolvedPath;
-use provender_foundation::settings::{find_repository_root, home_dir, temp_dir};
+use provender_settings::{find_repository_root, home_dir, temp_dir};
 
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::package_sources::is_same_dir;

@@ -8,8 +8,8 @@ use serde_json::{Map, Value};
 
 use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::diagnostic::UserDisplay;
-use provender_foundation::settings::Environment;
-use provender_foundation::settings::environment::TF_REATTACH_PROVIDERS;
+use provender_settings::Environment;
+use provender_settings::environment::TF_REATTACH_PROVIDERS;
 
 /// Where the tools get a provider under development. Displays as the reason not to install it.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -9,10 +9,6 @@ use url::Url;
 use provender_foundation::address::{Hostname, ProviderAddr, RepositoryTemplate, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::secret::RedactedUrl;
-use provender_foundation::settings::{
-    Checkout, CliConfig, Environment, InstallationMethod, InstallationMethodKind,
-    ProviderInstallation, implied_mirror_dirs,
-};
 use provender_protocols::credentials::Credentials;
 use provender_protocols::git::UrlRewrites;
 use provender_protocols::http::{Client, DownloadPurpose, RetryPolicy};
@@ -21,6 +17,10 @@ use provender_protocols::registry::{
 };
 use provender_protocols::signature::{
     ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, KnownSigners, RevokedKeys,
+};
+use provender_settings::{
+    Checkout, CliConfig, Environment, InstallationMethod, InstallationMethodKind,
+    ProviderInstallation, implied_mirror_dirs,
 };
 
 use crate::context::mirror_location::MirrorLocation;

@@ -6,9 +6,9 @@ use url::Url;
 
 use provender_foundation::address::RepositoryTemplate;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::settings::TofuSetting;
 use provender_protocols::git::UrlRewrites;
 use provender_protocols::http::DownloadPurpose;
+use provender_settings::TofuSetting;
 
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::settings::SourceOption;

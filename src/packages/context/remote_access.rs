@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use provender_foundation::address::Tool;
-use provender_foundation::settings::{CliConfig, Environment, RetrySettings, home_dir};
 use provender_protocols::http::{Client, RetryPolicy};
 use provender_protocols::oci::{OciClient, OciCredentialStore};
+use provender_settings::{CliConfig, Environment, RetrySettings, home_dir};
 
 use crate::context::temp_dir::TempLocation;
 

@@ -10,10 +10,8 @@ use provender_configuration::{ChosenBy, RootModule, ToolChoice};
 use provender_foundation::address::{Hostname, ModuleRequest, Platform, ProviderRequest, Tool};
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
 use provender_foundation::fs::TempDir;
-use provender_foundation::settings::{
-    CliConfig, Environment, ProjectSettings, environment, home_dir,
-};
 use provender_protocols::signature::RevokedKeys;
+use provender_settings::{CliConfig, Environment, ProjectSettings, environment, home_dir};
 
 use crate::context::cache::RunCache;
 use crate::context::console::Console;

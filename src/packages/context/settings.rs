@@ -10,12 +10,12 @@ use std::time::Duration;
 use provender_configuration::{ChosenBy, ToolChoice, UnitEnvironment, VariableArg};
 use provender_foundation::address::{DirPattern, Platform, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt, UserDisplay};
-use provender_foundation::settings::{
+use provender_protocols::http::{AllowedHosts, ClientIdentity};
+use provender_protocols::signature::{ExpiredKeyPolicy, FilenamePolicy};
+use provender_settings::{
     Checkout, Environment, ProjectFiles, ProjectSettings, RetrySettings, environment, home_dir,
     parse_duration,
 };
-use provender_protocols::http::{AllowedHosts, ClientIdentity};
-use provender_protocols::signature::{ExpiredKeyPolicy, FilenamePolicy};
 
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::options::{Recursion, RunOptions, SourceArg};

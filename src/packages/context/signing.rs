@@ -3,10 +3,10 @@
 use std::path::Path;
 
 use provender_foundation::address::Tool;
-use provender_foundation::settings::{environment, user_data_dir};
 use provender_protocols::signature::{
     ExpiredKeyPolicy, GpgEnforcement, KnownSignersFile, SignerFiles,
 };
+use provender_settings::{environment, user_data_dir};
 
 use crate::cache::PackageCache;
 use crate::context::run_context::RunContext;

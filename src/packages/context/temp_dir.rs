@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 use provender_foundation::fs::{TempDir, available_space, is_mount_point};
-use provender_foundation::settings::{Environment, temp_dir};
+use provender_settings::{Environment, temp_dir};
 
 /// With fewer free bytes beside the mirror, the system's directory is used if it has more.
 const LOW_SPACE: u64 = 1 << 30;

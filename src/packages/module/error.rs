@@ -4,8 +4,8 @@
 use provender_foundation::archive::{ModuleFilesError, ModuleHashError};
 use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
 use provender_foundation::fs::DiskError;
-use provender_foundation::settings::BlockedRelease;
 use provender_protocols::git::GitError;
+use provender_settings::BlockedRelease;
 
 use crate::module::getter::ModuleFetchError;
 use crate::module::mismatch::ModuleMismatch;

@@ -12,8 +12,8 @@ use provender_foundation::address::{
 use provender_foundation::archive::UrlFormat;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint};
 use provender_foundation::hash::PackageIdentity;
-use provender_foundation::settings::ReleaseRules;
 use provender_foundation::version::ModuleVersion;
+use provender_settings::ReleaseRules;
 
 use crate::module::error::ModuleInstallError;
 use crate::provider::LockMode;

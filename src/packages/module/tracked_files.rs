@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use tokio::sync::Mutex;
 
 use provender_foundation::fs;
-use provender_foundation::settings::find_repository_root;
 use provender_protocols::git::GitClient;
+use provender_settings::find_repository_root;
 
 /// Whether git tracks a file, or a submodule that contains it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

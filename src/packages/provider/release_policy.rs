@@ -8,8 +8,8 @@ use parking_lot::{Mutex, MutexGuard};
 
 use provender_foundation::address::{Hostname, ProviderAddr};
 use provender_foundation::hash::{HashScheme, PackageHash};
-use provender_foundation::settings::{AgeLimit, BlockedRelease, ReleaseName, ReleaseRules};
 use provender_foundation::version::Version;
+use provender_settings::{AgeLimit, BlockedRelease, ReleaseName, ReleaseRules};
 
 use crate::provider::source::{PackageMeta, SourceError};
 use crate::report::Warnings;

@@ -8,9 +8,9 @@ use tracing::Instrument;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, hint};
-use provender_foundation::settings::BlockedRelease;
 use provender_foundation::version::{Prereleases, Version};
 use provender_protocols::registry::{AvailableVersion, AvailableVersions};
+use provender_settings::BlockedRelease;
 
 use crate::provider::requirement::ProviderRequirement;
 use crate::provider::source::PackageSource;

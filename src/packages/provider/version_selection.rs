@@ -2,11 +2,11 @@
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
-use provender_foundation::settings::BlockedRelease;
 use provender_foundation::version::{
     LatestVersions, MajorMinor, Prereleases, Version, VersionConstraints,
 };
 use provender_protocols::registry::AvailableVersions;
+use provender_settings::BlockedRelease;
 
 use crate::provider::release_policy::ReleasePolicy;
 use crate::provider::source::{PackageSource, SourceError};
@@ -383,7 +383,7 @@ mod tests {
     use futures_util::FutureExt;
     use jiff::Timestamp;
 
-    use provender_foundation::settings::BlockReason;
+    use provender_settings::BlockReason;
 
     use super::*;
     use crate::provider::source::OfflineSource;
@@ -446,7 +446,7 @@ mod tests {
             let refusal = async |version: &Version| {
                 checked.set(checked.get() + 1);
                 let addr = ProviderAddr::parse_canonical("a.example/acme/net").unwrap();
-                let name = provender_foundation::settings::ReleaseName::provider(&addr, version);
+                let name = provender_settings::ReleaseName::provider(&addr, version);
                 let refusal = || BlockedRelease::new(name, refusal.clone());
                 Ok::<_, Diagnostic>((checked.get() <= rejected).then(refusal))
             };

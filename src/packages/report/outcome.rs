@@ -5,9 +5,9 @@ use std::fmt::Display;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::settings::PROJECT_FILE_NAME;
 use provender_foundation::version::Version;
 use provender_protocols::signature::Verdict;
+use provender_settings::PROJECT_FILE_NAME;
 
 use crate::report::action::Action;
 use crate::report::module_outcome::ModuleOutcome;

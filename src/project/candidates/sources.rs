@@ -10,7 +10,6 @@ use tracing::Instrument;
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::secret::sanitize_server_text;
-use provender_foundation::settings::BlockedRelease;
 use provender_foundation::version::LatestVersions;
 use provender_packages::module::{ModuleFetchError, OfflineVersions, module_versions_error};
 use provender_packages::provider::{
@@ -18,6 +17,7 @@ use provender_packages::provider::{
 };
 use provender_packages::report::{Warnings, labelled_span};
 use provender_protocols::registry::AvailableVersions;
+use provender_settings::BlockedRelease;
 
 use crate::candidates::dependency::{Dependency, NewestReleases};
 use crate::candidates::release::{Package, Release};

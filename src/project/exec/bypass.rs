@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use provender_foundation::settings::{Environment, environment};
+use provender_settings::{Environment, environment};
 
 use crate::exec::files::has_shims;
 use crate::exec::program::ToolProgram;

@@ -11,8 +11,8 @@ use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::fs;
 use provender_foundation::process::{current_program, replace_with, run_and_exit, user_command};
-use provender_foundation::settings::{Environment, environment, user_data_dir};
 use provender_packages::context::{RunContext, resolve_mirror};
+use provender_settings::{Environment, environment, user_data_dir};
 
 use crate::exec::bypass::{warn_about_tool_variables, warn_about_unused_shims};
 use crate::exec::files::{ToolSearchPath, write_shims};

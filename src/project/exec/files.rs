@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
 use provender_foundation::fs::{self, RootedPath};
-use provender_foundation::settings::{Environment, environment};
+use provender_settings::{Environment, environment};
 
 use crate::exec::program::ToolProgram;
 

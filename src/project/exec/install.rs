@@ -9,13 +9,13 @@ use provender_configuration::{
 use provender_foundation::address::{ModuleSource, Platform};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
 use provender_foundation::fs::RootedPath;
-use provender_foundation::settings::{CliConfigProblem, CliConfigWarning, InstallationProblem};
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::{
     ChangedFiles, ModuleRecord, ModulesDir, locked_versions_note, read_module_lock,
 };
 use provender_packages::provider::{LockMode, ProvidersDir};
 use provender_packages::report::{Action, Reporter, SilentReporter, Summary, Warnings};
+use provender_settings::{CliConfigProblem, CliConfigWarning, InstallationProblem};
 
 use crate::exec::audit::{Selections, StateUse};
 use crate::exec::from_module::{copy_into, is_empty_target, parse_source};

@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::settings::{Environment, environment};
+use provender_settings::{Environment, environment};
 
 /// How `provender exec` was called.
 #[derive(Debug, Deserialize)]

@@ -7,7 +7,7 @@ use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::fs::canonicalize;
 use provender_foundation::process::{replace_with, run_and_exit, user_command};
-use provender_foundation::settings::{Environment, environment};
+use provender_settings::{Environment, environment};
 
 use crate::exec::files::ToolSearchPath;
 use crate::exec::invocation::Invocation;

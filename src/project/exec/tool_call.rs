@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use provender_configuration::{Flag, ParsedFlags, has_unit_file, parse_flags, split_words};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::settings::{Environment, environment};
+use provender_settings::{Environment, environment};
 
 /// The commands of the tools that download or run packages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

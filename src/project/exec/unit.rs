@@ -3,9 +3,9 @@
 use provender_configuration::lockfile::LOCK_FILE_NAME;
 use provender_configuration::{RootModule, has_unit_file};
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
-use provender_foundation::settings::home_dir;
 use provender_packages::context::RunContext;
 use provender_packages::report::Warnings;
+use provender_settings::home_dir;
 
 use crate::exec::tool_call::{ToolCall, ToolCommand};
 use crate::exec::unit_source::check_unit_source;

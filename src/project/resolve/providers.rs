@@ -11,13 +11,13 @@ use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::diagnostic::{
     Citation, CommandLine, Diagnostic, ExitCode, Hint, Location, hint,
 };
-use provender_foundation::settings::ReleaseRules;
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use provender_packages::provider::{
     SourceError, VersionCandidates, report_registry_warnings, versions_error,
 };
 use provender_packages::report::provider_span;
 use provender_protocols::registry::AvailableVersions;
+use provender_settings::ReleaseRules;
 
 use crate::resolve::conflict::explain_conflict;
 use crate::resolve::pins::{Pins, RejectedVersions};

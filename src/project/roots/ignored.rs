@@ -5,8 +5,8 @@ use std::path::PathBuf;
 
 use provender_configuration::RootModule;
 use provender_foundation::fs::{self, RootedPath};
-use provender_foundation::settings::find_repository_root;
 use provender_protocols::git::{GitClient, IgnoredFile};
+use provender_settings::find_repository_root;
 
 /// The `files` that `git add` would skip. Each comes with its root module, and need not exist. Runs
 /// git once for each repository, and finds nothing if that fails.

@@ -5,8 +5,8 @@
 
 use provender_configuration::{ChosenBy, RootModule, ToolChoice};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::settings::PROJECT_FILE_NAME;
 use provender_packages::context::RunContext;
+use provender_settings::PROJECT_FILE_NAME;
 
 use crate::roots::outcome::RootsSummary;
 use crate::roots::root_context::RootContext;

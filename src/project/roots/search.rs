@@ -8,7 +8,7 @@ use provender_configuration::{
 };
 use provender_foundation::address::DirPattern;
 use provender_foundation::fs::run_blocking;
-use provender_foundation::settings::{Environment, ProjectFiles};
+use provender_settings::{Environment, ProjectFiles};
 
 /// Finds the root modules in `search_dir` and below, except in excluded directories, for `tool` or
 /// for the tool that is detected.

@@ -246,8 +246,8 @@ fn record_source_error(
 mod tests {
     use provender_configuration::{RootModule, ToolChoice};
     use provender_foundation::address::Tool;
-    use provender_foundation::settings::Environment;
     use provender_protocols::http::SpecifiedBy;
+    use provender_settings::Environment;
 
     use super::*;
     use crate::verify::lock_file::LockFileLocation;

@@ -14,7 +14,7 @@ use aws_types::os_shim_internal::{Env, Fs};
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
 use provender_foundation::fs;
-use provender_foundation::settings::{Environment, environment, home_dir};
+use provender_settings::{Environment, environment, home_dir};
 
 /// The region of AWS hostnames that name none, such as `s3.amazonaws.com`.
 pub(super) const DEFAULT_REGION: &str = "us-east-1";

@@ -12,8 +12,8 @@ use serde_json::Value;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt, UserDisplay};
 use provender_foundation::secret::{Secret, sanitize_server_text};
-use provender_foundation::settings::{Environment, environment, home_dir};
 use provender_foundation::{fs, json};
+use provender_settings::{Environment, environment, home_dir};
 
 /// Far larger than any real file of credentials, token or response of a token service.
 pub(super) const MAX_DOCUMENT_BYTES: u64 = 1 << 20;

@@ -14,7 +14,7 @@ use object_store::{ObjectStore, RetryConfig};
 use url::Url;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::settings::{Environment, environment};
+use provender_settings::{Environment, environment};
 
 use crate::bucket::aws_credentials::ProfileCredentials;
 use crate::bucket::aws_profile::{AwsProfile, ProfileLogin};

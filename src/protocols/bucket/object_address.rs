@@ -13,7 +13,7 @@ use url::Url;
 use provender_foundation::address::{Getter, query_pairs};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::secret::Secret;
-use provender_foundation::settings::environment;
+use provender_settings::environment;
 
 use crate::bucket::aws_profile::{DEFAULT_REGION, is_valid_aws_region};
 use crate::bucket::location::{BucketKind, BucketLocation, is_bucket_name};

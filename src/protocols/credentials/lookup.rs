@@ -9,7 +9,7 @@ use std::sync::Arc;
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, Hint, UserDisplay, hint};
 use provender_foundation::secret::Secret;
-use provender_foundation::settings::{CliConfig, Environment, SettingLocation};
+use provender_settings::{CliConfig, Environment, SettingLocation};
 
 use crate::credentials::helper::CredentialsHelper;
 use crate::credentials::token_variable::{parse_token_variable, token_variable_name};
@@ -250,7 +250,7 @@ mod tests {
     use std::path::PathBuf;
 
     use provender_foundation::diagnostic::Position;
-    use provender_foundation::settings::CredentialsEntry;
+    use provender_settings::CredentialsEntry;
 
     use super::*;
 

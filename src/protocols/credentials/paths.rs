@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::settings::{
+use provender_settings::{
     Checkout, CliConfig, Environment, credentials_file, helper_dirs, home_dir,
 };
 

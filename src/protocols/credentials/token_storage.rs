@@ -7,7 +7,7 @@ use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs::run_blocking;
 use provender_foundation::secret::Secret;
-use provender_foundation::settings::CliConfig;
+use provender_settings::CliConfig;
 
 use crate::credentials::file::{EditOutcome, edit};
 use crate::credentials::helper::CredentialsHelper;

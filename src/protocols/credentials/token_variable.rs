@@ -1,7 +1,7 @@
 //! Converts between the names of `TF_TOKEN_*` variables and hosts (facts/login 4.6).
 
 use provender_foundation::address::Hostname;
-use provender_foundation::settings::TF_TOKEN_PREFIX;
+use provender_settings::TF_TOKEN_PREFIX;
 
 /// The host that a variable is for, or `None` if it is not a token variable with a valid host.
 ///

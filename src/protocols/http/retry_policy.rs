@@ -8,7 +8,7 @@ use std::time::{Duration, SystemTime};
 use url::Url;
 
 use provender_foundation::secret::RedactedUrl;
-use provender_foundation::settings::RetrySettings;
+use provender_settings::RetrySettings;
 
 /// How often to retry after a transient failure, with exponential backoff.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

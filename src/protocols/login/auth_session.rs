@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use provender_foundation::address::{Hostname, Tool};
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::settings::{CliConfig, Environment, home_dir, user_data_dir};
+use provender_settings::{CliConfig, Environment, home_dir, user_data_dir};
 
 use crate::credentials::{Credentials, CredentialsHelper, CredentialsPaths, KeyringHosts};
 use crate::http::Client;

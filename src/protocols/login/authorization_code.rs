@@ -9,7 +9,7 @@ use url::Url;
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt};
 use provender_foundation::secret::Secret;
-use provender_foundation::settings::Environment;
+use provender_settings::Environment;
 
 use crate::http::{Client, host_and_port};
 use crate::login::callback::{CallbackListener, CallbackServer, PendingCallback};

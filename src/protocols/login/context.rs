@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use provender_foundation::settings::{CliConfig, Environment};
+use provender_settings::{CliConfig, Environment};
 
 use crate::http::Client;
 use crate::registry::DiscoveryClient;

@@ -9,9 +9,7 @@ use url::Url;
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::secret::Secret;
-use provender_foundation::settings::{
-    CliConfig, Environment, environment, home_dir, tofu_xdg_config_dir,
-};
+use provender_settings::{CliConfig, Environment, environment, home_dir, tofu_xdg_config_dir};
 
 use crate::credentials::{EditOutcome, TokenStorage, token_variable_name};
 use crate::login::auth_session::AuthSession;

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::process::current_program;
-use provender_foundation::settings::{helper_install_dir, home_dir};
+use provender_settings::{helper_install_dir, home_dir};
 
 use crate::credentials::{HELPER_NAME, install_helper};
 use crate::login::auth_session::AuthSession;

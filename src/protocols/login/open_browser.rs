@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 
 use url::Url;
 
-use provender_foundation::settings::{Environment, environment};
+use provender_settings::{Environment, environment};
 
 /// The command that shows a page in the user's browser.
 #[derive(Debug)]

@@ -10,10 +10,10 @@ use jiff::Timestamp;
 use maud::{Markup, html};
 
 use provender_foundation::address::Platform;
-use provender_foundation::settings::{Rule, RuleAction, format_utc_minute};
 use provender_mirror::catalog::{Archive, ModuleRelease, Provenance, ProviderRelease};
 use provender_mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
 use provender_packages::report::format_bytes;
+use provender_settings::{Rule, RuleAction, format_utc_minute};
 
 use crate::discovery::find_catalog;
 use crate::error::RequestError;

@@ -7,9 +7,9 @@ use std::sync::Arc;
 use maud::{Markup, html};
 
 use provender_foundation::address::Hostname;
-use provender_foundation::settings::format_utc_minute;
 use provender_mirror::Catalog;
 use provender_packages::report::format_bytes;
+use provender_settings::format_utc_minute;
 
 use crate::attention::Notice;
 use crate::capacity::{Shortage, Usage};

@@ -3,10 +3,10 @@
 use jiff::Timestamp;
 use maud::{Markup, html};
 
-use provender_foundation::settings::format_utc_minute;
 use provender_mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
 use provender_packages::report::{format_bytes, pluralize};
 use provender_protocols::signature::Verdict;
+use provender_settings::format_utc_minute;
 
 use crate::page::directory::Kind;
 use crate::page::query::query_link;

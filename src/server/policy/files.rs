@@ -4,9 +4,9 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::settings::{LoadedProjectFile, ProjectSettings};
 use provender_mirror::trust::TrustPolicy;
 use provender_protocols::signature::{KnownSignersFile, SignerFiles};
+use provender_settings::{LoadedProjectFile, ProjectSettings};
 
 use crate::policy::rules::Rules;
 

@@ -2,11 +2,11 @@
 
 use jiff::Timestamp;
 
-use provender_foundation::settings::{ReleaseRules, RuleAction};
 use provender_mirror::catalog::ProviderRelease;
 use provender_mirror::policy::{age_limit, find_deprecation, find_rule, is_old_enough};
 use provender_mirror::trust::TrustPolicy;
 use provender_mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
+use provender_settings::{ReleaseRules, RuleAction};
 
 /// A snapshot of the project file's rules and of the key lists.
 #[derive(Debug)]
@@ -86,7 +86,7 @@ pub(super) fn provider_release(entry: &Entry) -> Option<&ProviderRelease> {
 mod tests {
     use serde_json::{from_value, json};
 
-    use provender_foundation::settings::ProjectFile;
+    use provender_settings::ProjectFile;
 
     use super::*;
 

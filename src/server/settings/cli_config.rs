@@ -1,7 +1,7 @@
 //! The CLI configuration for clients.
 
 use provender_foundation::address::Hostname;
-use provender_foundation::settings::CliConfig;
+use provender_settings::CliConfig;
 
 use crate::routes::Service;
 use crate::settings::{BaseUrl, ClientSettings, HostKind};

@@ -1,6 +1,6 @@
 //! The commands that set up a client of `provender serve`.
 
-use provender_foundation::settings::CliConfig;
+use provender_settings::CliConfig;
 
 use crate::access::Access;
 use crate::settings::{BaseUrl, CLI_CONFIG_PATH, GIT_CONFIG_PATH};

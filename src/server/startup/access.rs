@@ -8,11 +8,11 @@ use ring::rand::SystemRandom;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
 use provender_foundation::fs::read_capped;
 use provender_foundation::secret::Secret;
-use provender_foundation::settings::environment::{
-    PROVENDER_SERVE_OIDC_CLIENT_SECRET, PROVENDER_SERVE_SIGNING_SECRET,
-};
 use provender_packages::context::RunContext;
 use provender_protocols::http::is_https_or_loopback;
+use provender_settings::environment::{
+    PROVENDER_SERVE_OIDC_CLIENT_SECRET, PROVENDER_SERVE_SIGNING_SECRET,
+};
 
 use crate::access::{AccessSources, LiveAccess, TokenFile, TokenLine};
 use crate::reload::Reloadable;

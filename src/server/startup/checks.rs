@@ -5,10 +5,10 @@
 use std::collections::BTreeSet;
 
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
-use provender_foundation::settings::Environment;
 use provender_mirror::{CatalogId, Entry, Mirror};
 use provender_packages::context::RunContext;
 use provender_protocols::git::GitClient;
+use provender_settings::Environment;
 
 use crate::routes::parse_host;
 use crate::settings::BaseUrl;

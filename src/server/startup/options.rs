@@ -4,12 +4,12 @@ use std::path::Path;
 use std::time::Duration;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::settings::{PROJECT_FILE_NAME, home_dir, user_data_dir};
 use provender_mirror::trust::TrustPolicy;
 use provender_mirror::{Mirror, MirrorContext, existing_mirror, open_mirror};
 use provender_packages::context::{MirrorAccess, MirrorLocation, RunContext};
 use provender_protocols::git::GitClient;
 use provender_protocols::signature::SignerFiles;
+use provender_settings::{PROJECT_FILE_NAME, home_dir, user_data_dir};
 
 use crate::activity::{Activity, ActivityMode};
 use crate::options::ServerOptions;

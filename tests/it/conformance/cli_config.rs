@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use provender_foundation::address::{Hostname, ProviderPattern, Tool};
-use provender_foundation::settings::{
+use provender_protocols::credentials::Credentials;
+use provender_settings::{
     CliConfig, CliConfigProblem, CliConfigWarning, Environment, InstallationMethod,
     InstallationMethodKind, InstallationProblem, ProviderInstallation, ServiceValue,
 };
-use provender_protocols::credentials::Credentials;
 use serde_json::{Value, json};
 
 use super::support::{Report, cases, check_eq, document, text};

@@ -11,8 +11,8 @@ use provender_configuration::{
 };
 use provender_foundation::address::Tool;
 use provender_foundation::fs::ReadRoot;
-use provender_foundation::settings::Environment;
 use provender_foundation::version::VersionConstraints;
+use provender_settings::Environment;
 use serde_json::Value;
 
 use super::support::{Report, cases, check_eq, text};

@@ -4,10 +4,8 @@ use std::fs;
 use std::path::Path;
 
 use provender_foundation::address::{Hostname, Tool};
-use provender_foundation::settings::{
-    CliConfig, CliConfigProblem, Environment, credentials_file, helper_dirs,
-};
 use provender_protocols::credentials::{Credentials, CredentialsHelper};
+use provender_settings::{CliConfig, CliConfigProblem, Environment, credentials_file, helper_dirs};
 use serde_json::Value;
 use tempfile::TempDir;
 

@@ -9,7 +9,6 @@ use provender_configuration::lockfile::Locks;
 use provender_configuration::{RootModule, ToolChoice};
 use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::settings::Environment;
 use provender_packages::module::{ChangedFiles, ModuleResolver};
 use provender_packages::provider::{
     LockMode, PackageSizes, PackageSource, ProviderFetcher, SeenSigners, SignaturePolicy,
@@ -20,6 +19,7 @@ use provender_project::{
 };
 use provender_protocols::http::{Client, ClientOptions, RetryPolicy};
 use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
+use provender_settings::Environment;
 
 use super::registry_client::block_on;
 use super::support::check_eq;

@@ -4,11 +4,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr, ProviderSource, Tool};
-use provender_foundation::settings::implied_mirror_dirs;
 use provender_mirror::layout::{provider_archive, unpacked_provider};
 use provender_packages::provider::{
     AcceptedLayouts, FilesystemMirrorSource, PackageLocation, PackageSource,
 };
+use provender_settings::implied_mirror_dirs;
 use serde_json::{Value, json};
 
 use super::installation::{InstallSpec, Installed, client, install};

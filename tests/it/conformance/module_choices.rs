@@ -4,7 +4,7 @@ use std::path::Path;
 
 use provender_configuration::{ModuleWalk, RootModule, ToolChoice};
 use provender_foundation::address::Tool;
-use provender_foundation::settings::Environment;
+use provender_settings::Environment;
 use serde_json::Value;
 
 use super::support::{Report, cases, check_eq, document, text};

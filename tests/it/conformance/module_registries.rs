@@ -9,7 +9,6 @@ use std::sync::Arc;
 use provender_configuration::{RootModule, ToolChoice};
 use provender_foundation::address::Tool;
 use provender_foundation::archive::ModuleLimits;
-use provender_foundation::settings::Environment;
 use provender_packages::module::{ModuleFetcher, ModuleResolver, ModuleVersionCache};
 use provender_packages::provider::{
     OfflineSource, PackageSizes, ProviderFetcher, SeenSigners, SignaturePolicy,
@@ -20,6 +19,7 @@ use provender_protocols::git::GitClient;
 use provender_protocols::http::{Client, ClientOptions, RetryPolicy};
 use provender_protocols::registry::{DiscoveryClient, ModuleRegistryClient};
 use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
+use provender_settings::Environment;
 use serde_json::Value;
 
 use super::installation::install_root;
@@ -176,8 +176,8 @@ fn client(server: &TestServer) -> Client {
 }
 
 fn resolver(http: &Client, environment: &Environment, tool: Tool) -> ModuleResolver {
-    use provender_foundation::settings::CliConfig;
     use provender_protocols::credentials::Credentials;
+    use provender_settings::CliConfig;
 
     let config = CliConfig::load(tool, environment, None, Path::new("/"));
     let credentials = Arc::new(Credentials::new(environment, &config));

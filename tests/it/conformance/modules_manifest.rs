@@ -7,8 +7,8 @@ use std::path::Path;
 
 use provender_configuration::{ModuleInputs, ModuleWalk, RootModule, ToolChoice, UnresolvedCall};
 use provender_foundation::address::Tool;
-use provender_foundation::settings::Environment;
 use provender_packages::module::{ModuleRecord, ModulesManifest, ModulesManifestError};
+use provender_settings::Environment;
 use serde_json::Value;
 
 use super::support::{Report, cases, check_eq, flag, text, texts};

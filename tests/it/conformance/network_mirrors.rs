@@ -5,10 +5,10 @@ use std::path::Path;
 use std::sync::Arc;
 
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
-use provender_foundation::settings::{CliConfig, Environment};
 use provender_packages::provider::{HashTrust, NetworkMirrorSource, PackageSource, SourceError};
 use provender_protocols::credentials::Credentials;
 use provender_protocols::registry::NetworkMirrorClient;
+use provender_settings::{CliConfig, Environment};
 use serde_json::{Value, json};
 
 use super::installation::{InstallSpec, client, fast_retry, install};

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use provender_foundation::address::{ProviderAddr, ProviderPattern, Tool};
 use provender_foundation::diagnostic::Position;
-use provender_foundation::settings::{
+use provender_settings::{
     CliConfig, CliConfigProblem, Environment, InstallationMethod, InstallationMethodKind,
     InstallationProblem, SettingLocation,
 };

@@ -5,8 +5,7 @@
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::Tool;
-use provender_foundation::hcl::v1;
-use provender_foundation::settings::{CliConfig, Environment, environment};
+use provender_settings::{CliConfig, Environment, environment, hcl1};
 
 use crate::support::vectors::data_dir;
 
@@ -33,7 +32,7 @@ fn real_files_are_read_or_refused_with_a_reason() {
     for path in files(&data.join("cli")) {
         let name = path.file_name().unwrap().to_str().unwrap();
         let refused = REFUSED.iter().find(|(file, _)| *file == name);
-        match (v1::parse(&std::fs::read(&path).unwrap()), refused) {
+        match (hcl1::parse(&std::fs::read(&path).unwrap()), refused) {
             (Ok(_), None) => read += 1,
             (Err(error), Some((_, reason))) => println!("{name}: {error} ({reason})"),
             (Ok(_), Some((_, reason))) => panic!("{name}: read, although it has {reason}"),

@@ -12,7 +12,6 @@ use provender_configuration::lockfile::Locks;
 use provender_configuration::{RootModule, ToolChoice};
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::settings::Environment;
 use provender_packages::module::ModuleResolver;
 use provender_packages::provider::{
     OriginPolicy, OriginSource, PackageSizes, ProviderFetcher, SeenSigners, SignaturePolicy,
@@ -22,6 +21,7 @@ use provender_project::DependencyScope;
 use provender_protocols::signature::{
     ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, RevokedKeys, Verdict,
 };
+use provender_settings::Environment;
 use serde_json::Value;
 
 use super::installation::install_root;

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use provender_foundation::address::{Hostname, ProviderAddr, Tool};
-use provender_foundation::settings::{CliConfig, Environment};
 use provender_protocols::credentials::Credentials;
 use provender_protocols::http::{Client, ClientOptions, RetryPolicy};
 use provender_protocols::registry::{DiscoveryClient, ProviderRegistryClient};
+use provender_settings::{CliConfig, Environment};
 use serde_json::Value;
 use tokio::runtime::Runtime;
 

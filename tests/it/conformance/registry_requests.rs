@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Classify, with_causes};
-use provender_foundation::settings::Environment;
 use provender_protocols::registry::ProviderRegistryError;
+use provender_settings::Environment;
 use serde_json::{Value, json};
 
 use super::registry_client::{Clients, block_on, hostname, provider};

@@ -1,8 +1,8 @@
 //! `token-env-hostnames.json`: how `TF_TOKEN_*` names map to hosts, and their values to headers.
 
 use provender_foundation::address::Hostname;
-use provender_foundation::settings::{CliConfig, Environment};
 use provender_protocols::credentials::{Credentials, token_variable_name};
+use provender_settings::{CliConfig, Environment};
 use serde_json::Value;
 
 use super::support::{Report, cases, check_eq, document, text};

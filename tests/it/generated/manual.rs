@@ -28,7 +28,7 @@ fn every_exit_code_is_in_the_manual() {
 /// `environment.rs` has a constant for each variable that the program reads.
 #[test]
 fn every_variable_is_in_the_manual() {
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/foundation/settings/environment.rs");
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/settings/environment.rs");
     let source = fs::read_to_string(file).unwrap().replace("pub(crate) ", "pub ");
     let named: BTreeSet<&str> = source
         .split("pub const ")

@@ -5,9 +5,9 @@ use std::time::Duration;
 use clap::Args;
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::settings::parse_duration;
 use provender_mirror::list::ListedEntry;
 use provender_mirror::{Confirmation, PruneReport, PruneRequest};
+use provender_settings::parse_duration;
 
 use crate::args::{MirrorOperand, PreviewArgs};
 use crate::commands::mirror::args::{TargetArgs, update_mode};

@@ -5,8 +5,8 @@ use std::time::Duration;
 use clap::Args;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::settings::parse_duration;
 use provender_server::PullThroughRequest;
+use provender_settings::parse_duration;
 
 use crate::args::parse_size;
 

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use clap::Args;
 
-use provender_foundation::settings::parse_duration;
 use provender_server::{BaseUrl, RequiredClaim, SignInOptions};
+use provender_settings::parse_duration;
 
 const DEFAULT_LOGIN_TTL: Duration = Duration::from_secs(24 * 60 * 60);
 

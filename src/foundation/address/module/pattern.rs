@@ -20,7 +20,7 @@ pub struct ModulePattern {
 
 impl ModulePattern {
     /// Parses `[HOST/]NAMESPACE/NAME/SYSTEM`. The host defaults to the default one of `tool`.
-    pub(crate) fn parse(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
+    pub fn parse(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
         let parts: Vec<&str> = text.split('/').collect();
         let (host, [namespace, name, system]) = match parts[..] {
             [namespace, name, system] => (tool.default_host(), [namespace, name, system]),
@@ -43,7 +43,7 @@ impl ModulePattern {
         })
     }
 
-    pub(crate) fn matches(&self, addr: &ModuleAddr) -> bool {
+    pub fn matches(&self, addr: &ModuleAddr) -> bool {
         let names = [
             (&self.namespace, addr.namespace()),
             (&self.name, addr.name()),

@@ -44,7 +44,8 @@ impl ModuleAddr {
         &self.target_system
     }
 
-    pub(crate) fn with_hostname(&self, hostname: &Hostname) -> Self {
+    #[must_use]
+    pub fn with_hostname(&self, hostname: &Hostname) -> Self {
         Self { hostname: hostname.clone(), ..self.clone() }
     }
 
@@ -58,7 +59,7 @@ impl ModuleAddr {
 
     /// Whether an address looks like that of a module and not of a provider: it has four parts, or
     /// three of which the first is not a host name (`docs/addresses.md`).
-    pub(crate) fn looks_like(text: &str) -> bool {
+    pub fn looks_like(text: &str) -> bool {
         let parts: Vec<&str> = text.split('/').collect();
         match parts[..] {
             [first, _, _] => !(first.contains(['.', ':']) || ["localhost", "*"].contains(&first)),

@@ -69,7 +69,7 @@ impl ProviderPattern {
         Ok(())
     }
 
-    pub(crate) fn matches(&self, addr: &ProviderAddr) -> bool {
+    pub fn matches(&self, addr: &ProviderAddr) -> bool {
         self.host.matches(addr.hostname())
             && self.namespace.matches(addr.namespace())
             && self.ty.matches(addr.ty())

@@ -18,13 +18,13 @@ use provender_foundation::archive::{
 use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode};
 use provender_foundation::fs::{DiskError, RootedPath, run_blocking};
 use provender_foundation::hash::Sha256Digest;
-use provender_foundation::settings::{Environment, environment};
 use provender_protocols::bucket::{
     AwsProfile, BucketKind, BucketSettings, InlineCredentials, ListedObject, ObjectAddress,
     ObjectReader, has_aws_credential_variables, has_google_credentials,
 };
 use provender_protocols::http::{AccessLevel, Client, SpecifiedBy, host_and_port};
 use provender_protocols::registry::SpecifiedModule;
+use provender_settings::{Environment, environment};
 
 use crate::module::getter::error::ModuleFetchError;
 

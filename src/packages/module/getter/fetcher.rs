@@ -15,11 +15,11 @@ use provender_foundation::archive::{ModuleLimits, unpack_module};
 use provender_foundation::diagnostic::ExitCode;
 use provender_foundation::fs::{RootedPath, TempDir, TempFile, move_entries, run_blocking};
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
-use provender_foundation::settings::Environment;
 use provender_protocols::git::{GitClient, GitSource, LockedCommit};
 use provender_protocols::http::{Client, RetryPolicy, SpecifiedBy};
 use provender_protocols::oci::OciClient;
 use provender_protocols::registry::{DirectArchive, SpecifiedModule};
+use provender_settings::Environment;
 
 use crate::module::getter::bucket::BucketGetter;
 use crate::module::getter::error::ModuleFetchError;

@@ -14,10 +14,10 @@ use jiff::Timestamp;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint};
-use provender_foundation::settings::{InstallationMethod, InstallationMethodKind};
 use provender_foundation::version::Version;
 use provender_protocols::registry::{AvailableVersion, AvailableVersions};
 use provender_protocols::signature::Verdict;
+use provender_settings::{InstallationMethod, InstallationMethodKind};
 
 use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;

@@ -10,10 +10,10 @@ use futures_util::future::{BoxFuture, FutureExt};
 use jiff::Timestamp;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::settings::BlockedRelease;
 use provender_foundation::version::Version;
 use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::Verdict;
+use provender_settings::BlockedRelease;
 
 use crate::package::TrustSource;
 use crate::provider::release_policy::ReleasePolicy;

@@ -15,10 +15,10 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::address::Hostname;
-use provender_foundation::hcl::v1;
 use provender_foundation::json;
 use provender_foundation::json::{JsonTree, JsonTreeError, json_members};
 use provender_foundation::secret::Secret;
+use provender_settings::hcl1;
 
 /// The contents of `credentials.tfrc.json`: `{"credentials": {"HOST": {"token": "…"}}}`, and any
 /// other members.
@@ -152,7 +152,7 @@ impl CredentialsFile {
             return Some(format!("the entry for `{key}` contains an object"));
         }
 
-        let parsed = v1::parse(self.render().as_bytes());
+        let parsed = hcl1::parse(self.render().as_bytes());
         parsed.err().map(|error| error.message)
     }
 }

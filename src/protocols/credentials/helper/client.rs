@@ -13,7 +13,7 @@ use std::path::PathBuf;
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::secret::{Secret, sanitize_server_text};
-use provender_foundation::settings::HelperSetting;
+use provender_settings::HelperSetting;
 
 use crate::credentials::file::CredentialsResponse;
 use crate::credentials::helper::process::run_helper;
@@ -147,7 +147,7 @@ mod tests {
     use tempfile::TempDir;
 
     use provender_foundation::diagnostic::Position;
-    use provender_foundation::settings::SettingLocation;
+    use provender_settings::SettingLocation;
 
     use super::*;
 

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs;
-use provender_foundation::settings::HelperInstallDir;
+use provender_settings::HelperInstallDir;
 
 use crate::credentials::token_storage::TokenStorage;
 

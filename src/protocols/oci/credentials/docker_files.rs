@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use provender_foundation::diagnostic::with_causes;
 use provender_foundation::fs;
 use provender_foundation::fs::DiskError;
-use provender_foundation::settings::{Environment, environment, home_dir};
+use provender_settings::{Environment, environment, home_dir};
 
 use crate::oci::credentials::credential::OciCredential;
 use crate::oci::credentials::docker_config::DockerConfig;

@@ -16,7 +16,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::json;
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::Secret;
-use provender_foundation::settings::{Environment, is_safe_helper_name};
+use provender_settings::{Environment, is_safe_helper_name};
 
 use crate::credentials::{HelperOutput, error_message, run_helper};
 use crate::oci::credentials::credential::OciCredential;

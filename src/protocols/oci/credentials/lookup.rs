@@ -7,7 +7,7 @@ use tokio::sync::OnceCell;
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::run_blocking;
-use provender_foundation::settings::{Environment, OciAuthMethod, OciSettings, SettingLocation};
+use provender_settings::{Environment, OciAuthMethod, OciSettings, SettingLocation};
 
 use crate::credentials::usable_token;
 use crate::http::SingleFlightCache;
@@ -186,7 +186,7 @@ mod lookup_tests {
 
     use provender_foundation::address::Tool;
     use provender_foundation::secret::Secret;
-    use provender_foundation::settings::CliConfig;
+    use provender_settings::CliConfig;
 
     use super::*;
 

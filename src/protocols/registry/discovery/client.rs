@@ -13,7 +13,7 @@ use url::Url;
 use provender_foundation::address::{Hostname, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt};
 use provender_foundation::secret::{RedactedUrl, Secret, register_path_tokens};
-use provender_foundation::settings::{HostServices, ServiceValue};
+use provender_settings::{HostServices, ServiceValue};
 
 use crate::credentials::Credentials;
 use crate::http::{Client, DocumentRequest, Resource, Response, RetryPolicy, SingleFlightCache};

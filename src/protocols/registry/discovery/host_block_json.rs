@@ -2,8 +2,8 @@
 
 use serde_json::{Map, Number, Value};
 
-use provender_foundation::hcl::v1::{Body, Value as Setting, ValueKind};
-use provender_foundation::settings::ServiceValue;
+use provender_settings::ServiceValue;
+use provender_settings::hcl1::{Body, Value as Setting, ValueKind};
 
 /// The value of a service. A list with one object is converted to that object, since the JSON form
 /// of the CLI configuration writes blocks like this (facts/login 1).

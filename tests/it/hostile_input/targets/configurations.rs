@@ -5,9 +5,8 @@ use std::fs;
 use provender_configuration::{ModuleKind, read_state_providers, scan_module};
 use provender_foundation::address::Tool;
 use provender_foundation::fs::ReadRoot;
-use provender_foundation::hcl::v1;
-use provender_foundation::settings::{CliConfig, Environment, environment};
 use provender_protocols::credentials::Credentials;
+use provender_settings::{CliConfig, Environment, environment, hcl1};
 use tempfile::TempDir;
 
 use super::errors::ok_or_render;
@@ -82,7 +81,7 @@ pub(super) fn state(input: &[u8]) {
 
 /// Parses the input as HCL 1, and then loads it as a CLI configuration.
 pub(super) fn cli_configuration(input: &[u8]) {
-    let _ = v1::parse(input);
+    let _ = hcl1::parse(input);
 
     let directory = dir_with_files(input, &["a.tfrc"]);
     let file = directory.path().join("a.tfrc");

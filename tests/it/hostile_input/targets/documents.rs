@@ -6,7 +6,6 @@ use std::fmt::Debug;
 use provender_configuration::lockfile::{Locks, parse_header_tool};
 use provender_foundation::address::{Hostname, Tool};
 use provender_foundation::json::JsonError;
-use provender_foundation::settings::ProjectFile;
 use provender_foundation::version::Version;
 use provender_mirror::transfer::Receipt;
 use provender_mirror::{Catalog, MirrorPath, Overwrite, index};
@@ -14,6 +13,7 @@ use provender_protocols::registry::{
     AvailableVersions, MirrorIndex, PackageResponse, ServiceId, Services, VersionDocument,
 };
 use provender_protocols::signature::Shasums;
+use provender_settings::ProjectFile;
 use url::Url;
 
 use super::errors::ok_or_render;

@@ -4,10 +4,10 @@ use std::fs;
 
 use provender_foundation::address::{Hostname, Tool};
 use provender_foundation::secret::Secret;
-use provender_foundation::settings::{CliConfig, Environment, environment, read_netrc};
 use provender_protocols::credentials::{Credentials, CredentialsFile};
 use provender_protocols::login::{Callback, OAuthState, TokenResponse, oauth};
 use provender_protocols::registry::LoginService;
+use provender_settings::{CliConfig, Environment, environment, read_netrc};
 
 use super::errors::ok_or_render;
 

@@ -14,7 +14,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use provender_cli::serve_embedded;
 use provender_foundation::hash::Sha256Digest;
-use provender_foundation::settings::Environment;
+use provender_settings::Environment;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use tempfile::TempDir;

@@ -4,7 +4,7 @@ use std::fs;
 
 use provender_configuration::{ModuleWalk, RootModule, ToolChoice, UnitEnvironment};
 use provender_foundation::address::Tool;
-use provender_foundation::settings::Environment;
+use provender_settings::Environment;
 
 use super::errors::ok_or_render;
 

@@ -12,9 +12,9 @@ use provender_foundation::diagnostic::Classify;
 use provender_foundation::fs::SafePath;
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::secret::RedactedUrl;
-use provender_foundation::settings::{CliConfig, Environment};
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use provender_protocols::credentials::{Credentials, token_variable_name};
+use provender_settings::{CliConfig, Environment};
 use url::Url;
 
 use super::errors::ok_or_render;

@@ -1,0 +1,103 @@
+//! Converts values and blocks of the HCL 1 tree to the types that settings need (facts/login 6.4).
+
+use provender_foundation::diagnostic::Position;
+
+use crate::hcl1::{Body, Item, Key, Value, ValueKind};
+
+/// A value of the wrong type. It makes the tools ignore the whole file.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct TypeError {
+    pub(super) position: Position,
+    pub(super) message: String,
+}
+
+pub(super) fn type_error<T>(
+    position: Position,
+    message: impl Into<String>,
+) -> Result<T, TypeError> {
+    Err(TypeError { position, message: message.into() })
+}
+
+/// A block with a single label, in any of its notations.
+pub(super) struct LabelledBlock<'b> {
+    pub(super) label: &'b str,
+    pub(super) position: Position,
+    pub(super) body: &'b Body,
+}
+
+/// The blocks in an item: `name "label" { … }`, `name = { label = { … } }`, or JSON with lists of
+/// objects at either level.
+pub(super) fn labelled_blocks<'b>(
+    name: &str,
+    item: &'b Item,
+) -> Result<Vec<LabelledBlock<'b>>, TypeError> {
+    let mut blocks = Vec::new();
+    match item.keys.as_slice() {
+        [_] => {
+            for body in objects(&item.value, &format!("`{name}`"))? {
+                for inner in &body.items {
+                    collect_blocks(name, &inner.keys, inner, &mut blocks)?;
+                }
+            }
+        }
+        [_, labels @ ..] => collect_blocks(name, labels, item, &mut blocks)?,
+        [] => {}
+    }
+
+    Ok(blocks)
+}
+
+fn collect_blocks<'b>(
+    name: &str,
+    labels: &'b [Key],
+    item: &'b Item,
+    blocks: &mut Vec<LabelledBlock<'b>>,
+) -> Result<(), TypeError> {
+    let [label] = labels else {
+        return type_error(item.position(), format!("`{name}` must have exactly one label"));
+    };
+
+    for body in objects(&item.value, &format!("`{name}` with its label"))? {
+        blocks.push(LabelledBlock { label: &label.text, position: item.position(), body });
+    }
+    Ok(())
+}
+
+/// The bodies of an object or of a non-empty list of objects.
+pub(super) fn objects<'b>(value: &'b Value, what: &str) -> Result<Vec<&'b Body>, TypeError> {
+    let one = std::slice::from_ref(value);
+    let values = value.kind.as_list().filter(|values| !values.is_empty());
+
+    let object = |value: &'b Value| match value.kind.as_object() {
+        Some(body) => Ok(body),
+        None => type_error(
+            value.position,
+            format!("{what} must be an object, not {}", value.kind.name()),
+        ),
+    };
+    values.unwrap_or(one).iter().map(object).collect()
+}
+
+/// A string. Numbers are converted to text (facts/login 6.4).
+pub(super) fn as_string(value: &Value) -> Option<&str> {
+    match &value.kind {
+        ValueKind::String(text) | ValueKind::Number(text) => Some(text),
+        ValueKind::Null | ValueKind::Bool(_) | ValueKind::List(_) | ValueKind::Object(_) => None,
+    }
+}
+
+/// Only the literals `true` and `false` are booleans.
+pub(super) fn read_bool(name: &str, item: &Item) -> Result<bool, TypeError> {
+    if let ValueKind::Bool(value) = item.value.kind
+        && item.keys.len() == 1
+    {
+        return Ok(value);
+    }
+
+    let message = type_mismatch_message(name, "`true` or `false`", &item.value);
+    type_error(item.value.position, message)
+}
+
+pub(super) fn type_mismatch_message(name: &str, what: &str, value: &Value) -> String {
+    format!("`{name}` must be {what}, not {}", value.kind.name())
+}

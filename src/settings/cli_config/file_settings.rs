@@ -1,0 +1,333 @@
+//! Decodes the settings of one file from its HCL 1 tree (facts/login 6.3, 6.4).
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use provender_foundation::address::{Hostname, HostnameError, Tool};
+use provender_foundation::diagnostic::Position;
+use provender_foundation::secret::Secret;
+
+use crate::cli_config::decode::{
+    LabelledBlock, TypeError, as_string, labelled_blocks, objects, read_bool, type_error,
+    type_mismatch_message,
+};
+use crate::cli_config::installation::ProviderInstallation;
+use crate::cli_config::installation_reader::{InstallationReader, Syntax};
+use crate::cli_config::oci_reader::{OciBlock, OciReader};
+use crate::cli_config::setting::{
+    CredentialsEntry, HelperSetting, HostServices, ServiceValue, SettingLocation, TofuSetting,
+    UnsupportedSetting,
+};
+use crate::cli_config::warning::{CliConfigProblem, CliConfigWarning};
+use crate::environment::Environment;
+use crate::hcl1::{Body, Item, Value, ValueKind};
+
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub(super) struct FileSettings {
+    pub(super) plugin_cache_dir: Option<(String, Position)>,
+    pub(super) plugin_cache_may_break_dependency_lock_file: bool,
+    pub(super) hosts: BTreeMap<Hostname, HostServices>,
+    pub(super) credentials: BTreeMap<Hostname, CredentialsEntry>,
+    pub(super) helpers: BTreeMap<String, HelperSetting>,
+    pub(super) provider_installations: Vec<ProviderInstallation>,
+    pub(super) oci: Vec<OciBlock>,
+    pub(super) unsupported: Vec<UnsupportedSetting>,
+    pub(super) warnings: Vec<CliConfigWarning>,
+}
+
+pub(super) fn decode_settings(
+    file: &Path,
+    tool: Tool,
+    environment: &Environment,
+    syntax: Syntax,
+    body: &Body,
+) -> Result<FileSettings, TypeError> {
+    let mut reader = Reader { file, tool, environment, syntax, settings: FileSettings::default() };
+    for item in &body.items {
+        reader.read_item(item)?;
+    }
+    Ok(reader.settings)
+}
+
+/// Settings that are obsolete or specific to one tool, and have no effect here.
+const IGNORED_SETTINGS: [&str; 5] = [
+    "providers",
+    "provisioners",
+    "disable_checkpoint",
+    "disable_checkpoint_signature",
+    "registry_protocols",
+];
+
+struct Reader<'f> {
+    file: &'f Path,
+    tool: Tool,
+    environment: &'f Environment,
+    syntax: Syntax,
+    settings: FileSettings,
+}
+
+impl Reader<'_> {
+    /// Reads a top-level item. Names are case-insensitive.
+    fn read_item(&mut self, item: &Item) -> Result<(), TypeError> {
+        let name = item.keys[0].text.to_ascii_lowercase();
+        match (name.as_str(), self.tool) {
+            ("host", _) => self.read_hosts(item),
+            ("credentials", _) => self.read_credentials(item),
+            ("credentials_helper", _) => self.read_helpers(item),
+            // Unlike all other names, these are case-sensitive in the tools.
+            ("provider_installation", _) if item.keys[0].text == name => {
+                self.read_installations(item);
+                Ok(())
+            }
+            // Users of `terraform` get packages from OCI registries through this program.
+            ("oci_credentials", _) if item.keys[0].text == name => {
+                self.read_oci(|reader| reader.read_credentials(item));
+                Ok(())
+            }
+            ("oci_default_credentials", _) if item.keys[0].text == name => {
+                self.read_oci(|reader| reader.read_defaults(item));
+                Ok(())
+            }
+            ("plugin_cache_dir", _) => self.read_plugin_cache_dir(item),
+            ("plugin_cache_may_break_dependency_lock_file", _) => {
+                let name = "plugin_cache_may_break_dependency_lock_file";
+                self.settings.plugin_cache_may_break_dependency_lock_file |= read_bool(name, item)?;
+                Ok(())
+            }
+            ("disable_checkpoint" | "disable_checkpoint_signature", Tool::Terraform) => {
+                read_bool(&name, item).map(drop)
+            }
+            ("registry_protocols", Tool::Tofu) => {
+                self.settings.unsupported.push(UnsupportedSetting {
+                    setting: TofuSetting::RegistryProtocols,
+                    location: self.location(item.position()),
+                });
+                Ok(())
+            }
+            (_, _) => {
+                self.warn_unknown(&name, item);
+                Ok(())
+            }
+        }
+    }
+
+    /// Settings of the other tool and old settings are not mistakes, but any other unknown name may
+    /// be one.
+    fn warn_unknown(&mut self, name: &str, item: &Item) {
+        if IGNORED_SETTINGS.contains(&name) {
+            return;
+        }
+
+        self.settings.warnings.push(CliConfigWarning {
+            file: self.file.to_owned(),
+            position: Some(item.position()),
+            problem: CliConfigProblem::UnknownSetting { name: item.keys[0].text.clone() },
+        });
+    }
+
+    fn read_installations(&mut self, item: &Item) {
+        let mut reader = InstallationReader {
+            file: self.file,
+            tool: self.tool,
+            environment: self.environment,
+            syntax: self.syntax,
+            warnings: Vec::new(),
+            unsupported: Vec::new(),
+        };
+        let blocks = reader.read_blocks(item);
+
+        self.settings.warnings.extend(reader.warnings);
+        self.settings.unsupported.extend(reader.unsupported);
+        self.settings.provider_installations.extend(blocks);
+    }
+
+    fn read_oci(&mut self, read: impl FnOnce(&mut OciReader<'_>)) {
+        let mut reader = OciReader {
+            file: self.file,
+            syntax: self.syntax,
+            blocks: Vec::new(),
+            warnings: Vec::new(),
+        };
+        read(&mut reader);
+
+        self.settings.warnings.extend(reader.warnings);
+        self.settings.oci.extend(reader.blocks);
+    }
+
+    fn location(&self, position: Position) -> SettingLocation {
+        SettingLocation { file: self.file.to_owned(), position }
+    }
+
+    fn read_plugin_cache_dir(&mut self, item: &Item) -> Result<(), TypeError> {
+        if item.keys.len() > 1 {
+            return type_error(item.position(), "`plugin_cache_dir` must not be a block");
+        }
+        if item.value.kind == ValueKind::Null {
+            return Ok(());
+        }
+
+        let Some(path) = as_string(&item.value) else {
+            return type_error(
+                item.value.position,
+                type_mismatch_message("plugin_cache_dir", "a string", &item.value),
+            );
+        };
+
+        self.settings.plugin_cache_dir = None;
+        if !path.is_empty() {
+            self.settings.plugin_cache_dir = Some((path.to_owned(), item.position()));
+        }
+        Ok(())
+    }
+
+    /// Within a file, the last block of a host replaces earlier ones.
+    fn read_hosts(&mut self, item: &Item) -> Result<(), TypeError> {
+        for block in labelled_blocks("host", item)? {
+            let services = read_services(block.body)?;
+            if let Some(host) = self.parse_hostname("host", &block) {
+                let location = self.location(block.position);
+                self.settings.hosts.insert(host, HostServices { services, location });
+            }
+        }
+        Ok(())
+    }
+
+    /// Within a file, the blocks of a host are merged, and later members replace earlier ones.
+    fn read_credentials(&mut self, item: &Item) -> Result<(), TypeError> {
+        for block in labelled_blocks("credentials", item)? {
+            let token = read_token(block.body)?;
+            if let Some(host) = self.parse_hostname("credentials", &block) {
+                let location = self.location(block.position);
+                let earlier = self.settings.credentials.remove(&host).and_then(|entry| entry.token);
+                let token = match token {
+                    Member::Absent => earlier,
+                    Member::Present(token) => token,
+                };
+                self.settings.credentials.insert(host, CredentialsEntry { token, location });
+            }
+        }
+        Ok(())
+    }
+
+    fn read_helpers(&mut self, item: &Item) -> Result<(), TypeError> {
+        for block in labelled_blocks("credentials_helper", item)? {
+            let args = read_helper_args(block.body)?;
+            let location = self.location(block.position);
+            let name = block.label.to_owned();
+            self.settings.helpers.insert(name.clone(), HelperSetting { name, args, location });
+        }
+        Ok(())
+    }
+
+    fn parse_hostname(
+        &mut self,
+        block_name: &'static str,
+        block: &LabelledBlock<'_>,
+    ) -> Option<Hostname> {
+        match block.label.parse() {
+            Ok(host) => Some(host),
+            Err(error) => {
+                let error: HostnameError = error;
+                self.settings.warnings.push(CliConfigWarning {
+                    file: self.file.to_owned(),
+                    position: Some(block.position),
+                    problem: CliConfigProblem::InvalidHostname {
+                        block: block_name,
+                        label: block.label.to_owned(),
+                        reason: error.to_string(),
+                    },
+                });
+                None
+            }
+        }
+    }
+}
+
+fn read_services(body: &Body) -> Result<BTreeMap<String, ServiceValue>, TypeError> {
+    let mut services = BTreeMap::new();
+    for item in body.items.iter().filter(|item| item.keys[0].text.eq_ignore_ascii_case("services"))
+    {
+        services.clear();
+        for object in objects(&item.value, "`services`")? {
+            for service in &object.items {
+                let value = match &service.value.kind {
+                    ValueKind::String(text) => ServiceValue::Url(text.clone()),
+                    ValueKind::Null
+                    | ValueKind::Bool(_)
+                    | ValueKind::Number(_)
+                    | ValueKind::List(_)
+                    | ValueKind::Object(_) => ServiceValue::Other(service.value.clone()),
+                };
+                services.insert(service.keys[0].text.clone(), value);
+            }
+        }
+    }
+
+    Ok(services)
+}
+
+/// A member that may be absent, which differs from being present without a usable value.
+enum Member<T> {
+    Absent,
+    Present(T),
+}
+
+/// The `token` of a credentials block. Other members are ignored, except that an object among them
+/// is an error, because it crashes the tools (facts/login 4.3).
+fn read_token(body: &Body) -> Result<Member<Option<Secret>>, TypeError> {
+    let mut token = Member::Absent;
+    for item in &body.items {
+        if item.keys.len() > 1 || contains_object(&item.value) {
+            return type_error(
+                item.value.position,
+                "a member of `credentials` must not be an object",
+            );
+        }
+
+        if item.keys[0].text == "token" {
+            token = Member::Present(match &item.value.kind {
+                ValueKind::String(text) => Some(Secret::new(text.clone())),
+                ValueKind::Null
+                | ValueKind::Bool(_)
+                | ValueKind::Number(_)
+                | ValueKind::List(_)
+                | ValueKind::Object(_) => None,
+            });
+        }
+    }
+
+    Ok(token)
+}
+
+fn contains_object(value: &Value) -> bool {
+    match &value.kind {
+        ValueKind::Object(_) => true,
+        ValueKind::List(values) => values.iter().any(contains_object),
+        ValueKind::Null | ValueKind::Bool(_) | ValueKind::Number(_) | ValueKind::String(_) => false,
+    }
+}
+
+fn read_helper_args(body: &Body) -> Result<Vec<String>, TypeError> {
+    let mut arguments = Vec::new();
+    for item in body.items.iter().filter(|item| item.keys[0].text.eq_ignore_ascii_case("args")) {
+        let ValueKind::List(values) = &item.value.kind else {
+            return type_error(
+                item.value.position,
+                type_mismatch_message("args", "a list of strings", &item.value),
+            );
+        };
+
+        arguments = values
+            .iter()
+            .map(|value| match as_string(value) {
+                Some(text) => Ok(text.to_owned()),
+                None => type_error(
+                    value.position,
+                    type_mismatch_message("args", "a list of strings", value),
+                ),
+            })
+            .collect::<Result<_, _>>()?;
+    }
+
+    Ok(arguments)
+}

@@ -1,0 +1,158 @@
+//! Where the tools store credentials and look for credentials helpers (facts/login 4.1, 4.8).
+
+use std::path::{Path, PathBuf};
+
+use provender_foundation::address::{Platform, Tool};
+
+use crate::cli_config::paths::{CliConfigSearch, OsFamily, list_tfrc_files};
+use crate::environment;
+use crate::environment::Environment;
+
+/// The credentials file in the tool's configuration directory.
+const CREDENTIALS_FILE: &str = "credentials.tfrc.json";
+
+/// The configuration file that `tofu` reads and `terraform` does not, if it exists.
+pub fn tofu_only_config_file(environment: &Environment, home: Option<&Path>) -> Option<PathBuf> {
+    let config_file = |tool| {
+        let search = CliConfigSearch {
+            tool,
+            os: OsFamily::current(),
+            environment,
+            home,
+            cwd: Path::new(""),
+        };
+        search.locate(Path::exists).main_file
+    };
+
+    let file = config_file(Tool::Tofu)?;
+    (config_file(Tool::Terraform).as_ref() != Some(&file) && file.is_file()).then_some(file)
+}
+
+/// The tool's configuration directory. Variables that select another configuration file are
+/// ignored, because `login` writes to this directory anyway.
+fn config_dir(tool: Tool, environment: &Environment, home: Option<&Path>) -> Option<PathBuf> {
+    let others = environment
+        .clone()
+        .with(environment::TF_CLI_CONFIG_FILE, "")
+        .with(environment::TERRAFORM_CONFIG, "");
+
+    let search = CliConfigSearch {
+        tool,
+        os: OsFamily::current(),
+        environment: &others,
+        home,
+        cwd: Path::new(""),
+    };
+    search.locate(Path::exists).directory
+}
+
+/// The path of the tool's credentials file, which may not exist. `None` if the home directory is
+/// unknown.
+pub fn credentials_file(
+    tool: Tool,
+    environment: &Environment,
+    home: Option<&Path>,
+) -> Option<PathBuf> {
+    Some(config_dir(tool, environment, home)?.join(CREDENTIALS_FILE))
+}
+
+/// The configuration directory of `tofu` below `XDG_CONFIG_HOME`, if `tofu` reads it. If
+/// `~/.terraform.d` exists, it reads that one instead.
+pub fn tofu_xdg_config_dir(environment: &Environment, home: Option<&Path>) -> Option<PathBuf> {
+    let tofu_dir = config_dir(Tool::Tofu, environment, home);
+    tofu_dir.filter(|tofu_dir| {
+        config_dir(Tool::Terraform, environment, home).as_ref() != Some(tofu_dir)
+    })
+}
+
+/// The directory for a new credentials helper.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct HelperInstallDir {
+    /// May not exist yet.
+    pub dir: PathBuf,
+    /// The directory that `tofu` stops reading when `dir` is created.
+    pub shadowed_dir: Option<PathBuf>,
+}
+
+/// The first directory in which `tool` looks for helpers. If creating it would hide another
+/// configuration directory, the first one that would not.
+pub fn helper_install_dir(
+    tool: Tool,
+    environment: &Environment,
+    home: Option<&Path>,
+) -> Option<HelperInstallDir> {
+    let dirs = helper_dirs(tool, environment, home);
+    let has_settings = |dir: &PathBuf| list_tfrc_files(dir).is_ok_and(|files| !files.is_empty());
+    let shadowed_dir = tofu_xdg_config_dir(environment, home)
+        // Many people have this variable set and never run `tofu`.
+        .filter(|dir| tool == Tool::Tofu || has_settings(dir));
+
+    let terraform_dir = config_dir(Tool::Terraform, environment, home)?;
+    let non_shadowing = dirs.iter().find(|dir| !dir.starts_with(&terraform_dir));
+    if shadowed_dir.is_some()
+        && let Some(dir) = non_shadowing
+    {
+        let dir = dir.clone();
+        return Some(HelperInstallDir { dir, shadowed_dir: None });
+    }
+
+    let dir = dirs.into_iter().next()?;
+    Some(HelperInstallDir { dir, shadowed_dir })
+}
+
+/// The directories in which `tool` looks for credentials helpers, in its order.
+///
+/// `terraform` looks in its configuration directory. `tofu` looks in `~/.terraform.d` and then in
+/// its data directory, but not in its configuration directory.
+pub fn helper_dirs(tool: Tool, environment: &Environment, home: Option<&Path>) -> Vec<PathBuf> {
+    let mut bases: Vec<PathBuf> = match tool {
+        Tool::Terraform => config_dir(tool, environment, home).into_iter().collect(),
+        Tool::Tofu => config_dir(Tool::Terraform, environment, home).into_iter().collect(),
+    };
+    let data = environment.non_empty(environment::XDG_DATA_HOME);
+    if tool == Tool::Tofu && !cfg!(windows) {
+        bases.extend(data.map(|data| Path::new(data).join("opentofu")));
+    }
+
+    let platform = Platform::current().to_string();
+    let plugin_dirs = |base: PathBuf| {
+        let plugins = base.join("plugins");
+        [plugins.clone(), plugins.join(&platform)]
+    };
+    bases.into_iter().flat_map(plugin_dirs).collect()
+}
+
+#[cfg(unix)]
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn environment(pairs: &[(&str, &str)]) -> Environment {
+        let pairs = pairs.iter();
+        pairs.map(|&(name, value)| (name.to_owned(), value.to_owned())).collect()
+    }
+
+    #[test]
+    fn explicit_config_file_does_not_move_the_credentials_file() {
+        let environment = environment(&[("HOME", "/h"), ("TF_CLI_CONFIG_FILE", "/x")]);
+        let file = credentials_file(Tool::Terraform, &environment, None);
+        assert_eq!(file.unwrap(), Path::new("/h/.terraform.d/credentials.tfrc.json"));
+    }
+
+    #[test]
+    fn helper_directories_match_each_tool() {
+        let environment =
+            environment(&[("HOME", "/h"), ("XDG_CONFIG_HOME", "/c"), ("XDG_DATA_HOME", "/d")]);
+        let platform = Platform::current();
+        let plugin_dirs = |base: &str| {
+            let plugins = format!("{base}/plugins");
+            [plugins.clone(), format!("{plugins}/{platform}")].map(PathBuf::from)
+        };
+
+        let terraform = helper_dirs(Tool::Terraform, &environment, None);
+        assert_eq!(terraform, plugin_dirs("/h/.terraform.d"));
+
+        let tofu = helper_dirs(Tool::Tofu, &environment, None);
+        assert_eq!(tofu, [plugin_dirs("/h/.terraform.d"), plugin_dirs("/d/opentofu")].concat());
+    }
+}

@@ -1,0 +1,64 @@
+//! HCL 1 and its JSON syntax: the language of the tools' CLI configuration (facts/login 6.2, 4.3).
+//!
+//! HCL 2 parsers refuse it because of its rules for keys, its lists without commas and its Go
+//! escapes. This is a small parser that turns bytes into a tree with positions, without
+//! interpreting it. Both syntaxes give the same tree. Nothing is expanded: `${…}` stays text. It
+//! does not write files, and refuses heredocs and octal and hexadecimal forms.
+//!
+//! Attacks and their defences:
+//! - *Nesting deep enough to exhaust the stack*: more than `MAX_DEPTH` levels are an error.
+//! - *A file too large for memory*: more than `MAX_BYTES` bytes are refused before parsing.
+//! - *Text that ends inside a string, comment or object*: an error with the position where
+//!   it began. The parser always moves forward, so it cannot loop.
+//! - *Bytes that are not valid text* (NUL, a byte order mark, invalid UTF-8, unpaired surrogates):
+//!   an error.
+//! - *Numbers that overflow*: kept as text. Only in the JSON syntax is their range checked, as in
+//!   the tools.
+
+mod escape;
+mod json;
+mod lexer;
+mod parser;
+mod syntax_error;
+#[cfg(test)]
+mod tests;
+mod tree;
+
+pub use tree::{Body, Item, Key, Value, ValueKind};
+
+use provender_foundation::diagnostic::{Position, SourceText};
+
+use crate::hcl1::lexer::Dialect;
+use crate::hcl1::parser::Parser;
+use crate::hcl1::syntax_error::SyntaxError;
+
+/// The maximum size of a text in bytes. Real files have a few hundred.
+pub(crate) const MAX_BYTES: u64 = 4 << 20;
+
+/// Parses a text in either syntax. It is JSON if its first non-blank character is `{` (facts/login
+/// 6.2).
+///
+/// # Errors
+///
+/// Fails if the text is too long, is not UTF-8, or has a syntax error. The error has the line and
+/// column.
+pub fn parse(bytes: &[u8]) -> Result<Body, SyntaxError> {
+    let start = Position { line: 1, column: 1 };
+    if bytes.len() as u64 > MAX_BYTES {
+        return Err(SyntaxError::new(start, format!("the file has more than {MAX_BYTES} bytes")));
+    }
+
+    let text = match std::str::from_utf8(bytes) {
+        Ok(text) => text,
+        Err(error) => {
+            let position =
+                SourceText::new(String::from_utf8_lossy(bytes)).position(error.valid_up_to());
+            return Err(SyntaxError::new(position, "the file is not UTF-8 text"));
+        }
+    };
+
+    if text.trim_start().starts_with('{') {
+        return json::parse(text);
+    }
+    Parser::new(text, Dialect::Native)?.file()
+}

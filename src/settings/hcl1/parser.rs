@@ -1,0 +1,194 @@
+//! Parses the native syntax of HCL 1. The reader of the JSON syntax uses the same `Parser`.
+
+use provender_foundation::diagnostic::Position;
+
+use crate::hcl1::lexer::{Dialect, Lexer, Token};
+use crate::hcl1::syntax_error::SyntaxError;
+use crate::hcl1::tree::{Body, Item, Key, Value, ValueKind};
+
+/// The maximum nesting of objects and lists.
+pub(super) const MAX_DEPTH: usize = 64;
+
+/// A parser that looks one token ahead.
+pub(super) struct Parser<'t> {
+    lexer: Lexer<'t>,
+    pub(super) token: Token,
+    pub(super) position: Position,
+    depth: usize,
+}
+
+impl<'t> Parser<'t> {
+    pub(super) fn new(text: &'t str, dialect: Dialect) -> Result<Self, SyntaxError> {
+        let mut lexer = Lexer::new(text, dialect);
+        let (token, position) = lexer.next_token()?;
+        Ok(Self { lexer, token, position, depth: 0 })
+    }
+
+    /// Moves to the next token and returns the previous one.
+    pub(super) fn advance(&mut self) -> Result<Token, SyntaxError> {
+        let (token, position) = self.lexer.next_token()?;
+        self.position = position;
+        Ok(std::mem::replace(&mut self.token, token))
+    }
+
+    pub(super) fn expected<T>(&self, what: &str) -> Result<T, SyntaxError> {
+        let message = format!("expected {what}, found {}", self.token.name());
+        Err(SyntaxError::new(self.position, message))
+    }
+
+    /// Runs `inner` one level deeper.
+    pub(super) fn nested<T>(
+        &mut self,
+        inner: impl FnOnce(&mut Self) -> Result<T, SyntaxError>,
+    ) -> Result<T, SyntaxError> {
+        if self.depth == MAX_DEPTH {
+            let message = format!("more than {MAX_DEPTH} levels of nesting");
+            return Err(SyntaxError::new(self.position, message));
+        }
+
+        self.depth += 1;
+        let result = inner(self);
+        self.depth -= 1;
+        result
+    }
+
+    /// Whether the current object or list is not inside another one.
+    pub(super) fn is_outermost(&self) -> bool {
+        self.depth <= 1
+    }
+
+    /// Parses a whole file in the native syntax.
+    pub(super) fn file(&mut self) -> Result<Body, SyntaxError> {
+        let body = self.items()?;
+        if self.token == Token::End { Ok(body) } else { self.expected("a setting or block") }
+    }
+
+    /// Parses items up to the end or a closing brace. Commas between them are optional.
+    fn items(&mut self) -> Result<Body, SyntaxError> {
+        let mut body = Body::default();
+        while !matches!(self.token, Token::End | Token::CloseBrace) {
+            body.items.extend(self.item()?);
+            if self.token == Token::Comma {
+                self.advance()?;
+            }
+        }
+        Ok(body)
+    }
+
+    /// Parses an item. Returns `None` for `key =` at the end of the file, which the tools accept
+    /// (facts/login 6.4).
+    fn item(&mut self) -> Result<Option<Item>, SyntaxError> {
+        let keys = self.keys()?;
+        let assigned = self.token == Token::Assign;
+        if assigned {
+            if keys.len() > 1 {
+                return self.expected("`{` after a label");
+            }
+            self.advance()?;
+            if self.token == Token::End {
+                return Ok(None);
+            }
+        } else if self.token != Token::OpenBrace {
+            return self.expected("`=` or `{`");
+        }
+
+        let value = self.value()?;
+        Ok(Some(Item { keys, value, assigned }))
+    }
+
+    fn keys(&mut self) -> Result<Vec<Key>, SyntaxError> {
+        let mut keys = Vec::new();
+        loop {
+            let position = self.position;
+            let text = match &self.token {
+                Token::Identifier(text) | Token::String(text) => text.clone(),
+                // `true` and `false` are valid names too.
+                Token::Bool(value) => value.to_string(),
+                Token::End
+                | Token::Number(_)
+                | Token::Null
+                | Token::Assign
+                | Token::Colon
+                | Token::Comma
+                | Token::OpenBrace
+                | Token::CloseBrace
+                | Token::OpenBracket
+                | Token::CloseBracket => break,
+            };
+
+            self.advance()?;
+            keys.push(Key { text, position });
+        }
+
+        if keys.is_empty() { self.expected("a name") } else { Ok(keys) }
+    }
+
+    fn value(&mut self) -> Result<Value, SyntaxError> {
+        let position = self.position;
+        let kind = match self.token {
+            Token::OpenBrace => self.nested(Self::object)?,
+            Token::OpenBracket => self.nested(Self::list)?,
+            Token::String(_) | Token::Number(_) | Token::Bool(_) => self.scalar()?,
+            Token::End
+            | Token::Identifier(_)
+            | Token::Null
+            | Token::Assign
+            | Token::Colon
+            | Token::Comma
+            | Token::CloseBrace
+            | Token::CloseBracket => return self.expected("a value"),
+        };
+
+        Ok(Value { kind, position })
+    }
+
+    /// Parses a string, number, boolean or null.
+    pub(super) fn scalar(&mut self) -> Result<ValueKind, SyntaxError> {
+        let kind = match &self.token {
+            Token::String(text) => ValueKind::String(text.clone()),
+            Token::Number(text) => ValueKind::Number(text.clone()),
+            Token::Bool(value) => ValueKind::Bool(*value),
+            Token::Null => ValueKind::Null,
+            Token::End
+            | Token::Identifier(_)
+            | Token::Assign
+            | Token::Colon
+            | Token::Comma
+            | Token::OpenBrace
+            | Token::CloseBrace
+            | Token::OpenBracket
+            | Token::CloseBracket => return self.expected("a value"),
+        };
+
+        self.advance()?;
+        Ok(kind)
+    }
+
+    fn object(&mut self) -> Result<ValueKind, SyntaxError> {
+        self.advance()?;
+        let body = self.items()?;
+        if self.token != Token::CloseBrace {
+            return self.expected("`}`");
+        }
+
+        self.advance()?;
+        Ok(ValueKind::Object(body))
+    }
+
+    fn list(&mut self) -> Result<ValueKind, SyntaxError> {
+        self.advance()?;
+
+        let mut values = Vec::new();
+        while self.token != Token::CloseBracket {
+            values.push(self.value()?);
+            if self.token == Token::Comma {
+                self.advance()?;
+            } else if self.token != Token::CloseBracket {
+                return self.expected("`,` or `]`");
+            }
+        }
+
+        self.advance()?;
+        Ok(ValueKind::List(values))
+    }
+}

@@ -1,0 +1,63 @@
+//! The `min_age` and `not_after` rules: how old a release must be before it is selected.
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+
+use crate::project_file::blocked_release::{AgeScope, BlockReason};
+use crate::project_file::release_pattern::ReleasePattern;
+
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub(crate) struct AgeRules {
+    pub(crate) min_age: Option<Duration>,
+    /// Minimum ages for specific packages, in the order of the file. The last match wins.
+    pub(crate) min_age_overrides: Vec<(ReleasePattern, Duration)>,
+    /// Later releases are too new.
+    pub(crate) not_after: Option<Timestamp>,
+}
+
+/// The minimum age and the cutoff date that apply to one release.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct AgeLimit {
+    min_age: Duration,
+    scope: AgeScope,
+    not_after: Option<Timestamp>,
+}
+
+impl AgeRules {
+    pub(super) const fn none() -> Self {
+        Self { min_age: None, min_age_overrides: Vec::new(), not_after: None }
+    }
+
+    /// The limit for a release; `None` if it may have any age.
+    pub(super) fn limit(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<AgeLimit> {
+        let matching = self.min_age_overrides.iter().rfind(|(releases, _)| is_match(releases));
+        let (min_age, scope) = match matching {
+            Some((_, min_age)) => (*min_age, AgeScope::SomePackages),
+            None => (self.min_age.unwrap_or_default(), AgeScope::All),
+        };
+
+        let limit = AgeLimit { min_age, scope, not_after: self.not_after };
+        (!min_age.is_zero() || self.not_after.is_some()).then_some(limit)
+    }
+}
+
+impl AgeLimit {
+    /// The limit that accepts only the releases that both accept.
+    pub(super) fn strictest(self, other: Self) -> Self {
+        let longest = if other.min_age > self.min_age { other } else { self };
+        let not_after = self.not_after.into_iter().chain(other.not_after).min();
+
+        Self { not_after, ..longest }
+    }
+
+    /// Why a release of this date is too new; `None` if it is not.
+    pub fn block_reason(self, released: Timestamp, now: Timestamp) -> Option<BlockReason> {
+        if let Some(not_after) = self.not_after.filter(|not_after| released > *not_after) {
+            return Some(BlockReason::AfterCutoff { released, not_after });
+        }
+
+        let until = released.saturating_add(self.min_age).unwrap_or(Timestamp::MAX);
+        (until > now).then_some(BlockReason::TooNew { until, scope: self.scope })
+    }
+}

@@ -1,0 +1,174 @@
+//! Finds and reads the project file, `provender.hcl`.
+//!
+//! Unless the user names it, it comes from a repository that may be untrusted. Attacks and their
+//! defences:
+//! - *A link to a file of this machine*, so that messages quote it: problems of a file outside the
+//!   repository are not shown.
+//! - *A file in a directory that all users share*, such as `/tmp`: only the directory itself and
+//!   the repository around it are searched.
+//! - *Thousands of rules or patterns*, each of which takes memory, and time for every version: the
+//!   size of the file is limited.
+//! - *A `tool` that makes other rules apply*: it is trusted no more than other tool hints in the
+//!   repository (`ChosenBy::ProjectFile`).
+
+use std::collections::HashMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+
+use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
+
+use crate::checkout::find_repository_root;
+use crate::project_file::file::PROJECT_FILE_NAME;
+use crate::project_file::loaded::LoadedProjectFile;
+use crate::project_file::nested::{ProjectSettings, canonical};
+
+/// The project files of a run. Each is read once, also by clones. The default has none.
+#[derive(Debug, Clone, Default)]
+pub struct ProjectFiles {
+    run: ProjectSettings,
+    /// The highest directory that is searched; `None` if no other file is read.
+    top: Option<PathBuf>,
+    /// The settings read so far, by canonical directory.
+    known: Arc<Mutex<HashMap<PathBuf, ProjectSettings>>>,
+}
+
+impl ProjectFiles {
+    /// Only the file that the user named. `home` is the user's home directory.
+    pub fn named(path: PathBuf, home: Option<&Path>) -> Result<Self, Diagnostic> {
+        let mut files = Self::default();
+        files.run.push(LoadedProjectFile::read(path, home)?);
+        Ok(files)
+    }
+
+    /// The files of the repository around `dir`. Outside of a repository, those in `dir` and below.
+    pub fn discover(dir: &Path, home: Option<&Path>) -> Result<Self, Diagnostic> {
+        let top = find_repository_root(dir, home).unwrap_or_else(|| canonical(dir));
+        let files = Self { top: Some(top), ..Self::default() };
+
+        Ok(Self { run: files.for_dir(dir)?, ..files })
+    }
+
+    /// Whether the files came with the checkout, so that a pull request can change them.
+    pub fn is_in_checkout(&self) -> bool {
+        self.top.is_some()
+    }
+
+    /// The settings of the directory in which the command runs.
+    pub fn for_run(&self) -> &ProjectSettings {
+        &self.run
+    }
+
+    /// The settings of `dir`, or those of the run if `dir` is outside of the repository. Fails if a
+    /// file in `dir` or above is invalid. Blocks.
+    pub fn for_dir(&self, dir: &Path) -> Result<ProjectSettings, Diagnostic> {
+        let dir = canonical(dir);
+        let Some(top) = self.top.as_ref().filter(|top| dir.starts_with(top)) else {
+            return Ok(self.run.clone());
+        };
+        let ancestors: Vec<_> = dir.ancestors().take_while(|dir| dir.starts_with(top)).collect();
+
+        let mut known = self.known.lock();
+        let mut settings = ProjectSettings::default();
+        for dir in ancestors.into_iter().rev() {
+            if let Some(found) = known.get(dir) {
+                settings = found.clone();
+                continue;
+            }
+
+            let path = dir.join(PROJECT_FILE_NAME);
+            if path.symlink_metadata().is_ok() {
+                let loaded = LoadedProjectFile::read_in_repository(&path, top)?;
+                warn_about_ignored_mirror(&settings, &loaded);
+                settings.push(loaded);
+            }
+            known.insert(dir.to_owned(), settings.clone());
+        }
+
+        Ok(settings)
+    }
+}
+
+fn warn_about_ignored_mirror(outer: &ProjectSettings, nested: &LoadedProjectFile) {
+    if let Some((_, file)) = outer.mirror()
+        && nested.file.mirror.is_some()
+    {
+        tracing::warn!(
+            "ignoring `mirror` in `{}`, because `{}` sets it",
+            nested.path.user_display(),
+            file.user_display()
+        );
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    /// The project file that is found from `dir`, relative to a directory with these files.
+    fn discovered_path(dir: &str, files: &[&str]) -> Option<String> {
+        let root = tempfile::tempdir().unwrap();
+        let root = provender_foundation::fs::canonicalize(root.path()).unwrap();
+        fs::create_dir_all(root.join(dir)).unwrap();
+        for name in files {
+            let file = root.join(name);
+            fs::create_dir_all(file.parent().unwrap()).unwrap();
+            fs::write(file, "").unwrap();
+        }
+
+        let loaded = ProjectFiles::discover(&root.join(dir), Some(&root.join("home"))).unwrap();
+        Some(provender_foundation::fs::to_slash_string(
+            loaded.for_run().path()?.strip_prefix(&root).unwrap(),
+        ))
+    }
+
+    #[test]
+    fn nearest_file_up_to_the_repository_root_is_used() {
+        for (dir, files, expected) in [
+            ("a/b", &["a/.git/HEAD", "a/provender.hcl"][..], Some("a/provender.hcl")),
+            (
+                "a/b",
+                &["a/.git/HEAD", "a/provender.hcl", "a/b/provender.hcl"],
+                Some("a/b/provender.hcl"),
+            ),
+            ("a/b", &["a/.git/HEAD", "provender.hcl"], None),
+            ("a/b", &["a/provender.hcl"], None),
+            ("a/b", &["a/b/provender.hcl"], Some("a/b/provender.hcl")),
+            // Some users keep their home directory in git.
+            ("home/b", &["home/.git/HEAD", "home/provender.hcl"], None),
+        ] {
+            assert_eq!(discovered_path(dir, files).as_deref(), expected, "{dir} {files:?}");
+        }
+    }
+
+    #[test]
+    fn oversized_file_is_rejected() {
+        let root = tempfile::tempdir().unwrap();
+        let path = root.path().join(PROJECT_FILE_NAME);
+        for (count, is_read) in [(1000, true), (100_000, false)] {
+            fs::write(&path, format!("exclude = [{}]", "\"a/**\",".repeat(count))).unwrap();
+            assert_eq!(ProjectFiles::discover(root.path(), None).is_ok(), is_read, "{count}");
+            assert_eq!(LoadedProjectFile::read(path.clone(), None).is_ok(), is_read, "{count}");
+        }
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn a_file_outside_the_repository_is_read_but_not_quoted() {
+        let root = tempfile::tempdir().unwrap();
+        let repository = root.path().join("repository");
+        fs::create_dir_all(repository.join(".git")).unwrap();
+        fs::write(root.path().join("secret"), "password = 1\n").unwrap();
+        std::os::unix::fs::symlink("../secret", repository.join("provender.hcl")).unwrap();
+
+        let error = ProjectFiles::discover(&repository, None).unwrap_err();
+        assert!(error.to_string().ends_with("is invalid"), "{error}");
+        assert!(!format!("{error:?}").contains("password"), "{error:?}");
+
+        fs::write(root.path().join("secret"), "tool = \"tofu\"\n").unwrap();
+        assert!(ProjectFiles::discover(&repository, None).unwrap().for_run().tool().is_some());
+    }
+}

@@ -1,0 +1,361 @@
+//! Reads a project file and reports all of its problems.
+//!
+//! The text comes from a repository that may be untrusted. Attacks and their defences,
+//! besides those in `hcl::decoder`:
+//!
+//! - *A typo that switches a rule off*, such as `dney`: unknown names are refused.
+//! - *A name in another case*, to escape a `deny`: patterns compare names as registries do.
+
+use std::num::NonZeroUsize;
+use std::str::FromStr;
+use std::time::Duration;
+
+use jiff::Timestamp;
+use jiff::civil::{Date, time};
+use jiff::tz::Offset;
+
+use provender_foundation::address::{
+    DirPattern, ModuleAddr, ModulePattern, PathPattern, PerTool, ProviderAddr, ProviderPattern,
+    Tool,
+};
+use provender_foundation::diagnostic::Classify;
+use provender_foundation::hcl::{
+    Attribute, Block, HclDecoder, HclFileError, HclMessage, read_hcl_file,
+};
+use provender_foundation::version::{LatestVersions, VersionGrouping};
+
+use crate::duration::parse_duration;
+use crate::project_file::file::{MirrorEntry, ProjectFile};
+use crate::project_file::release_pattern::ReleasePattern;
+use crate::project_file::release_rules::{ReleaseRules, Rule, RuleAction};
+use crate::project_file::suggestion::unknown_name_message;
+
+/// The maximum number of `exclude` patterns. Each directory is matched against all of them.
+const MAX_EXCLUSIONS: usize = 1000;
+
+const ARGUMENTS: [&str; 7] =
+    ["tool", "platforms", "recursive", "exclude", "mirror", "min_age", "not_after"];
+const BLOCKS: [&str; 5] = ["provider", "module", "allow", "deny", "deprecate"];
+const PACKAGE_ARGUMENTS: [&str; 4] = ["versions", "latest", "per", "min_age"];
+
+const WILDCARD_MESSAGE: &str =
+    "an address with `*` can only have `min_age`, because registries do not list what it matches";
+
+impl ProjectFile {
+    /// Parses the text of a project file. `path` is only used in messages.
+    ///
+    /// # Errors
+    ///
+    /// Fails for invalid syntax or values, merge conflicts, and unknown blocks or arguments.
+    pub fn parse(text: &str, path: &str) -> Result<Self, HclFileError> {
+        read_hcl_file(
+            text,
+            "resolve the conflict by keeping one side or both".into(),
+            |body, problems| {
+                let rules = ReleaseRules { file: path.to_owned(), ..ReleaseRules::none() };
+                let mut reader = Reader { file: Self::default(), rules, problems };
+
+                for argument in &body.attributes {
+                    reader.read_argument(argument);
+                }
+                for block in &body.blocks {
+                    reader.read_block(block);
+                }
+
+                Self { rules: reader.rules, ..reader.file }
+            },
+        )
+    }
+}
+
+struct Reader<'r> {
+    file: ProjectFile,
+    rules: ReleaseRules,
+    problems: &'r mut HclDecoder,
+}
+
+/// The valid arguments of a `provider` or `module` block.
+struct PackageArguments<C> {
+    constraints: Option<C>,
+    count: Option<NonZeroUsize>,
+    per: Option<VersionGrouping>,
+    min_age: Option<Duration>,
+}
+
+impl<C: Default> PackageArguments<C> {
+    fn into_mirror_entry<A>(self, addr: PerTool<A>) -> MirrorEntry<A, C> {
+        let latest = LatestVersions {
+            count: self.count.unwrap_or(NonZeroUsize::MIN),
+            per: self.per.unwrap_or_default(),
+        };
+        MirrorEntry { addr, constraints: self.constraints.unwrap_or_default(), latest }
+    }
+
+    /// Whether the block selects versions to mirror, rather than only setting `min_age`.
+    fn is_mirror_entry(&self) -> bool {
+        let has_choice = self.constraints.is_some() || self.count.is_some() || self.per.is_some();
+        has_choice || self.min_age.is_none()
+    }
+}
+
+impl Reader<'_> {
+    fn read_argument(&mut self, argument: &Attribute<'_>) {
+        let Self { file, rules, problems, .. } = self;
+        match argument.name {
+            "tool" => file.tool = problems.decode_value(argument, parse::<Tool>),
+            "platforms" => {
+                file.platforms = problems.decode_values(argument, parse).into_iter().collect();
+            }
+            "recursive" => file.recursive = problems.decode_value(argument, read_recursive),
+            "exclude" => {
+                file.exclude = problems.decode_values(argument, read_exclusion);
+                if file.exclude.len() > MAX_EXCLUSIONS {
+                    let text = format!("`exclude` has more than {MAX_EXCLUSIONS} patterns");
+                    problems.add(argument.offset, text);
+                }
+            }
+            "mirror" => file.mirror = problems.decode_value(argument, read_mirror),
+            "min_age" => rules.age.min_age = problems.decode_value(argument, parse_duration),
+            "not_after" => rules.age.not_after = problems.decode_value(argument, read_timestamp),
+            name if BLOCKS.contains(&name) => {
+                let text = format!("`{name}` is a block; write `{name} \"ADDRESS\" {{}}`");
+                problems.add(argument.offset, text);
+            }
+            name => {
+                problems.add(argument.offset, unknown_name_message("argument", name, &ARGUMENTS));
+            }
+        }
+    }
+
+    fn read_block(&mut self, block: &Block<'_>) {
+        match block.kind {
+            "provider" => {
+                let pattern = with_hcl_errors(ProviderPattern::parse);
+                let addr = with_hcl_errors(ProviderAddr::parse);
+                let entry = self.read_package(block, pattern, addr, ReleasePattern::Provider);
+                self.file.providers.extend(entry);
+            }
+            "module" => {
+                let pattern = with_hcl_errors(ModulePattern::parse);
+                let addr = with_hcl_errors(ModuleAddr::parse);
+                let entry = self.read_package(block, pattern, addr, ReleasePattern::Module);
+                self.file.modules.extend(entry);
+            }
+            "allow" => self.read_rule(block, RuleAction::Allow),
+            "deny" => self.read_rule(block, RuleAction::Deny),
+            "deprecate" => self.read_rule(block, RuleAction::Deprecate),
+            kind => self.problems.add(block.offset, unknown_name_message("block", kind, &BLOCKS)),
+        }
+    }
+
+    /// Reads a `provider` or `module` block. Records its `min_age` for all packages that the label
+    /// matches, and returns its mirror entry if the block selects versions to mirror.
+    fn read_package<A, P, C>(
+        &mut self,
+        block: &Block<'_>,
+        pattern: impl Fn(&str, Tool) -> Result<P, HclMessage>,
+        addr: impl Fn(&str, Tool) -> Result<A, HclMessage>,
+        releases: impl Fn(PerTool<P>, C) -> ReleasePattern,
+    ) -> Option<MirrorEntry<A, C>>
+    where
+        C: FromStr<Err: Classify> + Default,
+    {
+        let arguments = self.read_package_arguments(block);
+        let pattern = self.label(block, |text| PerTool::parse(|tool| pattern(text, tool)))?;
+        if let Some(age) = arguments.min_age {
+            self.rules.age.min_age_overrides.push((releases(pattern, C::default()), age));
+        }
+
+        if !arguments.is_mirror_entry() {
+            return None;
+        }
+
+        let addr = self.label(block, |text| {
+            if text.contains('*') {
+                return Err(WILDCARD_MESSAGE.into());
+            }
+            PerTool::parse(|tool| addr(text, tool))
+        })?;
+        Some(arguments.into_mirror_entry(addr))
+    }
+
+    /// The only label of a block, as `read` accepts it.
+    fn label<T>(
+        &mut self,
+        block: &Block<'_>,
+        read: impl FnOnce(&str) -> Result<T, HclMessage>,
+    ) -> Option<T> {
+        let [label] = &block.labels[..] else {
+            let kind = block.kind;
+            let count = block.labels.len();
+            let message = format!("a `{kind}` block must have one label, an address, not {count}");
+            self.problems.add(block.offset, message);
+            return None;
+        };
+
+        read(label).map_err(|message| self.problems.add(block.labels_offset, message)).ok()
+    }
+
+    fn read_package_arguments<C: FromStr<Err: Classify>>(
+        &mut self,
+        block: &Block<'_>,
+    ) -> PackageArguments<C> {
+        self.reject_nested_blocks(block);
+
+        let problems = &mut *self.problems;
+        let mut arguments =
+            PackageArguments { constraints: None, count: None, per: None, min_age: None };
+        for argument in &block.body.attributes {
+            match argument.name {
+                "versions" => arguments.constraints = problems.decode_value(argument, parse),
+                "latest" => arguments.count = problems.decode_value(argument, read_count),
+                "per" => arguments.per = problems.decode_value(argument, read_grouping),
+                "min_age" => arguments.min_age = problems.decode_value(argument, parse_duration),
+                name => problems.add(
+                    argument.offset,
+                    unknown_name_message("argument", name, &PACKAGE_ARGUMENTS),
+                ),
+            }
+        }
+
+        arguments
+    }
+
+    /// Reads an `allow`, `deny` or `deprecate` block.
+    fn read_rule(&mut self, block: &Block<'_>, action: RuleAction) {
+        self.reject_nested_blocks(block);
+
+        let mut reason = None;
+        for argument in &block.body.attributes {
+            match argument.name {
+                "reason" => reason = self.problems.decode_value(argument, read_reason),
+                name => self
+                    .problems
+                    .add(argument.offset, unknown_name_message("argument", name, &["reason"])),
+            }
+        }
+
+        if let Some(releases) = self.label(block, read_releases) {
+            if action == RuleAction::Deprecate
+                && let Some(problem) = deprecation_problem(&releases, reason.as_deref())
+            {
+                self.problems.add(block.offset, problem);
+            }
+
+            let text = block.labels.first().map(ToString::to_string).unwrap_or_default();
+            let line = self.problems.line(block.offset);
+            self.rules.rules.push(Rule { action, releases, reason, label: text, line });
+        }
+    }
+
+    fn reject_nested_blocks(&mut self, block: &Block<'_>) {
+        for inner in &block.body.blocks {
+            let message = format!("unexpected block `{}` in `{}`", inner.kind, block.kind);
+            self.problems.add(inner.offset, message);
+        }
+    }
+}
+
+fn parse<T: FromStr<Err: Classify>>(text: &str) -> Result<T, HclMessage> {
+    text.parse().map_err(|error| HclMessage::from_error(&error))
+}
+
+/// Wraps `parse` so that its errors become `HclMessage`s.
+fn with_hcl_errors<T, E: Classify>(
+    parse: fn(&str, Tool) -> Result<T, E>,
+) -> impl Fn(&str, Tool) -> Result<T, HclMessage> {
+    move |text, tool| parse(text, tool).map_err(|error| HclMessage::from_error(&error))
+}
+
+/// Reads `ADDRESS[@CONSTRAINT]`, in which parts of the address may be `*`, or a [`PathPattern`].
+fn read_releases(text: &str) -> Result<ReleasePattern, HclMessage> {
+    if PathPattern::looks_like(text) {
+        // The label is not quoted, since a URL may have a password.
+        let pattern =
+            PathPattern::parse(text).map_err(|problem| format!("invalid source: {problem}"));
+        return Ok(ReleasePattern::Path(pattern?));
+    }
+
+    let (address, constraints) = match text.split_once('@') {
+        Some((address, constraints)) => (address, Some(constraints)),
+        None => (text, None),
+    };
+    if constraints.is_some_and(|constraints| constraints.trim().is_empty()) {
+        return Err(format!("`{text}` has nothing after the `@`").into());
+    }
+
+    Ok(if ModuleAddr::looks_like(address) {
+        let pattern = PerTool::parse(|tool| with_hcl_errors(ModulePattern::parse)(address, tool))?;
+        let constraints = constraints.map(parse).transpose()?;
+        ReleasePattern::Module(pattern, constraints.unwrap_or_default())
+    } else {
+        let pattern =
+            PerTool::parse(|tool| with_hcl_errors(ProviderPattern::parse)(address, tool))?;
+        let constraints = constraints.map(parse).transpose()?;
+        ReleasePattern::Provider(pattern, constraints.unwrap_or_default())
+    })
+}
+
+/// The length is limited, because each denied version gets a copy of the reason.
+fn deprecation_problem(releases: &ReleasePattern, reason: Option<&str>) -> Option<&'static str> {
+    if matches!(releases, ReleasePattern::Path(_)) {
+        Some("`deprecate` needs the address of a provider or a registry module, not a path")
+    } else if reason.is_none_or(|reason| reason.trim().is_empty()) {
+        Some("a `deprecate` block needs a `reason`, which tells users what to do")
+    } else {
+        None
+    }
+}
+
+fn read_reason(text: &str) -> Result<String, HclMessage> {
+    const MAX_LEN: usize = 1000;
+
+    if text.len() > MAX_LEN {
+        return Err(format!("the reason has more than {MAX_LEN} bytes").into());
+    }
+    Ok(text.to_owned())
+}
+
+fn read_recursive(text: &str) -> Result<bool, HclMessage> {
+    text.parse().map_err(|_| "expected `true` or `false` in `recursive`".into())
+}
+
+fn read_mirror(text: &str) -> Result<String, HclMessage> {
+    if text.is_empty() {
+        return Err("expected a directory or a URL in `mirror`".into());
+    }
+    Ok(text.to_owned())
+}
+
+fn read_exclusion(text: &str) -> Result<DirPattern, HclMessage> {
+    DirPattern::parse(text)
+        .map_err(|problem| format!("`{text}` is not a pattern: {problem}").into())
+}
+
+fn read_count(text: &str) -> Result<NonZeroUsize, HclMessage> {
+    text.parse().map_err(|_| "expected a whole number of at least 1 in `latest`".into())
+}
+
+fn read_grouping(text: &str) -> Result<VersionGrouping, HclMessage> {
+    match text {
+        "major" => Ok(VersionGrouping::Major),
+        "minor" => Ok(VersionGrouping::Minor),
+        _ => Err("expected `major` or `minor` in `per`".into()),
+    }
+}
+
+/// Reads a time, or a day, which ends at midnight UTC.
+fn read_timestamp(text: &str) -> Result<Timestamp, HclMessage> {
+    let end_of_day =
+        |day: Date| Offset::UTC.to_timestamp(day.to_datetime(time(23, 59, 59, 999_999_999)));
+    let is_day = text.len() == "2026-12-01".len();
+    let timestamp = if is_day { text.parse().and_then(end_of_day) } else { text.parse() };
+
+    timestamp.map_err(|_| {
+        "expected a day or a time in `not_after`, e.g. `2026-12-01` or `2026-12-01T12:00:00Z`"
+            .into()
+    })
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,89 @@
+//! Patterns that match releases of providers or modules: `ADDRESS[@CONSTRAINT]`, with `*` allowed
+//! for parts of the address, or a [`PathPattern`].
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use provender_foundation::address::{
+    ModuleAddr, ModulePattern, PathPattern, PerTool, ProviderAddr, ProviderPattern,
+};
+use provender_foundation::version::{
+    ModuleConstraints, ModuleVersion, Prereleases, Version, VersionConstraints,
+};
+
+use crate::project_file::suggestion::find_similar_provider;
+
+/// Providers with all their published versions, or with `None` if these are unknown.
+pub type KnownProviders = BTreeMap<ProviderAddr, Option<BTreeSet<Version>>>;
+
+/// Releases of providers or modules.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ReleasePattern {
+    Provider(PerTool<ProviderPattern>, VersionConstraints),
+    Module(PerTool<ModulePattern>, ModuleConstraints),
+    /// All versions of providers and registry modules, and the modules from all other sources.
+    Path(PathPattern),
+}
+
+impl ReleasePattern {
+    /// The end of the message "matches no …", if the pattern probably has a typo. Patterns for
+    /// unrelated providers or for all future versions may be precautions, and are not reported.
+    pub(super) fn likely_typo(&self, label: &str, known: &KnownProviders) -> Option<String> {
+        let Self::Provider(pattern, constraints) = self else {
+            return None;
+        };
+
+        let mut matching = known
+            .iter()
+            .filter(|(addr, _)| pattern.any(|pattern| pattern.matches(addr)))
+            .peekable();
+        if matching.peek().is_none() {
+            let similar = find_similar_provider(label, known.keys())?;
+            return Some(format!("provider of the mirror; did you mean `{similar}`?"));
+        }
+
+        let allows = |version: &Version| constraints.allows(version, Prereleases::Included);
+        let is_met = matching
+            .any(|(_, known)| known.as_ref().is_none_or(|versions| versions.iter().any(allows)));
+        let is_typo = !is_met && !allows(&Version::new(u64::MAX, 0, 0));
+        is_typo.then(|| "published version".to_owned())
+    }
+
+    /// Whether the address matches, whatever the version.
+    pub fn names_provider(&self, addr: &ProviderAddr) -> bool {
+        match self {
+            Self::Provider(pattern, _) => pattern.any(|pattern| pattern.matches(addr)),
+            Self::Path(pattern) => pattern.matches(&addr.to_string()),
+            Self::Module(..) => false,
+        }
+    }
+
+    /// Whether the address matches, whatever the version.
+    pub fn names_module(&self, addr: &ModuleAddr) -> bool {
+        match self {
+            Self::Module(pattern, _) => pattern.any(|pattern| pattern.matches(addr)),
+            Self::Path(pattern) => pattern.matches(&addr.to_string()),
+            Self::Provider(..) => false,
+        }
+    }
+
+    /// Whether it matches a repository or an archive, in any spelling.
+    pub fn names_source(&self, package: &str) -> bool {
+        matches!(self, Self::Path(pattern) if pattern.matches(package))
+    }
+
+    pub(crate) fn matches_provider(&self, addr: &ProviderAddr, version: &Version) -> bool {
+        let has_version = match self {
+            Self::Provider(_, constraints) => constraints.allows(version, Prereleases::Included),
+            Self::Module(..) | Self::Path(_) => true,
+        };
+        has_version && self.names_provider(addr)
+    }
+
+    pub(crate) fn matches_module(&self, addr: &ModuleAddr, version: &ModuleVersion) -> bool {
+        let has_version = match self {
+            Self::Module(_, constraints) => constraints.allows(version),
+            Self::Provider(..) | Self::Path(_) => true,
+        };
+        has_version && self.names_module(addr)
+    }
+}

@@ -1,0 +1,304 @@
+//! The `allow`, `deny` and `deprecate` rules of a project file, and their precedence over its age rules.
+
+use std::iter;
+
+use provender_foundation::address::{Hostname, ModuleAddr, ModuleSource, ProviderAddr};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::version::{ModuleVersion, Version};
+
+use crate::project_file::age_rules::{AgeLimit, AgeRules};
+use crate::project_file::blocked_release::{BlockReason, BlockedRelease, ReleaseName};
+use crate::project_file::release_pattern::{KnownProviders, ReleasePattern};
+
+/// Each rule is compared with all providers, and an untrusted file can have many rules.
+const MAX_RULES_CHECKED_FOR_TYPOS: usize = 1000;
+
+/// The rules of a project file for the releases of providers and modules. The default allows all.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct ReleaseRules {
+    /// The path of the project file, for messages.
+    pub(super) file: String,
+    /// The blocks, in the order of the file. The last match wins.
+    pub(super) rules: Vec<Rule>,
+    pub(crate) age: AgeRules,
+    /// Whether the blocks of this file leave the status of versions in a mirror alone.
+    pub(super) is_selection_only: bool,
+    /// The rules of the project files below this one. Each has to accept a release, too.
+    pub(super) nested: Vec<Self>,
+    /// What `localterraform.com` stands for. A rule may use either name.
+    pub(super) backend_host: Option<Hostname>,
+}
+
+/// An `allow`, `deny` or `deprecate` block.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Rule {
+    pub action: RuleAction,
+    pub releases: ReleasePattern,
+    pub reason: Option<String>,
+    /// The label of the block.
+    pub(crate) label: String,
+    /// Where the block begins.
+    pub(crate) line: usize,
+}
+
+/// What a rule does to the releases that it matches.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RuleAction {
+    /// Overrides the earlier `deny` blocks of its own file. See also [`Rule::allows_any_age`].
+    Allow,
+    Deny,
+    /// Advises against them. It has no effect on whether they are allowed.
+    Deprecate,
+}
+
+impl Rule {
+    /// The constraint in its label, if it has one.
+    pub fn versions(&self) -> Option<&str> {
+        let (_, versions) = self.label.split_once('@')?;
+        (!matches!(self.releases, ReleasePattern::Path(_))).then_some(versions)
+    }
+
+    /// Whether it overrides the age rules of its own file. A list of allowed hosts and paths does
+    /// not, or it would turn the minimum age off for everything.
+    pub fn allows_any_age(&self) -> bool {
+        self.action == RuleAction::Allow && !matches!(self.releases, ReleasePattern::Path(_))
+    }
+}
+
+impl ReleaseRules {
+    /// Rules that allow all releases.
+    pub const fn none() -> Self {
+        Self {
+            file: String::new(),
+            rules: Vec::new(),
+            age: AgeRules::none(),
+            is_selection_only: false,
+            nested: Vec::new(),
+            backend_host: None,
+        }
+    }
+
+    /// The same rules for a root module whose backend is on this host.
+    #[must_use]
+    pub fn with_backend_host(self, backend_host: Option<Hostname>) -> Self {
+        Self { backend_host, ..self }
+    }
+
+    /// Whether this file has no rule of any kind.
+    pub(super) fn is_empty(&self) -> bool {
+        self.rules.is_empty() && self.age == AgeRules::none()
+    }
+
+    /// The blocks of all files.
+    pub fn blocks(&self) -> impl Iterator<Item = &Rule> {
+        self.files().flat_map(|file| &file.rules)
+    }
+
+    /// Whether any release could be denied or too new.
+    pub fn can_block(&self) -> bool {
+        let overrides = self.age.min_age_overrides.iter().map(|(_, min_age)| min_age);
+
+        self.can_deny()
+            || self.age.not_after.is_some()
+            || overrides.chain(&self.age.min_age).any(|min_age| !min_age.is_zero())
+            || self.nested.iter().any(Self::can_block)
+    }
+
+    /// Whether any file has a `deny` block.
+    pub fn can_deny(&self) -> bool {
+        self.blocks().any(|rule| rule.action == RuleAction::Deny)
+    }
+
+    /// Whether any file has a `deprecate` block.
+    pub fn can_deprecate(&self) -> bool {
+        self.blocks().any(|rule| rule.action == RuleAction::Deprecate)
+    }
+
+    /// Only the blocks.
+    #[must_use]
+    pub fn without_age_limits(&self) -> Self {
+        let nested = self.nested.iter().map(Self::without_age_limits).collect();
+        Self { age: AgeRules::none(), nested, ..self.clone() }
+    }
+
+    /// Applies the rules to one version of a provider.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a version of a provider is denied.
+    pub fn check_provider(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<(), Box<BlockedRelease>> {
+        let name = || ReleaseName::provider(addr, version);
+        self.check(name, self.provider_matcher(addr, version))
+    }
+
+    /// Applies the rules to one version of a registry module.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a version of a module is denied.
+    pub fn check_module(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Result<(), Box<BlockedRelease>> {
+        let name = || ReleaseName::module(addr, version);
+        self.check(name, self.module_matcher(addr, version))
+    }
+
+    /// Applies the rules to the module of a call. A registry module without a `version` passes.
+    ///
+    /// # Errors
+    ///
+    /// Fails if it is denied.
+    pub fn check_call(
+        &self,
+        source: &ModuleSource,
+        version: Option<&ModuleVersion>,
+    ) -> Result<(), Diagnostic> {
+        match (source, version) {
+            (ModuleSource::Registry(module), Some(version)) => {
+                Ok(self.check_module(&module.addr, version)?)
+            }
+            (ModuleSource::Remote(module), _) => self.check_source(module.package()),
+            (ModuleSource::Registry(_), None) | (ModuleSource::Local(_), _) => Ok(()),
+        }
+    }
+
+    /// Applies the rules to a repository or an archive that is not a registry's download location.
+    ///
+    /// # Errors
+    ///
+    /// Fails if it is denied.
+    pub fn check_source(&self, package: &str) -> Result<(), Diagnostic> {
+        match self.denial(|releases| releases.names_source(package)) {
+            Some(reason) => Err(reason.source_error(package)),
+            None => Ok(()),
+        }
+    }
+
+    /// Describes the blocks that seem to have a typo. `known` lists the providers of a mirror. It
+    /// includes the published versions of each provider whose registry was queried.
+    pub fn likely_typos(&self, known: &KnownProviders) -> Vec<String> {
+        let rules = self.rules.iter().take(MAX_RULES_CHECKED_FOR_TYPOS);
+        let typos = rules.filter_map(|Rule { releases, label, line, .. }| {
+            let typo = releases.likely_typo(label, known)?;
+            Some(format!("{}:{line}: `{label}` matches no {typo}", self.file))
+        });
+        typos.chain(self.nested.iter().flat_map(|file| file.likely_typos(known))).collect()
+    }
+
+    /// The rule that decides the status of a provider's version in a mirror.
+    pub fn provider_rule(&self, addr: &ProviderAddr, version: &Version) -> Option<&Rule> {
+        self.mirror_rule(|releases| releases.matches_provider(addr, version))
+    }
+
+    /// The rule that decides the status of a module's version in a mirror.
+    pub fn module_rule(&self, addr: &ModuleAddr, version: &ModuleVersion) -> Option<&Rule> {
+        self.mirror_rule(|releases| releases.matches_module(addr, version))
+    }
+
+    /// The rule that decides the status of a repository or an archive in a mirror.
+    pub fn source_rule(&self, package: &str) -> Option<&Rule> {
+        self.mirror_rule(|releases| releases.names_source(package))
+    }
+
+    /// The reason of the last `deprecate` block for a provider's version.
+    pub fn provider_deprecation(&self, addr: &ProviderAddr, version: &Version) -> Option<&str> {
+        self.deprecation(self.provider_matcher(addr, version))
+    }
+
+    /// The reason of the last `deprecate` block for a module's version.
+    pub fn module_deprecation(&self, addr: &ModuleAddr, version: &ModuleVersion) -> Option<&str> {
+        self.deprecation(self.module_matcher(addr, version))
+    }
+
+    /// The limit for the age of a provider's version; `None` if it may have any age.
+    pub fn provider_age_limit(&self, addr: &ProviderAddr, version: &Version) -> Option<AgeLimit> {
+        self.age_limit(self.provider_matcher(addr, version))
+    }
+
+    /// The limit for the age of a module's version; `None` if it may have any age.
+    pub fn module_age_limit(&self, addr: &ModuleAddr, version: &ModuleVersion) -> Option<AgeLimit> {
+        self.age_limit(self.module_matcher(addr, version))
+    }
+
+    fn provider_matcher(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> impl Fn(&ReleasePattern) -> bool {
+        let names = [addr.clone(), addr.resolve_alias(self.backend_host.as_ref())];
+        move |releases| names.iter().any(|name| releases.matches_provider(name, version))
+    }
+
+    /// Modules come with their real host.
+    fn module_matcher(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> impl Fn(&ReleasePattern) -> bool {
+        let mut names = vec![addr.clone()];
+        if self.backend_host.as_ref() == Some(addr.hostname()) {
+            names.extend(Hostname::backend_aliases().map(|alias| addr.with_hostname(&alias)));
+        }
+        move |releases| names.iter().any(|name| releases.matches_module(name, version))
+    }
+
+    fn check(
+        &self,
+        name: impl Fn() -> ReleaseName,
+        is_match: impl Fn(&ReleasePattern) -> bool,
+    ) -> Result<(), Box<BlockedRelease>> {
+        self.denial(is_match).map_or(Ok(()), |reason| Err(BlockedRelease::new(name(), reason)))
+    }
+
+    fn denial(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<BlockReason> {
+        self.files().find_map(|rules| {
+            let reason = rules.find_denial(&is_match)?.reason.clone();
+            Some(BlockReason::Denied { reason, file: rules.file.clone() })
+        })
+    }
+
+    fn deprecation(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<&str> {
+        let rules = self.blocks().filter(|rule| rule.action == RuleAction::Deprecate);
+        rules.filter(|rule| is_match(&rule.releases)).last()?.reason.as_deref()
+    }
+
+    fn age_limit(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<AgeLimit> {
+        let limits = self.files().filter_map(|rules| match rules.find_rule(&is_match) {
+            Some(rule) if rule.allows_any_age() => None,
+            Some(_) | None => rules.age.limit(&is_match),
+        });
+        limits.reduce(AgeLimit::strictest)
+    }
+
+    /// Only the outermost file can allow what a mirror denies.
+    fn mirror_rule(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<&Rule> {
+        if self.is_selection_only {
+            return None;
+        }
+
+        let mut files = self.files().filter(|rules| !rules.is_selection_only);
+        files.find_map(|rules| rules.find_denial(&is_match)).or_else(|| self.find_rule(&is_match))
+    }
+
+    /// The rules of each file, the outermost first.
+    fn files(&self) -> impl Iterator<Item = &Self> {
+        iter::once(self).chain(&self.nested)
+    }
+
+    fn find_denial(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<&Rule> {
+        self.find_rule(is_match).filter(|rule| rule.action == RuleAction::Deny)
+    }
+
+    /// The last `allow` or `deny` block that matches.
+    fn find_rule(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<&Rule> {
+        self.rules
+            .iter()
+            .rfind(|rule| rule.action != RuleAction::Deprecate && is_match(&rule.releases))
+    }
+}
