@@ -9,7 +9,7 @@
 //! | [`fs`] | atomic writes, file locks, paths that follow no symlink |
 //! | [`archive`] | unpacking zip and tar, and computing `h1:` hashes |
 //! | [`process`] | child processes |
-//! | [`waiting`] | what the process is waiting for |
+//! | [`task`] | the blocking pool, parallel work, and what the process is waiting for |
 
 #![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests are exempt"))]
 
@@ -22,5 +22,5 @@ pub mod hcl;
 pub mod json;
 pub mod process;
 pub mod secret;
+pub mod task;
 pub mod version;
-pub mod waiting;

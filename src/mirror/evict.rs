@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::run_cpu_bound;
+use provender_foundation::task::run_cpu_bound;
 
 use crate::trust::{TrustPolicy, check_consistency};
 use crate::{Catalog, Entry, EntryId, EntryOrigin, IndexCheck, Mirror, PackageFile, Snapshot};

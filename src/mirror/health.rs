@@ -3,7 +3,8 @@
 use std::path::Path;
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::{self, DiskError, RootedPath, TempFile, run_blocking};
+use provender_foundation::fs::{self, DiskError, RootedPath, TempFile};
+use provender_foundation::task::run_blocking;
 
 use crate::Mirror;
 use crate::layout::CATALOGS_DIR;

@@ -10,7 +10,7 @@ use parking_lot::{Mutex, RwLock};
 use tokio::task::JoinSet;
 
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
-use provender_foundation::fs::run_blocking;
+use provender_foundation::task::run_blocking;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 
-use provender_foundation::waiting::Waiting;
+use provender_foundation::task::Waiting;
 
 use crate::output::lines::sanitize_line;
 

@@ -7,7 +7,7 @@ use serde_json::value::RawValue;
 
 use provender_foundation::diagnostic::SourceText;
 use provender_foundation::hcl;
-use provender_foundation::hcl::with_large_stack;
+use provender_foundation::task::with_large_stack;
 
 use crate::eval::cost_limit::CostLimit;
 use crate::eval::error::EvalError;

@@ -225,7 +225,7 @@ fn undeclared(root: &str, name: &str) -> EvalError {
 
 #[cfg(test)]
 mod tests {
-    use provender_foundation::hcl::with_large_stack;
+    use provender_foundation::task::with_large_stack;
 
     use super::*;
 

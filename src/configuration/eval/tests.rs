@@ -3,7 +3,8 @@
 use std::path::Path;
 
 use provender_foundation::fs::ReadRoot;
-use provender_foundation::hcl::{parse_expression, with_large_stack};
+use provender_foundation::hcl::parse_expression;
+use provender_foundation::task::with_large_stack;
 
 use crate::eval::cost_limit::CostLimit;
 use crate::eval::error::EvalError;

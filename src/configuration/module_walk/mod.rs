@@ -45,23 +45,22 @@ use provender_foundation::address::{
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Location, UserDisplay};
 use provender_foundation::fs;
 use provender_foundation::fs::{ReadRoot, ReadRootError, SafePath};
-use provender_foundation::hcl::share_large_stack;
+use provender_foundation::task::share_large_stack;
 use provender_foundation::version::{ModuleConstraints, ModuleVersion, VersionConstraints};
 
 use crate::eval::{AccessLog, FileAccess, ModuleInputs, ValueRestriction};
 use crate::module_call_error::{ModuleCallError, ModuleCallErrorKind};
+use crate::module_walk::ancestor::Ancestor;
+use crate::module_walk::instance::{CallArguments, ModuleInstance};
+use crate::module_walk::reader::{ModuleReader, ReadRequest};
+use crate::module_walk::ready_module::ReadyModule;
+use crate::module_walk::unit::WalkedUnit;
 use crate::root_module::RootModule;
 use crate::scan::{
     CallSource, Declarations, ModuleCall, ModuleKind, ModuleScan, ParsedModule, ScanError,
     VALIDATE_HINT, is_stack_file,
 };
 use crate::unread_part::UnreadPart;
-
-use crate::module_walk::ancestor::Ancestor;
-use crate::module_walk::instance::{CallArguments, ModuleInstance};
-use crate::module_walk::reader::{ModuleReader, ReadRequest};
-use crate::module_walk::ready_module::ReadyModule;
-use crate::module_walk::unit::WalkedUnit;
 
 pub use graph::{DependencyGraph, GraphCall, GraphModule, PACKAGE_PLACEHOLDER};
 pub use reader::ParsedPackages;

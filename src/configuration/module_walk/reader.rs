@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use provender_foundation::address::{CallKey, Tool};
 use provender_foundation::diagnostic::ExitCode;
 use provender_foundation::fs::ReadRoot;
-use provender_foundation::hcl::parallel_map;
+use provender_foundation::task::parallel_map;
 
 use crate::module_call_error::ModuleCallErrorKind;
 use crate::scan::{ModuleKind, ParsedModule, ScanError};

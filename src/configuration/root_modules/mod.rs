@@ -39,7 +39,7 @@ use std::path::{Component, Path, PathBuf};
 use provender_foundation::address::{DirPattern, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs::{DiskError, ReadRoot};
-use provender_foundation::hcl::parallel_map;
+use provender_foundation::task::parallel_map;
 use provender_settings::{
     Environment, ProjectFiles, find_repository_root, home_dir, is_linked_worktree,
 };

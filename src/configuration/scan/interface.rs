@@ -5,7 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{ProviderAddr, Tool};
-use provender_foundation::hcl::with_large_stack;
+use provender_foundation::task::with_large_stack;
 use provender_foundation::version::VersionConstraints;
 
 use crate::eval::ExpressionText;

@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use provender_foundation::address::Tool;
 use provender_foundation::fs::ReadRoot;
-use provender_foundation::hcl::with_large_stack;
+use provender_foundation::task::with_large_stack;
 
 use crate::eval::{EvalScope, ExpressionText, InputValue, ModuleInputs, Variable};
 use crate::scan::declaration::DeclarationDecoder;

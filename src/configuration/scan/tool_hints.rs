@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use provender_foundation::address::Tool;
-use provender_foundation::hcl::with_large_stack;
+use provender_foundation::task::with_large_stack;
 
 use crate::scan::file_set::{ConfigFile, FileSet, ModuleKind, Syntax};
 use crate::scan::problem::ConfigProblems;

@@ -7,7 +7,7 @@
 use std::path::{Path, PathBuf};
 
 use provender_foundation::fs::{self, ReadRoot, RootedPath, WalkLimits};
-use provender_foundation::hcl::with_large_stack;
+use provender_foundation::task::with_large_stack;
 
 use crate::eval::EvalError;
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};

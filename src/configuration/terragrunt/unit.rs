@@ -8,7 +8,7 @@ use std::sync::Arc;
 use provender_foundation::address::{ModuleSource, Tool};
 use provender_foundation::diagnostic::Location;
 use provender_foundation::fs::{self, ReadRoot};
-use provender_foundation::hcl::with_large_stack;
+use provender_foundation::task::with_large_stack;
 
 use crate::eval::{EvalError, ValueRestriction};
 use crate::scan::{Expressions, ScanError, TerragruntFile};

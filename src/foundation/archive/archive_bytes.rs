@@ -7,7 +7,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use parking_lot::{Condvar, Mutex};
 
-use crate::fs::{CpuPermit, read_at};
+use crate::fs::read_at;
+use crate::task::CpuPermit;
 
 /// How many new bytes are worth waking the reader.
 const WAKE_BYTES: u64 = 512 << 10;

@@ -8,7 +8,8 @@ use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 
-use crate::fs::{run_blocking, system};
+use crate::fs::system;
+use crate::task::run_blocking;
 
 /// Each chunk costs two system calls, and each slow client holds about two chunks.
 const CHUNK_LEN: usize = 256 << 10;

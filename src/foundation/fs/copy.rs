@@ -4,13 +4,13 @@ use std::fs::File;
 use std::io;
 use std::path::Path;
 
-use crate::fs::blocking::run_blocking;
 use crate::fs::digest::hash_package;
 use crate::fs::error::DiskError;
 use crate::fs::read::open_file;
 use crate::fs::system;
 use crate::fs::temp::TempFile;
 use crate::hash::Sha256Digest;
+use crate::task::run_blocking;
 
 /// Copies the file `from` to the open file `to`. Returns the digest and the size.
 pub(crate) fn copy_hashed(from: &Path, to: &File) -> Result<(Sha256Digest, u64), DiskError> {

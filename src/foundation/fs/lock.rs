@@ -9,7 +9,7 @@ use crate::diagnostic::UserDisplay;
 use crate::fs::error::DiskError;
 use crate::fs::rooted_path::RootedPath;
 use crate::fs::system;
-use crate::fs::wait::{POLL_INTERVAL, POLLS_BEFORE_NOTICE};
+use crate::task::{POLL_INTERVAL, POLLS_BEFORE_NOTICE};
 
 /// A held lock. It is released when it is dropped or the process ends in any way.
 ///

@@ -24,7 +24,6 @@
 //! | a symbolic link with the name of a partial download | `TempFile::resume_beside` compares file and name after opening, and writes to its own file instead |
 //! | a pipe with the name of a temporary file blocks the clean-up | `remove_stale_temps` opens only regular files and directories |
 
-mod blocking;
 mod case;
 mod chunks;
 mod copy;
@@ -64,7 +63,6 @@ mod tree_entry;
 #[cfg(unix)]
 mod unix;
 mod unshare;
-mod wait;
 mod walk;
 #[cfg(windows)]
 mod windows;
@@ -75,8 +73,6 @@ use unix as system;
 #[cfg(windows)]
 use windows as system;
 
-pub(crate) use blocking::{CpuPermit, core_count};
-pub use blocking::{read_ahead, run_blocking, run_cpu_bound};
 pub use case::is_case_insensitive;
 pub use chunks::ChunkReader;
 pub use copy::{copy_hashed_to, copy_into};
@@ -118,6 +114,5 @@ pub use temp_name::{is_temp_file, is_temp_name};
 pub use tree_digest::{TreeDigest, hash_tree};
 pub use tree_entry::{TargetKind, TreeEntry, dir_entries};
 pub use unshare::break_hard_links;
-pub use wait::poll_until_ready;
 pub use walk::{DirWalk, WalkLimits, walk, walk_unsorted};
 pub use write::{write_all_atomically, write_atomically, write_atomically_private};

@@ -17,9 +17,9 @@ use crate::diagnostic::{
 use crate::hcl;
 use crate::hcl::constant::Constant;
 use crate::hcl::expression::Expression;
-use crate::hcl::large_stack::with_large_stack;
 use crate::hcl::lexer::SyntaxError;
 use crate::hcl::structure::{Attribute, Body};
+use crate::task::with_large_stack;
 
 /// An HCL file has at least one problem, and is rejected as a whole (facts/providers 5.7).
 /// Contains all problems, in the order of the file.

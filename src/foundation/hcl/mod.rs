@@ -8,11 +8,9 @@
 mod constant;
 mod decoder;
 mod expression;
-mod large_stack;
 mod lexer;
 mod literal;
 mod number;
-mod parallel;
 mod parser;
 pub mod structure;
 mod template;
@@ -23,11 +21,9 @@ pub use expression::{
     BinaryOperator, Conditional, Expression, ForExpression, FunctionCall, Splat, TemplatePart,
     UnaryOperator,
 };
-pub use large_stack::{share_large_stack, with_large_stack};
 pub use lexer::{SyntaxError, decode};
 pub use literal::{Arguments, leading_comments};
 pub use number::{Number, may_be_number};
-pub use parallel::parallel_map;
 pub use parser::{parse_expression, parse_template};
 pub use structure::{Attribute, Block, list_item_offsets, scan};
 

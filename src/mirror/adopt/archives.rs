@@ -7,8 +7,8 @@ use futures_util::stream::{self, BoxStream, StreamExt};
 
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::fs::run_cpu_bound;
 use provender_foundation::hash::PackageHash;
+use provender_foundation::task::run_cpu_bound;
 use provender_packages::report::{Action, PackageOutcome, Reporter};
 use provender_protocols::signature::Verdict;
 

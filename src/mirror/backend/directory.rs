@@ -13,9 +13,10 @@ use futures_util::future::join_all;
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
 use provender_foundation::fs::{
     self, DirWalk, DiskError, Durability, FileFingerprint, FileLock, LocalCopy, RootedPath,
-    TempDir, TempFile, WalkLimits, run_blocking,
+    TempDir, TempFile, WalkLimits,
 };
 use provender_foundation::hash::Sha256Digest;
+use provender_foundation::task::run_blocking;
 
 use crate::backend::files::{FileBackend, FileStore, ListedFile, Listing};
 use crate::backend::local::stream_file;

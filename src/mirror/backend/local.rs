@@ -8,8 +8,9 @@ use futures_util::{StreamExt, stream};
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::{
-    ChunkReader, DiskError, Durability, LocalCopy, RootedPath, TempDir, TempFile, run_blocking,
+    ChunkReader, DiskError, Durability, LocalCopy, RootedPath, TempDir, TempFile,
 };
+use provender_foundation::task::run_blocking;
 
 use crate::backend::ByteStream;
 use crate::layout::MirrorPath;

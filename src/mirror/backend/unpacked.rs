@@ -10,8 +10,9 @@ use provender_foundation::address::PackageId;
 use provender_foundation::archive::{hash_directory, inspect, unpack};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::fs::{
-    RootedPath, TempDir, TempFile, WalkLimits, fingerprint_files, run_cpu_bound, walk,
+    RootedPath, TempDir, TempFile, WalkLimits, fingerprint_files, walk,
 };
+use provender_foundation::task::run_cpu_bound;
 
 use crate::catalog::{Catalog, Entry};
 use crate::layout::{MirrorPath, PackageFile, unpacked_provider};

@@ -1,7 +1,7 @@
 //! Mirrors modules that are named by their addresses: walks a tree for each version, level by level.
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::run_blocking;
+use provender_foundation::task::run_blocking;
 use provender_foundation::version::{LatestVersions, ModuleVersion};
 use provender_packages::module::{
     FetchedModulePackage, ModuleFetchError, ModuleInstallError, ModuleJob, ModuleVisitor,

@@ -9,9 +9,10 @@ use provender_foundation::address::{Getter, ModuleAddr, PackageDir, RemoteModule
 use provender_foundation::archive::{check_size, pack_module};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::fs;
-use provender_foundation::fs::{RootedPath, run_blocking};
+use provender_foundation::fs::RootedPath;
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::secret::redact_known_secrets;
+use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
     DownloadedModule, FetchedModule, ModuleFetchError, ModuleInstallError, ModulePackageSource,

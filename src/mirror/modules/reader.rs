@@ -11,8 +11,9 @@ use provender_foundation::archive::{
     ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, unpack_module,
 };
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::fs::{DiskError, RootedPath, open_file, run_blocking};
+use provender_foundation::fs::{DiskError, RootedPath, open_file};
 use provender_foundation::hash::{CommitId, PackageIdentity, Sha256Digest};
+use provender_foundation::task::run_blocking;
 use provender_packages::module::{ModuleFetchError, ModuleFetcher, verify_checksum};
 use provender_protocols::git::{
     CommitLookup, GitCheckout, GitSource, LockedCommit, Refs, no_such_ref_error, source_errors,

@@ -11,6 +11,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
 use provender_foundation::fs::{DiskError, RootedPath};
 use provender_foundation::hash::PackageIdentity;
+use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
     DownloadedModule, FetchedModule, ModuleFetchError, ModuleInstallError, ModulePackage,
@@ -18,7 +19,7 @@ use provender_packages::module::{
 };
 use provender_packages::report::{Action, WriteMode};
 use provender_protocols::git::{GitCheckout, GitSource, source_errors};
-use provender_protocols::http::{SingleFlightCache, SpecifiedBy};
+use provender_protocols::http::SpecifiedBy;
 use provender_protocols::registry::SpecifiedModule;
 
 use crate::git::{RepositoryCopies, RepositoryWriter, source_id};

@@ -8,8 +8,9 @@ use jiff::Timestamp;
 
 use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode};
-use provender_foundation::fs::{LocalCopy, run_cpu_bound, sha256_file};
+use provender_foundation::fs::{LocalCopy, sha256_file};
 use provender_foundation::hash::{PackageHash, Sha256Digest};
+use provender_foundation::task::run_cpu_bound;
 use provender_packages::package::{
     FetchedPackage, PackageExpectation, VerifiedPackage, authenticate,
 };

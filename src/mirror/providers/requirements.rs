@@ -7,7 +7,8 @@ use std::sync::Arc;
 use provender_configuration::lockfile::{ProviderLock, no_lock_file};
 use provender_foundation::address::{PackageId, ProviderAddr, ProviderRequest, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::fs::{WalkLimits, run_blocking, walk};
+use provender_foundation::fs::{WalkLimits, walk};
+use provender_foundation::task::run_blocking;
 use provender_foundation::version::VersionConstraints;
 use provender_packages::provider::{
     ProviderRequirement, VersionChoice, VersionLimit, find_packages,

@@ -11,8 +11,8 @@ use tracing::Instrument;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr, Tool, parse_packed_name};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
-use provender_foundation::fs::run_blocking;
 use provender_foundation::hash::PackageHash;
+use provender_foundation::task::run_blocking;
 use provender_foundation::version::Prereleases;
 use provender_packages::package::TrustSource;
 use provender_packages::provider::{

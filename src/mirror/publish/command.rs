@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 use serde::Serialize;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt as _};
-use provender_foundation::fs::{RootedPath, TempDir, canonicalize, run_blocking};
+use provender_foundation::fs::{RootedPath, TempDir, canonicalize};
+use provender_foundation::task::run_blocking;
 use provender_packages::context::{MirrorLocation, RunContext};
 use provender_packages::report::WriteMode;
 

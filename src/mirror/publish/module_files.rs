@@ -11,8 +11,9 @@ use provender_foundation::address::{PackageDir, normalize_file_name};
 use provender_foundation::archive::{ModuleLimits, PackedFiles};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
 use provender_foundation::fs::{
-    DiskError, RootedPath, canonicalize, is_temp_name, run_blocking, run_cpu_bound, to_slash_string,
+    DiskError, RootedPath, canonicalize, is_temp_name, to_slash_string,
 };
+use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_packages::context::{RunContext, not_a_directory};
 
 use crate::catalog::ReleaseSource;

@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 use provender_foundation::address::PackageDir;
 use provender_foundation::archive::PackedFiles;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::{RootedPath, TempDir, run_cpu_bound, sha256_file};
+use provender_foundation::fs::{RootedPath, TempDir, sha256_file};
+use provender_foundation::task::run_cpu_bound;
 use provender_protocols::signature::Signer;
 
 use crate::Entry;

@@ -8,8 +8,8 @@ use futures_util::future::{BoxFuture, FutureExt};
 
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::run_cpu_bound;
 use provender_foundation::hash::PackageHash;
+use provender_foundation::task::run_cpu_bound;
 use provender_foundation::version::Version;
 use provender_packages::package::TrustSource;
 use provender_packages::provider::{

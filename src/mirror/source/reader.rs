@@ -9,8 +9,8 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::fs::{TempFile, copy_hashed_to};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json::JsonError;
+use provender_foundation::task::SingleFlightCache;
 use provender_packages::provider::StoredArchive;
-use provender_protocols::http::SingleFlightCache;
 
 use crate::backend::PullTarget;
 use crate::catalog::{Catalog, CatalogId, Status};

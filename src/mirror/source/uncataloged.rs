@@ -8,12 +8,12 @@ use futures_util::future::{BoxFuture, FutureExt, Shared};
 use provender_foundation::address::{PackageId, Platform, ProviderAddr, parse_packed_name};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_foundation::hash::Sha256Digest;
+use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::Version;
 use provender_packages::package::TrustSource;
 use provender_packages::provider::{
     ExpectedChecksums, PackageLocation, PackageMeta, PackageSource, SourceError, SourceTrust,
 };
-use provender_protocols::http::SingleFlightCache;
 use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::Verdict;
 

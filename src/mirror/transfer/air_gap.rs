@@ -8,10 +8,9 @@ use futures_util::future::BoxFuture;
 use serde::Serialize;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use provender_foundation::fs::{
-    Durability, RootedPath, TempDir, read_capped, run_blocking, write_atomically,
-};
+use provender_foundation::fs::{Durability, RootedPath, TempDir, read_capped, write_atomically};
 use provender_foundation::hash::Sha256Digest;
+use provender_foundation::task::run_blocking;
 use provender_packages::context::{MirrorAccess, RunContext};
 use provender_packages::provider::SignaturePolicy;
 

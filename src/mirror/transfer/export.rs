@@ -7,7 +7,8 @@ use jiff::Timestamp;
 use serde::Serialize;
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::{DiskError, RootedPath, run_blocking};
+use provender_foundation::fs::{DiskError, RootedPath};
+use provender_foundation::task::run_blocking;
 
 use crate::catalog::ReservationState;
 use crate::transfer::export_file::ExportWriter;

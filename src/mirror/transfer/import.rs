@@ -10,7 +10,8 @@ use tokio::sync::Semaphore;
 use provender_foundation::address::Platform;
 use provender_foundation::archive::hash_zip;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::fs::{RootedPath, TempFile, copy_hashed_to, run_blocking, run_cpu_bound};
+use provender_foundation::fs::{RootedPath, TempFile, copy_hashed_to};
+use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_packages::provider::{PackageError, SignaturePolicy};
 use provender_packages::report::{
     Action, ModuleOutcome, PackageOutcome, PolicyDecision, PolicyOutcome, Reporter, Summary,

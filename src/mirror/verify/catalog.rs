@@ -10,8 +10,8 @@ use tokio::sync::Semaphore;
 use tracing::Instrument;
 
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
-use provender_foundation::fs::{run_blocking, run_cpu_bound};
 use provender_foundation::hash::PackageHash;
+use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_packages::report::{
     Action, CheckedDetails, Finding, FindingKind, FindingSubject, ModuleOutcome, ModuleSubject,
     labelled_span,

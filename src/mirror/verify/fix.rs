@@ -8,8 +8,9 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::fs::{DiskError, run_blocking};
+use provender_foundation::fs::DiskError;
 use provender_foundation::hash::PackageHash;
+use provender_foundation::task::run_blocking;
 use provender_packages::module::ModuleResolver;
 
 use crate::catalog::{Catalog, CatalogId, Contents};

@@ -18,8 +18,9 @@ use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::archive::{PackageContents, inspect};
 use provender_foundation::diagnostic::{Classify, ExitCode, with_causes};
 use provender_foundation::fs;
-use provender_foundation::fs::{RootedPath, TempDir, run_blocking};
+use provender_foundation::fs::{RootedPath, TempDir};
 use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_foundation::task::{SingleFlightCache, run_blocking};
 use provender_packages::package::UnpackedPackage;
 use provender_packages::provider::{
     PackageError, PackageLocation, PackageMeta, PackageSource, Prepared, ProviderFetcher,
@@ -32,7 +33,6 @@ use provender_project::{
     LockFileSet, PackageLocks, VerifyLocksRequest, VerifyResults, comparable_hashes, finding_kind,
     format_hashes,
 };
-use provender_protocols::http::SingleFlightCache;
 use provender_protocols::signature::Verdict;
 
 use crate::catalog::{CatalogId, EntryId};

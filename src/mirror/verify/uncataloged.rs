@@ -10,11 +10,10 @@ use futures_util::{StreamExt, stream};
 
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint, with_causes};
-use provender_foundation::fs::{
-    WalkLimits, is_temp_file, read_capped, run_blocking, run_cpu_bound, walk,
-};
+use provender_foundation::fs::{WalkLimits, is_temp_file, read_capped, walk};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::json::JsonError;
+use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_packages::report::{CheckedDetails, Finding, FindingKind, FindingSubject};
 use provender_project::VerifyResults;
 use provender_protocols::registry::{MirrorIndex, VersionDocument};

@@ -4,7 +4,7 @@
 use std::time::{Duration, SystemTime};
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::run_blocking;
+use provender_foundation::task::run_blocking;
 
 use crate::cache::contents::CacheContents;
 use crate::cache::error::CacheError;

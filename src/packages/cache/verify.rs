@@ -7,7 +7,7 @@ use serde_json::json;
 
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::fs::run_blocking;
+use provender_foundation::task::run_blocking;
 
 use crate::cache::contents::CacheContents;
 use crate::cache::dir_hashes::DirHashCache;

@@ -10,8 +10,9 @@ use std::time::{Duration, Instant};
 use provender_foundation::address::{Getter, split_query};
 use provender_foundation::archive::ModuleChecksum;
 use provender_foundation::fs;
-use provender_foundation::fs::{FileLock, RootedPath, run_blocking};
+use provender_foundation::fs::{FileLock, RootedPath};
 use provender_foundation::hash::PackageIdentity;
+use provender_foundation::task::run_blocking;
 use provender_protocols::git::{GitError, GitSource};
 use provender_protocols::registry::SpecifiedModule;
 

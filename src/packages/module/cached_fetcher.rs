@@ -11,8 +11,9 @@ use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{ModuleAddr, PackageDir};
 use provender_foundation::archive::check_installable;
 use provender_foundation::fs;
-use provender_foundation::fs::{RootedPath, TempDir, run_blocking};
+use provender_foundation::fs::{RootedPath, TempDir};
 use provender_foundation::hash::PackageIdentity;
+use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
 
 use crate::cache::{ModuleReleaseIndex, PackageCache};

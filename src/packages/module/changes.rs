@@ -13,8 +13,9 @@ use provender_configuration::{UnresolvedCall, is_configuration_file};
 use provender_foundation::archive::{FileChanges, FileList, HiddenFiles};
 use provender_foundation::diagnostic::ExitCode;
 use provender_foundation::fs;
-use provender_foundation::fs::{ResolvedPath, run_blocking};
+use provender_foundation::fs::ResolvedPath;
 use provender_foundation::hash::{PackageHash, Sha256Digest};
+use provender_foundation::task::run_blocking;
 
 use crate::module::cached_fetcher::CachedModuleFetcher;
 use crate::module::error::ModuleInstallError;

@@ -13,8 +13,9 @@ use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::contains_git_dir;
 use provender_foundation::archive::hash_installable;
 use provender_foundation::fs;
-use provender_foundation::fs::{FileLock, run_blocking, run_cpu_bound};
+use provender_foundation::fs::FileLock;
 use provender_foundation::hash::PackageIdentity;
+use provender_foundation::task::{run_blocking, run_cpu_bound};
 
 use crate::cache::{ModuleCache, ModuleCacheKey, PackageCache};
 use crate::module::package_source::ModulePackageSource;

@@ -16,7 +16,8 @@ use provender_configuration::{
 use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs;
-use provender_foundation::fs::{ResolvedPath, RootedPath, run_blocking};
+use provender_foundation::fs::{ResolvedPath, RootedPath};
+use provender_foundation::task::run_blocking;
 
 use crate::module::cached_fetcher::CachedModuleFetcher;
 use crate::module::changes::{ChangeFinder, save_file_list};

@@ -9,7 +9,8 @@ use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{ModuleSource, PackageDir, RegistryModule};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt, UserDisplay};
 use provender_foundation::fs;
-use provender_foundation::fs::{CopyOptions, DiskError, RootedPath, TempDir, run_blocking};
+use provender_foundation::fs::{CopyOptions, DiskError, RootedPath, TempDir};
+use provender_foundation::task::run_blocking;
 use provender_foundation::version::{ModuleConstraints, ModuleVersion};
 
 use crate::module::cached_fetcher::CachedModuleFetcher;

@@ -14,8 +14,8 @@ use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{Classify, ExitCode, UserDisplay, with_causes};
 use provender_foundation::fs;
-use provender_foundation::fs::run_blocking;
 use provender_foundation::hash::PackageHash;
+use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
 
 use crate::module::changes::{ChangeFinder, ModuleChanges, save_file_list, saved_file_list};

@@ -7,9 +7,8 @@ use provender_configuration::{RootModule, UnresolvedCall};
 use provender_foundation::address::{CallKey, ModuleSource, PackageDir, Tool, clean_path};
 use provender_foundation::diagnostic::{Diagnostic, ResultExt, UserDisplay};
 use provender_foundation::fs;
-use provender_foundation::fs::{
-    DiskError, Durability, FileLock, ReadRoot, RootedPath, TempFile, run_blocking,
-};
+use provender_foundation::fs::{DiskError, Durability, FileLock, ReadRoot, RootedPath, TempFile};
+use provender_foundation::task::{poll_until_ready, run_blocking};
 
 use crate::module::getter::local_directory;
 use crate::module::manifest_format::{MODULES_MANIFEST_NAME, ModuleRecord, ModulesManifest};
@@ -76,7 +75,7 @@ impl ModulesDir {
             || reporter.note("waiting for another process that is installing modules here");
 
         // Writes are atomic even without the lock.
-        let locked = fs::poll_until_ready(attempt, on_wait).await;
+        let locked = poll_until_ready(attempt, on_wait).await;
         locked.inspect_err(|error: &DiskError| tracing::info!("{error}: {}", error.source)).ok()
     }
 

@@ -4,7 +4,8 @@ use std::path::PathBuf;
 
 use provender_configuration::lockfile::LockedModule;
 use provender_foundation::fs;
-use provender_foundation::fs::{CopyOptions, Durability, RootedPath, TempDir, run_blocking};
+use provender_foundation::fs::{CopyOptions, Durability, RootedPath, TempDir};
+use provender_foundation::task::run_blocking;
 
 use crate::module::error::ModuleInstallError;
 use crate::module::getter::FetchedModule;

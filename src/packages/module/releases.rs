@@ -5,7 +5,7 @@ use futures_util::future::BoxFuture;
 
 use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{ModuleAddr, PackageDir, Tool};
-use provender_foundation::fs::run_blocking;
+use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
 
 use crate::cache::{CachedRelease, ModuleReleaseIndex};

@@ -13,11 +13,12 @@ use provender_foundation::address::{
 use provender_foundation::archive::ModuleLimits;
 use provender_foundation::diagnostic::{Citation, Diagnostic, ExitCode, hint};
 use provender_foundation::fs::RootedPath;
+use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::{
     LatestVersions, ModuleConstraints, ModuleVersion, PrereleaseSyntax, Prereleases,
 };
 use provender_protocols::git::{GitClient, GitSource, LockedCommit};
-use provender_protocols::http::{RetryPolicy, SingleFlightCache, SpecifiedBy};
+use provender_protocols::http::{RetryPolicy, SpecifiedBy};
 use provender_protocols::registry::{ModuleLocation, ModuleRegistryClient, SpecifiedModule};
 use provender_settings::{BlockedRelease, Environment, ReleaseName};
 

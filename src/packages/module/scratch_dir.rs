@@ -9,7 +9,8 @@ use tokio::sync::OnceCell;
 
 use provender_configuration::{ModuleWalk, PACKAGE_PLACEHOLDER};
 use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, RootedPath, TempDir, run_blocking};
+use provender_foundation::fs::{DiskError, RootedPath, TempDir};
+use provender_foundation::task::run_blocking;
 
 /// A temporary directory, which is created when it is first needed and exists as long as this
 /// value.

@@ -7,9 +7,10 @@ use provender_foundation::address::{Getter, ModuleSource, Origin, short_reposito
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::redact_url;
+use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::VersionTag;
 use provender_protocols::git::{GitSource, Refs};
-use provender_protocols::http::{SingleFlightCache, SpecifiedBy};
+use provender_protocols::http::SpecifiedBy;
 
 use crate::module::resolver::ModuleResolver;
 

@@ -15,8 +15,8 @@ use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_foundation::address::PackageDir;
 use provender_foundation::archive::{ModuleHashError, ModuleHashes, hash_module, is_visible_copy};
 use provender_foundation::diagnostic::ExitCode;
-use provender_foundation::fs::run_blocking;
 use provender_foundation::hash::{ModuleHash, PackageIdentity};
+use provender_foundation::task::run_blocking;
 
 use crate::module::error::ModuleInstallError;
 use crate::module::mismatch::{ModuleMismatch, changed_hint};

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::with_causes;
-use provender_foundation::fs::poll_until_ready;
 use provender_foundation::hash::Sha256Digest;
+use provender_foundation::task::poll_until_ready;
 
 use crate::cache::{CacheEntry, CacheError, PackageCache};
 use crate::report::Reporter;

@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use provender_foundation::address::PackageId;
 use provender_foundation::fs;
-use provender_foundation::fs::{RootedPath, TempFile, run_blocking};
+use provender_foundation::fs::{RootedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
+use provender_foundation::task::run_blocking;
 
 use crate::cache::{CacheEntry, CacheError, PackageCache};
 use crate::package::{PublishedHashes, TrustSource, VerifiedPackage};

@@ -9,9 +9,8 @@ use parking_lot::Mutex;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{ExitCode, with_causes};
-use provender_foundation::fs::{
-    DiskError, RootedPath, TempFile, copy_hashed_to, poll_until_ready, run_blocking,
-};
+use provender_foundation::fs::{DiskError, RootedPath, TempFile, copy_hashed_to};
+use provender_foundation::task::{poll_until_ready, run_blocking};
 use provender_protocols::http::{
     Client, DownloadProgress, DownloadPurpose, DownloadRequest, RangeSource, RetryPolicy,
     SpecifiedBy,

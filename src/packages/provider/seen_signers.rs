@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs;
+use provender_foundation::task::poll_until_ready;
 use provender_protocols::signature::{KnownSigners, KnownSignersFile};
 
 use crate::package::TrustSource;
@@ -62,7 +62,7 @@ pub async fn add_signers(file: &KnownSignersFile, new: &KnownSigners) -> Result<
         let new = new.clone();
         move || file.try_add(&new)
     };
-    fs::poll_until_ready(try_add, || {}).await
+    poll_until_ready(try_add, || {}).await
 }
 
 /// The current date in UTC, e.g. `17 Dec 2026`.

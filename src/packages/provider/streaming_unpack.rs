@@ -10,7 +10,8 @@ use tokio::task::JoinHandle;
 use tracing::Instrument;
 
 use provender_foundation::archive::{DownloadState, StreamedContents, StreamingArchive};
-use provender_foundation::fs::{RootedPath, TempDir, run_blocking};
+use provender_foundation::fs::{RootedPath, TempDir};
+use provender_foundation::task::run_blocking;
 use provender_protocols::http::RangeSource;
 
 /// Smaller packages are not worth another request.

@@ -10,7 +10,7 @@ use provender_configuration::{RootModule, find_backend_host};
 use provender_foundation::address::{CallKey, ModuleSource, PackageId, Platform, ProviderAddr};
 use provender_foundation::archive::hash_module;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint, with_causes};
-use provender_foundation::fs::run_blocking;
+use provender_foundation::task::run_blocking;
 use provender_packages::context::{Clients, Purpose, RunContext};
 use provender_packages::module::{ModuleRecord, ModulesDir, is_locked_package};
 use provender_packages::provider::check_provider_release;

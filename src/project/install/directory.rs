@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use provender_foundation::address::{PackageId, Platform, ProviderRequest};
-use provender_foundation::fs::{RootedPath, run_blocking};
+use provender_foundation::fs::RootedPath;
+use provender_foundation::task::run_blocking;
 use provender_foundation::version::Prereleases;
 use provender_packages::provider::{
     CachedFetcher, LockedHashes, PackageError, PackageSource, PlatformChoice, Prepared,

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use provender_foundation::address::PackageId;
-use provender_foundation::fs::{run_blocking, run_cpu_bound};
 use provender_foundation::hash::PackageHash;
+use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_packages::cache::CacheError;
 use provender_packages::package::{PublishedHashes, UnpackedPackage};
 use provender_packages::provider::{

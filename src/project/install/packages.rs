@@ -14,7 +14,7 @@ use tokio::sync::{OnceCell, Semaphore};
 
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::run_blocking;
+use provender_foundation::task::run_blocking;
 use provender_packages::cache::PackageCache;
 use provender_packages::provider::{
     PackageError, Prepared, ProviderFetcher, WorkerSlot, run_largest_first,

@@ -5,8 +5,8 @@
 use std::sync::Arc;
 
 use provender_foundation::address::PackageId;
-use provender_foundation::fs::{poll_until_ready, run_blocking, run_cpu_bound};
 use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_foundation::task::{poll_until_ready, run_blocking, run_cpu_bound};
 use provender_packages::cache::{CacheError, PackageCache};
 use provender_packages::provider::{
     AcquiredPackage, LockedHashes, PackageError, PluginCache, PluginCacheLock, ProviderFetcher,

@@ -6,8 +6,8 @@ use futures_util::future::join_all;
 
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
-use provender_foundation::fs::run_blocking;
 use provender_foundation::hash::PackageHash;
+use provender_foundation::task::run_blocking;
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::{ModulesDir, find_lock_gap, note_unlocked_calls};
 use provender_packages::provider::{

@@ -9,7 +9,8 @@ use provender_configuration::lockfile::ProviderLock;
 use provender_configuration::{RootModule, UnresolvedCall};
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::{break_hard_links, run_blocking};
+use provender_foundation::fs::break_hard_links;
+use provender_foundation::task::run_blocking;
 use provender_packages::cache::{CacheError, LinkMode, PackageCache};
 use provender_packages::module::InstalledModules;
 use provender_packages::provider::{

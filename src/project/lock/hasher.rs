@@ -4,8 +4,9 @@ use std::path::Path;
 use std::sync::Arc;
 
 use provender_foundation::address::{PackageId, Tool};
-use provender_foundation::fs::{RootedPath, TempDir, run_blocking, run_cpu_bound};
+use provender_foundation::fs::{RootedPath, TempDir};
 use provender_foundation::hash::PackageHash;
+use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_packages::package::{
     ContentHashes, PackageExpectation, PublishedHashes, UnpackedPackage,
 };

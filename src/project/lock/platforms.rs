@@ -13,13 +13,12 @@ use tracing::Instrument;
 use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{ExitCode, with_causes};
-use provender_foundation::fs::run_blocking;
 use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_foundation::task::{SingleFlightCache, run_blocking};
 use provender_packages::provider::{
     PackageError, PackageMeta, PackageSource, ProviderFetcher, WorkerSlot,
 };
 use provender_packages::report::{package_error, package_span};
-use provender_protocols::http::SingleFlightCache;
 
 use crate::lock::hasher::PackageHasher;
 use crate::lock::request::LockOptions;

@@ -4,7 +4,8 @@ use std::path::PathBuf;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_foundation::fs;
-use provender_foundation::fs::{RootedPath, run_blocking};
+use provender_foundation::fs::RootedPath;
+use provender_foundation::task::run_blocking;
 use provender_packages::provider::ProviderFetcher;
 use provender_packages::report::Reporter;
 

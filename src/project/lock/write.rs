@@ -3,7 +3,7 @@
 use provender_configuration::STACK_LOCKS_DIR;
 use provender_configuration::lockfile::{LockFilePath, LockOwner};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use provender_foundation::fs::run_blocking;
+use provender_foundation::task::run_blocking;
 use provender_packages::report::{Reporter, WriteMode};
 
 use crate::roots::{WriteOutcome, write_if_changed};

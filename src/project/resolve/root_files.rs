@@ -9,8 +9,7 @@ use futures_util::stream::LocalBoxStream;
 use provender_configuration::lockfile::NonCanonicalConstraints;
 use provender_configuration::{ModuleWalk, NotUnderstood, RootModule};
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::read_ahead;
-use provender_foundation::hcl::share_large_stack;
+use provender_foundation::task::{read_ahead, share_large_stack};
 use provender_packages::module::{read_module_lock, start_walk};
 use provender_packages::report::Warnings;
 

@@ -16,7 +16,7 @@ use provender_configuration::lockfile::{
 use provender_configuration::{ModuleWalk, RootKind, RootModule, UnitSource, stack_lock_dir};
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::fs::{self, RootedPath};
-use provender_foundation::hcl::parallel_map;
+use provender_foundation::task::parallel_map;
 use provender_foundation::version::Prereleases;
 use provender_packages::context::RunContext;
 use provender_packages::report::WriteMode;

@@ -7,7 +7,7 @@ use provender_configuration::{
     data_dir, find_root_modules,
 };
 use provender_foundation::address::DirPattern;
-use provender_foundation::fs::run_blocking;
+use provender_foundation::task::run_blocking;
 use provender_settings::{Environment, ProjectFiles};
 
 /// Finds the root modules in `search_dir` and below, except in excluded directories, for `tool` or

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use provender_configuration::{RootModule, ToolChoice, find_backend_host, plugin_dirs};
 use provender_foundation::address::{Hostname, Platform, Tool};
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::hcl::parallel_map;
+use provender_foundation::task::parallel_map;
 use provender_packages::cache::PackageCache;
 use provender_packages::context::{Clients, Purpose, RunContext, SourceKind};
 use provender_packages::provider::{ProviderFetcher, ReleasePolicy};

@@ -18,8 +18,9 @@ use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::archive::{DirectoryHashError, hash_directory};
 use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, with_causes};
 use provender_foundation::fs;
-use provender_foundation::fs::{FileFingerprint, RootedPath, run_blocking};
+use provender_foundation::fs::{FileFingerprint, RootedPath};
 use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_foundation::task::run_blocking;
 use provender_packages::provider::{
     PackageError, Prepared, ProviderFetcher, ProvidersDir, WorkerSlot, run_largest_first,
 };

@@ -21,8 +21,8 @@ use provender_configuration::{RootModule, TreeModule, UnresolvedCall};
 use provender_foundation::address::{CallKey, ModuleSource};
 use provender_foundation::archive::hash_module;
 use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, UserDisplay, with_causes};
-use provender_foundation::fs::run_blocking;
 use provender_foundation::secret::redact_url;
+use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
     CachedModuleFetcher, ChangeFinder, ModuleLockGap, ModuleRecord, ModulesDir, ModulesManifest,

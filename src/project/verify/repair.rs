@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::run_blocking;
+use provender_foundation::task::run_blocking;
 use provender_packages::cache::remove_damaged_packages;
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::ChangedFiles;

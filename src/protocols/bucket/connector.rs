@@ -28,7 +28,7 @@ use reqwest::{Method, Response, StatusCode};
 use url::{Host, Url};
 
 use provender_foundation::secret::{RedactedUrl, Secret};
-use provender_foundation::waiting::Waiting;
+use provender_foundation::task::Waiting;
 
 use crate::bucket::object_listing::{has_valid_continuation_token, remove_directory_markers};
 use crate::http::{

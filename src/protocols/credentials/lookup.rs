@@ -9,11 +9,11 @@ use std::sync::Arc;
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, Hint, UserDisplay, hint};
 use provender_foundation::secret::Secret;
+use provender_foundation::task::SingleFlightCache;
 use provender_settings::{CliConfig, Environment, SettingLocation};
 
 use crate::credentials::helper::CredentialsHelper;
 use crate::credentials::token_variable::{parse_token_variable, token_variable_name};
-use crate::http::SingleFlightCache;
 
 /// Where a token comes from. Displays as a phrase for messages.
 #[derive(Debug, Clone, PartialEq, Eq)]

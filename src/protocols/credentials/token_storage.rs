@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use provender_foundation::fs::run_blocking;
 use provender_foundation::secret::Secret;
+use provender_foundation::task::run_blocking;
 use provender_settings::CliConfig;
 
 use crate::credentials::file::{EditOutcome, edit};

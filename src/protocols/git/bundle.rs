@@ -8,8 +8,9 @@ use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, Seek as _, SeekFrom};
 use std::path::Path;
 
-use provender_foundation::fs::{DiskError, RootedPath, run_blocking};
+use provender_foundation::fs::{DiskError, RootedPath};
 use provender_foundation::hash::CommitId;
+use provender_foundation::task::run_blocking;
 
 use crate::git::client::GitClient;
 use crate::git::command::{CommandKind, GitInput, write_private};

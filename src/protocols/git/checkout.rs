@@ -19,8 +19,9 @@ use provender_foundation::address::OutsidePackageError;
 use provender_foundation::archive::{ModuleLimits, is_within_limits};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, RootedPath, SafePath, run_blocking};
+use provender_foundation::fs::{DiskError, RootedPath, SafePath};
 use provender_foundation::hash::CommitId;
+use provender_foundation::task::run_blocking;
 
 use crate::git::checkout_job::CheckoutJob;
 use crate::git::client::{GitClient, LfsPointers};

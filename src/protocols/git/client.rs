@@ -8,8 +8,9 @@ use std::time::Duration;
 
 use tokio::sync::OnceCell;
 
-use provender_foundation::fs::{DiskError, RootedPath, TempDir, run_blocking};
+use provender_foundation::fs::{DiskError, RootedPath, TempDir};
 use provender_foundation::secret::Secret;
+use provender_foundation::task::run_blocking;
 
 use crate::git::command::{
     CLONE_DIR, CommandKind, GitInput, GitWorkspace, ServerAccess, write_private,

@@ -20,12 +20,10 @@ use tokio::time::Instant;
 
 use provender_foundation::address::short_repository;
 use provender_foundation::diagnostic::ExitCode;
-use provender_foundation::fs::{
-    DiskError, Durability, RootedPath, TempDir, WalkLimits, run_blocking, walk,
-};
+use provender_foundation::fs::{DiskError, Durability, RootedPath, TempDir, WalkLimits, walk};
 use provender_foundation::process::ProcessTree;
 use provender_foundation::secret::{Secret, redact_url};
-use provender_foundation::waiting::Waiting;
+use provender_foundation::task::{Waiting, run_blocking};
 
 use crate::git::error::GitError;
 use crate::git::remote::{FOREIGN_URL_MARKER, GitCredentials};

@@ -10,9 +10,10 @@ use std::path::Path;
 use url::Url;
 
 use provender_foundation::diagnostic::ExitCode;
-use provender_foundation::fs::{ReadRoot, run_blocking};
+use provender_foundation::fs::ReadRoot;
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::redact_url;
+use provender_foundation::task::run_blocking;
 
 use crate::git::client::{GitClient, LfsPointers};
 use crate::git::command::{CommandKind, GitInput, GitWorkspace};

@@ -2,8 +2,8 @@
 
 use provender_foundation::diagnostic::ExitCode;
 use provender_foundation::fs;
-use provender_foundation::fs::run_blocking;
 use provender_foundation::hash::CommitId;
+use provender_foundation::task::run_blocking;
 
 use crate::git::checkout_job::CheckoutJob;
 use crate::git::client::GitClient;

@@ -10,7 +10,7 @@ use reqwest::header::{
 use url::Url;
 
 use provender_foundation::secret::{RedactedUrl, Secret};
-use provender_foundation::waiting::Waiting;
+use provender_foundation::task::Waiting;
 
 use crate::http::access::{SpecifiedBy, host_and_port};
 use crate::http::basic_auth::url_secrets;

@@ -55,7 +55,6 @@ mod response;
 mod resume;
 mod retry_loop;
 mod retry_policy;
-mod single_flight_cache;
 mod speed_monitor;
 #[cfg(test)]
 mod tests;
@@ -93,7 +92,6 @@ pub use request_body::RequestBody;
 pub use response::Response;
 pub use retry_policy::RetryPolicy;
 pub(crate) use retry_policy::is_permanent_status;
-pub use single_flight_cache::SingleFlightCache;
 pub(crate) use speed_monitor::SpeedMonitor;
 pub use tls_algorithms::crypto_provider;
 pub use tls_config::{read_certificates, read_private_key};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use url::Url;
 
-use provender_foundation::waiting::Waiting;
+use provender_foundation::task::Waiting;
 
 use crate::http::access::host_and_port;
 use crate::http::attempt::AttemptError;

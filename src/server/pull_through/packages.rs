@@ -21,7 +21,7 @@ use tokio::sync::watch;
 
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::run_blocking;
+use provender_foundation::task::run_blocking;
 use provender_mirror::EntryId;
 use provender_mirror::layout::provider_archive;
 use provender_mirror::providers::{ProviderMirror, ProviderOptions, find_package};

@@ -6,7 +6,8 @@ use bytes::Bytes;
 use futures_util::StreamExt as _;
 use tokio::io::{AsyncWriteExt as _, BufWriter};
 
-use provender_foundation::fs::{DiskError, RootedPath, TempDir, run_blocking};
+use provender_foundation::fs::{DiskError, RootedPath, TempDir};
+use provender_foundation::task::run_blocking;
 use provender_mirror::publish::wire::UploadHeader;
 use provender_mirror::publish::{Release, ReleaseId};
 use provender_packages::report::format_bytes;

@@ -5,8 +5,8 @@ use jiff::tz::Offset;
 
 use provender_foundation::address::short_source;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::run_blocking;
 use provender_foundation::hash::Sha256Digest;
+use provender_foundation::task::run_blocking;
 use provender_mirror::catalog::{Provenance, ReleaseSource};
 use provender_mirror::list::{ListedEntry, Listing};
 use provender_mirror::{

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use provender_foundation::address::ModuleAddr;
 use provender_foundation::archive::PackedFiles;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::{self, TempDir, run_cpu_bound};
+use provender_foundation::fs::{self, TempDir};
+use provender_foundation::task::run_cpu_bound;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{ModuleFetchError, module_versions_error};
 

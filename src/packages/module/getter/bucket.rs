@@ -16,8 +16,9 @@ use provender_foundation::archive::{
     ModuleArchiveError, ModuleLimits, ModuleWriter, digest_module,
 };
 use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode};
-use provender_foundation::fs::{DiskError, RootedPath, run_blocking};
+use provender_foundation::fs::{DiskError, RootedPath};
 use provender_foundation::hash::Sha256Digest;
+use provender_foundation::task::run_blocking;
 use provender_protocols::bucket::{
     AwsProfile, BucketKind, BucketSettings, InlineCredentials, ListedObject, ObjectAddress,
     ObjectReader, has_aws_credential_variables, has_google_credentials,

@@ -16,10 +16,10 @@ use provender_foundation::archive::{
 };
 use provender_foundation::diagnostic::ExitCode;
 use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, RootedPath, TempFile, run_blocking};
+use provender_foundation::fs::{DiskError, RootedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::secret::{RedactedUrl, Secret, excerpt, redact_url};
-use provender_foundation::waiting::Waiting;
+use provender_foundation::task::{Waiting, run_blocking};
 use provender_protocols::git::source_errors;
 use provender_protocols::http::{
     Client, DocumentRequest, DownloadRequest, HttpError, NoProgress, OverflowPolicy, Resource,

@@ -4,8 +4,9 @@
 use provender_foundation::address::{OciRepository, query_pairs, split_query};
 use provender_foundation::archive::{ModuleFormat, ModuleLimits, unpack_module};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::fs::{RootedPath, TempFile, run_blocking};
+use provender_foundation::fs::{RootedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
+use provender_foundation::task::run_blocking;
 use provender_protocols::oci::{ArtifactType, OciClient, OciManifest, PulledManifest};
 
 use crate::module::getter::error::ModuleFetchError;

@@ -8,7 +8,8 @@ use std::path::Path;
 
 use provender_foundation::address::{OutsidePackageError, PackageDir};
 use provender_foundation::diagnostic::ExitCode;
-use provender_foundation::fs::{ReadRoot, run_blocking};
+use provender_foundation::fs::ReadRoot;
+use provender_foundation::task::run_blocking;
 
 use crate::module::getter::error::ModuleFetchError;
 use crate::module::getter::glob::Glob;

@@ -8,7 +8,8 @@ use futures_util::future::{BoxFuture, FutureExt};
 
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{ExitCode, UserDisplay, hint};
-use provender_foundation::fs::{ReadRoot, run_blocking};
+use provender_foundation::fs::ReadRoot;
+use provender_foundation::task::run_blocking;
 use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::Verdict;
 

@@ -13,8 +13,8 @@ use provender_foundation::address::{
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_foundation::fs::TempFile;
 use provender_foundation::hash::{PackageHash, Sha256Digest};
+use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::Version;
-use provender_protocols::http::SingleFlightCache;
 use provender_protocols::oci::{ArtifactType, Descriptor, OciClient, OciManifest};
 use provender_protocols::registry::{AvailableVersion, AvailableVersions};
 use provender_protocols::signature::Verdict;

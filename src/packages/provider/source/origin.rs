@@ -11,8 +11,9 @@ use url::Url;
 use provender_foundation::address::{PackageId, Platform, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ResultExt};
 use provender_foundation::hash::Sha256Digest;
+use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::Version;
-use provender_protocols::http::{SingleFlightCache, UrlRenewal};
+use provender_protocols::http::UrlRenewal;
 use provender_protocols::registry::{
     AvailableVersions, ProviderRegistryClient, RegistryPackageMeta,
 };

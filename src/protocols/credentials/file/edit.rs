@@ -11,6 +11,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs;
 use provender_foundation::fs::{DiskError, Durability, FileLock, RootedPath, TempDir, TempFile};
 use provender_foundation::secret::Secret;
+use provender_foundation::task::poll_until_ready;
 
 use crate::credentials::file::format::CredentialsFile;
 
@@ -127,7 +128,7 @@ async fn lock(path: &Path) -> Result<FileLock, Diagnostic> {
         tracing::warn!("waiting for another process to finish editing `{path}`");
     };
 
-    fs::poll_until_ready(try_lock, warn_waiting).await
+    poll_until_ready(try_lock, warn_waiting).await
 }
 
 #[cfg(test)]

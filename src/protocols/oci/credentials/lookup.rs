@@ -6,11 +6,10 @@ use std::fmt;
 use tokio::sync::OnceCell;
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::run_blocking;
+use provender_foundation::task::{SingleFlightCache, run_blocking};
 use provender_settings::{Environment, OciAuthMethod, OciSettings, SettingLocation};
 
 use crate::credentials::usable_token;
-use crate::http::SingleFlightCache;
 use crate::oci::credentials::credential::OciCredential;
 use crate::oci::credentials::docker_files::{read_configured_entries, read_default_entries};
 use crate::oci::credentials::docker_helper::DockerCredentialHelper;

@@ -13,10 +13,11 @@ use url::Url;
 use provender_foundation::address::{Hostname, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt};
 use provender_foundation::secret::{RedactedUrl, Secret, register_path_tokens};
+use provender_foundation::task::SingleFlightCache;
 use provender_settings::{HostServices, ServiceValue};
 
 use crate::credentials::Credentials;
-use crate::http::{Client, DocumentRequest, Resource, Response, RetryPolicy, SingleFlightCache};
+use crate::http::{Client, DocumentRequest, Resource, Response, RetryPolicy};
 use crate::registry::discovery::host_block_json::service_to_json;
 use crate::registry::discovery::media_type::parse_media_type;
 use crate::registry::discovery::services::{LOGIN_SERVICE, Services, bad_discovery};

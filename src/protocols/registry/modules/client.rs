@@ -21,12 +21,10 @@ use provender_foundation::archive::ModuleChecksum;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::{RedactedUrl, Secret, excerpt, redact_url};
+use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::ModuleVersion;
 
-use crate::http::{
-    Client, Response, RetryPolicy, SingleFlightCache, SpecifiedBy, is_safe_reference,
-    is_same_origin,
-};
+use crate::http::{Client, Response, RetryPolicy, SpecifiedBy, is_safe_reference, is_same_origin};
 use crate::registry::api_client::{ApiClient, ApiRequest, ApiResponse};
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
 use crate::registry::modules::response::{AvailableModuleVersions, ModuleDownloadResponse};

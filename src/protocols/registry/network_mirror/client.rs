@@ -21,11 +21,10 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::{RedactedUrl, excerpt, register_path_tokens};
+use provender_foundation::task::SingleFlightCache;
 
 use crate::credentials::Credentials;
-use crate::http::{
-    Client, DocumentRequest, Resource, Response, RetryPolicy, SingleFlightCache, is_safe_reference,
-};
+use crate::http::{Client, DocumentRequest, Resource, Response, RetryPolicy, is_safe_reference};
 use crate::registry::discovery::parse_media_type;
 use crate::registry::network_mirror::index::MirrorIndex;
 use crate::registry::network_mirror::version::{ArchiveEntry, VersionDocument};

@@ -14,9 +14,10 @@ use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::secret::excerpt;
+use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::Version;
 
-use crate::http::{Client, RetryPolicy, SingleFlightCache};
+use crate::http::{Client, RetryPolicy};
 use crate::registry::api_client::{ApiClient, ApiRequest, ApiResponse};
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
 use crate::registry::providers::error::{ProviderRegistryError, protocol_violation};

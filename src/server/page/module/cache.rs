@@ -6,8 +6,8 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
-use provender_foundation::fs::run_blocking;
 use provender_foundation::hash::Sha256Digest;
+use provender_foundation::task::run_blocking;
 use provender_mirror::PackageFile;
 
 use crate::page::module::Unavailable;

@@ -4,7 +4,8 @@ use hcl_edit::Span;
 use hcl_edit::expr::Expression;
 use hcl_edit::structure::{BlockLabel, Body as TheirBody};
 use provender_foundation::hcl::structure::Body;
-use provender_foundation::hcl::{parse_expression, parse_template, scan, with_large_stack};
+use provender_foundation::hcl::{parse_expression, parse_template, scan};
+use provender_foundation::task::with_large_stack;
 
 pub(super) mod seeds {
     //! Whole files, and expressions as arguments.

@@ -6,7 +6,7 @@ use std::thread::{self, Scope, ScopedJoinHandle};
 
 use tracing::Span;
 
-/// The HCL reader allows [`MAX_DEPTH`](crate::hcl::lexer::MAX_DEPTH) levels of nesting, and
+/// The HCL reader allows `MAX_DEPTH` levels of nesting, and
 /// evaluation recurses as deep. In an unoptimised build, this exceeds the default thread stack of 2
 /// MiB.
 const STACK_BYTES: usize = 32 << 20;

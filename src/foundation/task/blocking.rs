@@ -10,7 +10,7 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::task::spawn_blocking;
 use tracing::Span;
 
-use crate::waiting::Waiting;
+use crate::task::waiting::Waiting;
 
 /// Runs `work` on the blocking pool, in the current span. A panic in it is passed on: it is a bug,
 /// and hiding it would produce a wrong result.

@@ -6,8 +6,8 @@ use std::thread;
 
 use parking_lot::Mutex;
 
-use crate::fs::core_count;
-use crate::hcl::large_stack::{share_large_stack, spawn_with_large_stack};
+use crate::task::core_count;
+use crate::task::large_stack::{share_large_stack, spawn_with_large_stack};
 
 /// Starting a thread costs about as much as reading one small module.
 const MIN_ITEMS_PER_THREAD: usize = 4;

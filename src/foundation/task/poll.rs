@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use crate::fs::blocking::run_blocking;
-use crate::waiting::Waiting;
+use crate::task::run_blocking;
+use crate::task::waiting::Waiting;
 
 /// How often to check. A blocking wait in the system could not be interrupted.
-pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The number of checks before the user is informed, which take about a second.
-pub(super) const POLLS_BEFORE_NOTICE: usize = 20;
+pub(crate) const POLLS_BEFORE_NOTICE: usize = 20;
 
 /// Runs the closures that `poll` returns on the blocking pool, until one returns a value or fails.
 /// Calls `on_wait` once if that takes longer than a second. Dropping the future ends the wait.

@@ -54,7 +54,7 @@ impl<K: Eq + Hash, V> SingleFlightCache<K, V> {
     }
 
     /// Sets a new value for `key`, and returns it.
-    pub(crate) fn replace(&self, key: K, value: V) -> Arc<V> {
+    pub fn replace(&self, key: K, value: V) -> Arc<V> {
         let value = Arc::new(value);
         self.cells().insert(key, Arc::new(OnceCell::from(Arc::clone(&value))));
         value
@@ -65,7 +65,7 @@ impl<K: Eq + Hash, V> SingleFlightCache<K, V> {
     }
 
     /// The keys of the finished values that meet `condition`.
-    pub(crate) fn keys_where(&self, condition: impl Fn(&V) -> bool) -> Vec<K>
+    pub fn keys_where(&self, condition: impl Fn(&V) -> bool) -> Vec<K>
     where
         K: Clone,
     {
