@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint};
-use provender_foundation::fs::{LocalCopy, sha256_file};
+use provender_foundation::fs::sha256_file;
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json::JsonError;
 use provender_foundation::task::{run_blocking, run_cpu_bound};
 
-use crate::backend::{HttpBackend, MirrorRead, MirrorWrite, PullClient, Revision};
+use crate::backend::{HttpBackend, LocalCopy, MirrorRead, MirrorWrite, PullClient, Revision};
 use crate::catalog::{Catalog, CatalogId, UPGRADE_HINT};
 use crate::layout::PackageFile;
 

@@ -18,7 +18,7 @@ pub fn file_names(dir: &Path) -> Result<Vec<String>, DiskError> {
 
 /// The names and paths of all entries in `dir`, sorted. A name that is not Unicode has replacement
 /// characters, so that it is reported as unknown instead of overlooked.
-pub(crate) fn sorted_entries(dir: &Path) -> Result<Vec<(String, PathBuf)>, DiskError> {
+pub fn sorted_entries(dir: &Path) -> Result<Vec<(String, PathBuf)>, DiskError> {
     let read_error = || DiskError::wrap("read the directory", dir);
     let mut entries = Vec::new();
     for entry in fs::read_dir(dir).map_err(read_error())? {

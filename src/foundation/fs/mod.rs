@@ -19,16 +19,14 @@
 //! | a planted symbolic link below a directory that the user specified redirects writes | everything that writes, deletes or locks takes a [`RootedPath`], which refuses symlinks below its root |
 //! | a symbolic link in place of a directory to delete | `remove_dir_all` removes the link, never its target |
 //! | endlessly nested directories exhaust the stack | `walk` does not recurse, and limits the depth |
-//! | a link in a downloaded tree points outside | `detach_subtree` refuses it, and [`ReadRoot`] does not read it |
+//! | a link in a downloaded tree points outside | [`ReadRoot`] does not read it |
 //! | a file too large for memory | `read_capped` stops at its size limit |
 //! | a symbolic link with the name of a partial download | `TempFile::resume_beside` compares file and name after opening, and writes to its own file instead |
 //! | a pipe with the name of a temporary file blocks the clean-up | `remove_stale_temps` opens only regular files and directories |
 
 mod case;
-mod chunks;
 mod copy;
 mod copy_tree;
-mod detach;
 mod digest;
 mod directory;
 mod error;
@@ -39,7 +37,6 @@ mod fingerprint;
 mod link;
 mod link_program;
 mod list;
-mod local_copy;
 mod lock;
 mod move_into_place;
 mod normalize;
@@ -59,7 +56,6 @@ mod system_types;
 mod temp;
 mod temp_name;
 mod tree_digest;
-mod tree_entry;
 #[cfg(unix)]
 mod unix;
 mod unshare;
@@ -74,10 +70,8 @@ use unix as system;
 use windows as system;
 
 pub use case::is_case_insensitive;
-pub use chunks::ChunkReader;
 pub use copy::{copy_hashed_to, copy_into};
 pub use copy_tree::{CopyMethod, CopyOptions, copy_tree, copy_tree_hashed};
-pub use detach::detach_subtree;
 pub use digest::{sha256_file, sha256_path_text};
 pub use directory::{TempDir, create_dir_all, remove_dir_all};
 pub(crate) use error::io_error_hint;
@@ -91,8 +85,7 @@ pub use fingerprint::{
 };
 pub use link::link_dir;
 pub use link_program::link_program;
-pub use list::file_names;
-pub use local_copy::LocalCopy;
+pub use list::{file_names, sorted_entries};
 pub use lock::{FileLock, cancel_lock_waits};
 pub use move_into_place::{Durability, is_incomplete, move_entries, move_into_place, sync_file};
 pub use normalize::{normalize_path, relative_path};
@@ -107,12 +100,11 @@ pub use rooted_path::RootedPath;
 pub use safe_path::{SafePath, UnsafePathReason};
 pub use space::{is_disk_full, is_mount_point};
 pub use stale::{remove_stale_temps, remove_stale_temps_below};
-pub use system::{available_space, canonicalize};
+pub use system::{available_space, canonicalize, read_cached};
 pub(crate) use system::{is_owner_executable, name_to_bytes, read_at};
 pub use temp::TempFile;
 pub use temp_name::{is_temp_file, is_temp_name};
 pub use tree_digest::{TreeDigest, hash_tree};
-pub use tree_entry::{TargetKind, TreeEntry, dir_entries};
 pub use unshare::break_hard_links;
 pub use walk::{DirWalk, WalkLimits, walk, walk_unsorted};
 pub use write::{write_all_atomically, write_atomically, write_atomically_private};

@@ -200,7 +200,7 @@ pub(super) fn set_executable(options: &mut OpenOptions) {
 /// Reads at `offset` as far as the page cache has the bytes. `None` if it has none, or on an error,
 /// which an ordinary read reports.
 #[cfg(target_os = "linux")]
-pub(super) fn read_cached(file: &File, buffer: &mut [u8], offset: u64) -> Option<usize> {
+pub fn read_cached(file: &File, buffer: &mut [u8], offset: u64) -> Option<usize> {
     use rustix::io::{ReadWriteFlags, preadv2};
 
     let read = preadv2(file, &mut [io::IoSliceMut::new(buffer)], offset, ReadWriteFlags::NOWAIT);
@@ -210,7 +210,7 @@ pub(super) fn read_cached(file: &File, buffer: &mut [u8], offset: u64) -> Option
 
 /// Other systems cannot promise that a read does not wait for the disk.
 #[cfg(not(target_os = "linux"))]
-pub(super) fn read_cached(_: &File, _buffer: &mut [u8], _offset: u64) -> Option<usize> {
+pub fn read_cached(_: &File, _buffer: &mut [u8], _offset: u64) -> Option<usize> {
     None
 }
 

@@ -160,7 +160,8 @@ pub(super) fn is_same_file(_file: &File, path: &Path) -> bool {
     path.symlink_metadata().is_ok_and(|metadata| metadata.is_file())
 }
 
-pub(super) fn read_cached(_file: &File, _buffer: &mut [u8], _offset: u64) -> Option<usize> {
+/// Always `None`: Windows cannot promise that a read does not wait for the disk.
+pub fn read_cached(_file: &File, _buffer: &mut [u8], _offset: u64) -> Option<usize> {
     None
 }
 

@@ -53,7 +53,7 @@ impl ModuleVersion {
     }
 
     /// How many of the numbers were written.
-    pub(super) fn segment_count(&self) -> usize {
+    pub fn segment_count(&self) -> usize {
         self.segment_count
     }
 

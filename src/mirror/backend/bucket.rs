@@ -21,7 +21,7 @@ use object_store::{
 use tokio::sync::OnceCell;
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::{LocalCopy, RootedPath, TempFile};
+use provender_foundation::fs::{RootedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
 use provender_protocols::bucket::{
     BucketKind, BucketLocation, BucketSettings, TransferError, Uploader, config_error, download,
@@ -31,7 +31,9 @@ use provender_protocols::http::Client;
 
 use crate::backend::files::{FileStore, ListedFile, Listing};
 use crate::backend::local::ScratchDir;
-use crate::backend::{ByteStream, DirListing, MAX_CONCURRENT_REQUESTS, MAX_PACKAGE_LEN, Revision};
+use crate::backend::{
+    ByteStream, DirListing, LocalCopy, MAX_CONCURRENT_REQUESTS, MAX_PACKAGE_LEN, Revision,
+};
 use crate::catalog::MAX_CATALOG_LEN;
 use crate::index::IndexFile;
 use crate::layout::{CATALOGS_DIR, MirrorPath};

@@ -12,15 +12,15 @@ use futures_util::future::join_all;
 
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
 use provender_foundation::fs::{
-    self, DirWalk, DiskError, Durability, FileFingerprint, FileLock, LocalCopy, RootedPath,
-    TempDir, TempFile, WalkLimits,
+    self, DirWalk, DiskError, Durability, FileFingerprint, FileLock, RootedPath, TempDir, TempFile,
+    WalkLimits,
 };
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
 
 use crate::backend::files::{FileBackend, FileStore, ListedFile, Listing};
 use crate::backend::local::stream_file;
-use crate::backend::{ByteStream, DirListing, Revision};
+use crate::backend::{ByteStream, DirListing, LocalCopy, Revision};
 use crate::catalog::{CatalogId, MAX_CATALOG_LEN};
 use crate::index::IndexFile;
 use crate::layout::{CATALOGS_DIR, MirrorPath};

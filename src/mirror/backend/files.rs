@@ -11,13 +11,13 @@ use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 use md5::{Digest, Md5};
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::{FileLock, LocalCopy, RootedPath, TempFile};
+use provender_foundation::fs::{FileLock, RootedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
 
 use crate::backend::{
-    ByteStream, DirListing, MAX_CONCURRENT_REQUESTS, MirrorRead, MirrorWrite, Revision, StoredFile,
-    unpacked,
+    ByteStream, DirListing, LocalCopy, MAX_CONCURRENT_REQUESTS, MirrorRead, MirrorWrite, Revision,
+    StoredFile, unpacked,
 };
 use crate::catalog::{Catalog, CatalogId, Entry};
 use crate::index::{IndexFile, entry_files, list_files, list_paths};

@@ -8,7 +8,6 @@ use parking_lot::Mutex;
 use url::Url;
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::LocalCopy;
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::secret::{RedactedUrl, Secret, register_path_tokens};
 use provender_protocols::credentials::Credentials;
@@ -18,7 +17,7 @@ use provender_protocols::http::{
 use provender_protocols::registry::{mirror_host, require_mirror_success};
 
 use crate::backend::local::ScratchDir;
-use crate::backend::{MAX_PACKAGE_LEN, MirrorRead, PULL_THROUGH_HEADER, Revision};
+use crate::backend::{LocalCopy, MAX_PACKAGE_LEN, MirrorRead, PULL_THROUGH_HEADER, Revision};
 use crate::catalog::{CatalogId, MAX_CATALOG_LEN};
 use crate::layout::{MirrorPath, PackageFile};
 

@@ -7,12 +7,11 @@ use std::path::Path;
 use futures_util::{StreamExt, stream};
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::{
-    ChunkReader, DiskError, Durability, LocalCopy, RootedPath, TempDir, TempFile,
-};
+use provender_foundation::fs::{DiskError, Durability, RootedPath, TempDir, TempFile};
 use provender_foundation::task::run_blocking;
 
-use crate::backend::ByteStream;
+use crate::backend::chunks::ChunkReader;
+use crate::backend::{ByteStream, LocalCopy};
 use crate::layout::MirrorPath;
 
 /// The private directory in which a remote backend keeps packages during uploads and downloads.

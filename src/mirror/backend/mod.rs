@@ -7,10 +7,12 @@
 //! - `oci` stores packages and catalogs as artifacts, and has tags instead of index files.
 
 mod bucket;
+mod chunks;
 mod directory;
 mod files;
 mod http;
 mod local;
+mod local_copy;
 mod oci;
 mod pull_client;
 mod pull_target;
@@ -29,13 +31,14 @@ use futures_util::stream::BoxStream;
 pub(crate) use bucket::BucketStore;
 pub(crate) use files::FileBackend;
 pub(crate) use http::HttpBackend;
+pub use local_copy::LocalCopy;
 pub(crate) use oci::OciBackend;
 pub(crate) use pull_client::PullClient;
 
 pub use pull_target::{PULL_PATH, PULL_THROUGH_HEADER, PullTarget};
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::{FileLock, LocalCopy, RootedPath, TempFile};
+use provender_foundation::fs::{FileLock, RootedPath, TempFile};
 
 use crate::catalog::{Catalog, CatalogId};
 use crate::layout::{MirrorPath, PackageFile};

@@ -8,7 +8,7 @@ use jiff::Timestamp;
 
 use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode};
-use provender_foundation::fs::{LocalCopy, sha256_file};
+use provender_foundation::fs::sha256_file;
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::task::run_cpu_bound;
 use provender_packages::package::{
@@ -23,6 +23,7 @@ use provender_protocols::signature::{
     GpgEnforcement, Signer, SigningKey, Verdict, verify_detached,
 };
 
+use crate::backend::LocalCopy;
 use crate::catalog::{Checksums, ForeignName, PinnedKey, ProviderPackage};
 use crate::layout::{provider_archive, stored_archive};
 use crate::providers::batch::{Addition, find_package};

@@ -14,6 +14,7 @@ use provender_foundation::task::run_blocking;
 use provender_foundation::version::{ModuleConstraints, ModuleVersion};
 
 use crate::module::cached_fetcher::CachedModuleFetcher;
+use crate::module::detach::detach_subtree;
 use crate::module::error::ModuleInstallError;
 use crate::module::getter::{ModuleFetchError, local_directory};
 use crate::module::job::ModuleJob;
@@ -151,8 +152,7 @@ fn move_module(
     let module = real(&subdir.to_path(package))?;
     let module = RootedPath::new(real(package)?).join_descendant(&module);
 
-    fs::detach_subtree(package, &module)
-        .context("cannot extract its directory from the package")?;
+    detach_subtree(package, &module).context("cannot extract its directory from the package")?;
     Ok(fs::fill_dir(staged, &module, dir)?)
 }
 

@@ -18,6 +18,7 @@
 mod cache;
 mod cached_fetcher;
 mod changes;
+mod detach;
 mod error;
 mod getter;
 mod in_place;

@@ -24,6 +24,7 @@ mod scheduler;
 mod seen_signers;
 mod source;
 mod streaming_unpack;
+mod tree_entry;
 mod version_selection;
 mod versions;
 

@@ -11,8 +11,10 @@ use std::path::{Path, PathBuf};
 use provender_foundation::address::{
     Hostname, PackageId, Platform, ProviderAddr, parse_packed_name,
 };
-use provender_foundation::fs::{DiskError, RootedPath, TargetKind, TreeEntry, dir_entries};
+use provender_foundation::fs::{DiskError, RootedPath};
 use provender_foundation::version::Version;
+
+use crate::provider::tree_entry::{TargetKind, TreeEntry, dir_entries};
 
 /// The directories that a mirror has beside its hosts. They hold no providers.
 const MIRROR_DIRS: [&str; 4] = ["archives", "catalogs", "git", "modules"];

@@ -5,13 +5,13 @@ use std::rc::Rc;
 use provender_foundation::address::{CallKey, ProviderAddr, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::{
-    ModuleConstraints, ModuleVersion, PrereleaseSyntax, Prereleases, UpperBounds,
-    VersionConstraints, lower_bound, rewrite_constraint,
+    ModuleConstraints, ModuleVersion, PrereleaseSyntax, Prereleases, VersionConstraints,
 };
 use provender_packages::module::prerelease_syntax;
 
 use crate::candidates::files::VersionSpans;
 use crate::candidates::release::{Package, Release, ReleaseKind};
+use crate::candidates::rewrite::{UpperBounds, lower_bound, rewrite_constraint};
 
 /// Identifies a dependency within its root module.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]

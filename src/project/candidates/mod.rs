@@ -7,6 +7,7 @@
 //! | `goals` | what the user asks for |
 //! | `dependency`, `release` | a provider or module call with its constraints, and its versions |
 //! | `choice` | the pure choice of versions and edits, also for shared constraints |
+//! | `rewrite` | the new text of a constraint |
 //! | `conflicts` | the pure search for the new module version that causes a conflict |
 //! | `snapshot` | the dependencies of a resolved root module |
 //! | `sources` | requests for versions, dates and platforms |
@@ -25,6 +26,7 @@ mod other_roots;
 mod planner;
 mod release;
 mod report;
+mod rewrite;
 mod snapshot;
 mod sources;
 

@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 
 use provender_foundation::hash::PackageIdentity;
-use provender_foundation::version::{ModuleVersion, lower_bound};
+use provender_foundation::version::ModuleVersion;
 use provender_packages::module::GitModule;
 
 use crate::candidates::choice::{Choice, HeldBack};
 use crate::candidates::dependency::{Constraint, Dependency, DependencyId, Goal, Requirement};
 use crate::candidates::planner::RootPlan;
 use crate::candidates::release::{Package, Release, ReleaseKind};
+use crate::candidates::rewrite::lower_bound;
 use crate::resolve::{CallPackage, ResolvedCall, ResolvedRoot};
 
 /// The versions of a provider or a module call in one root module.

@@ -25,13 +25,13 @@ use tokio::sync::Mutex;
 
 use provender_foundation::address::OciRepository;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::fs::{LocalCopy, RootedPath, TempFile};
+use provender_foundation::fs::{RootedPath, TempFile};
 use provender_protocols::oci::{OciClient, OciMirrorLocation};
 
 use crate::backend::local::{ScratchDir, stream_file};
 use crate::backend::oci::repository::{Repository, try_map};
 use crate::backend::oci::tags::{CATALOG_PREFIX, catalog_tag, package_manifest, package_tag};
-use crate::backend::{ByteStream, MirrorRead, MirrorWrite, Revision};
+use crate::backend::{ByteStream, LocalCopy, MirrorRead, MirrorWrite, Revision};
 use crate::catalog::{Catalog, CatalogId};
 use crate::layout::{MirrorPath, PackageFile};
 use crate::plan::{IndexCheck, MirrorPlan};

@@ -8,8 +8,10 @@
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{Hostname, Platform, ProviderAddr, parse_packed_name};
-use provender_foundation::fs::{DiskError, RootedPath, TargetKind, TreeEntry, dir_entries};
+use provender_foundation::fs::{DiskError, RootedPath};
 use provender_foundation::version::Version;
+
+use crate::provider::tree_entry::{TargetKind, TreeEntry, dir_entries};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LocalPackage {

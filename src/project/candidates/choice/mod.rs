@@ -14,11 +14,11 @@ use jiff::Timestamp;
 
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Problems, hint};
-use provender_foundation::version::{UpperBounds, rewrite_constraint};
 
 use crate::candidates::dependency::{Access, Constraint, Dependency, Goal, Selection};
 use crate::candidates::files::Edits;
 use crate::candidates::release::{Release, ReleaseKind};
+use crate::candidates::rewrite::{UpperBounds, rewrite_constraint};
 
 /// Why a release cannot be taken.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,17 +1,17 @@
 //! Changes the numbers in the text of a constraint, and nothing else.
 
-use crate::version::module_version::ModuleVersion;
+use provender_foundation::version::ModuleVersion;
 
 /// Whether `<` and `<=` terms may be raised.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum UpperBounds {
+pub(super) enum UpperBounds {
     Keep,
     Raise,
 }
 
 /// The constraint `text` of a provider or module, moved to `target` in the same style. Lower bounds
 /// and exclusions stay, so the result may still not allow `target`.
-pub fn rewrite_constraint(text: &str, target: &ModuleVersion, upper: UpperBounds) -> String {
+pub(super) fn rewrite_constraint(text: &str, target: &ModuleVersion, upper: UpperBounds) -> String {
     let rewrite = |term: &str| {
         let (operator, number, written) = split_term(term)?;
         Some(term.replacen(number, &new_number(operator, &written, target, upper)?, 1))
@@ -22,7 +22,7 @@ pub fn rewrite_constraint(text: &str, target: &ModuleVersion, upper: UpperBounds
 }
 
 /// The highest version that `text` names as a minimum.
-pub fn lower_bound(text: &str) -> Option<ModuleVersion> {
+pub(super) fn lower_bound(text: &str) -> Option<ModuleVersion> {
     let terms = text.split(',').filter_map(split_term);
     let bounds = terms.filter(|(operator, ..)| !operator.starts_with(['<', '!']));
     bounds.map(|(_, _, version)| version).max_by(ModuleVersion::total_cmp)

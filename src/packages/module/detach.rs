@@ -10,9 +10,8 @@
 use std::fs;
 use std::path::{Component, Path, PathBuf};
 
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::fs::error::DiskError;
-use crate::fs::rooted_path::RootedPath;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::fs::{DiskError, RootedPath};
 
 /// The maximum number of files and directories to copy, and of broken links among them.
 const MAX_COPIES: usize = 100_000;
@@ -23,9 +22,10 @@ const MAX_BYTES: u64 = 2 << 30;
 /// Makes `subtree`, a directory in the tree `tree` or the tree itself, independent of its location.
 /// Links to other parts of the tree become copies of their targets. Links that stay in `subtree`
 /// are kept, and so are broken links that stay in the tree.
-pub fn detach_subtree(tree: &Path, subtree: &RootedPath) -> Result<(), Diagnostic> {
+pub(super) fn detach_subtree(tree: &Path, subtree: &RootedPath) -> Result<(), Diagnostic> {
     let canonicalize = |dir: &Path| {
-        crate::fs::canonicalize(dir).map_err(DiskError::wrap("read the directory", dir))
+        provender_foundation::fs::canonicalize(dir)
+            .map_err(DiskError::wrap("read the directory", dir))
     };
     let tree = canonicalize(tree)?;
     let subtree = canonicalize(subtree.checked()?)?;
@@ -64,7 +64,7 @@ impl Detacher<'_> {
             return Ok(());
         }
 
-        let Ok(target) = crate::fs::canonicalize(link) else {
+        let Ok(target) = provender_foundation::fs::canonicalize(link) else {
             return if stays_in(self.tree) { Ok(()) } else { Err(self.link_error(link)) };
         };
         // A directory that contains the link cannot be copied to the link's path.
@@ -95,7 +95,7 @@ impl Detacher<'_> {
 
         for entry in children {
             // Skips broken links.
-            let Ok(target) = crate::fs::canonicalize(&entry) else {
+            let Ok(target) = provender_foundation::fs::canonicalize(&entry) else {
                 self.add_to_totals(1, 0)?;
                 continue;
             };

@@ -3,7 +3,7 @@
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
 
-use crate::fs::directory::TempDir;
+use provender_foundation::fs::TempDir;
 
 /// A file on this machine's disk. A copy is removed when this value is dropped.
 #[derive(Debug)]

@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 
-use crate::fs::system;
-use crate::task::run_blocking;
+use provender_foundation::fs::read_cached;
+use provender_foundation::task::run_blocking;
 
 /// Each chunk costs two system calls, and each slow client holds about two chunks.
 const CHUNK_LEN: usize = 256 << 10;
@@ -19,7 +19,7 @@ const MAX_BUFFERS: usize = 3;
 
 /// Reads a range of a file in order. Only what is not in the page cache needs the blocking pool.
 #[derive(Debug)]
-pub struct ChunkReader {
+pub(super) struct ChunkReader {
     file: Arc<File>,
     unread: Range<u64>,
     /// The last chunks, oldest first. Their memory is used again once the consumer has dropped them.
@@ -28,19 +28,19 @@ pub struct ChunkReader {
 
 impl ChunkReader {
     /// `range` is in bytes from the start of the file.
-    pub fn new(file: File, range: Range<u64>) -> Self {
+    pub(super) fn new(file: File, range: Range<u64>) -> Self {
         Self { file: Arc::new(file), unread: range, returned: VecDeque::new() }
     }
 
     /// `None` at the end of the range or of the file.
-    pub async fn next_chunk(&mut self) -> io::Result<Option<Bytes>> {
+    pub(super) async fn next_chunk(&mut self) -> io::Result<Option<Bytes>> {
         if self.unread.is_empty() {
             return Ok(None);
         }
 
         let mut buffer = self.buffer();
         let offset = self.unread.start;
-        match system::read_cached(&self.file, &mut buffer, offset) {
+        match read_cached(&self.file, &mut buffer, offset) {
             Some(len) => buffer.truncate(len),
             None => buffer = read_blocking(Arc::clone(&self.file), buffer, offset).await?,
         }

@@ -2,17 +2,15 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::fs::error::DiskError;
-use crate::fs::list::sorted_entries;
-use crate::fs::rooted_path::RootedPath;
+use provender_foundation::fs::{DiskError, RootedPath, sorted_entries};
 
 /// An entry of a directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct TreeEntry {
+pub(super) struct TreeEntry {
     /// Has replacement characters if it is not Unicode.
-    pub name: String,
+    pub(super) name: String,
     /// Relative to the root.
-    pub path: PathBuf,
+    pub(super) path: PathBuf,
     pub(crate) kind: TreeEntryKind,
 }
 
@@ -29,7 +27,7 @@ pub(crate) enum TreeEntryKind {
 
 /// The type of an entry after following symlinks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum TargetKind {
+pub(super) enum TargetKind {
     File,
     Directory,
     Missing,
@@ -37,17 +35,17 @@ pub enum TargetKind {
 
 impl TreeEntry {
     /// Whether it is a regular file, not a link.
-    pub fn is_file(&self) -> bool {
+    pub(super) fn is_file(&self) -> bool {
         self.kind == TreeEntryKind::File
     }
 
     /// Whether it is a directory, not a link.
-    pub fn is_directory(&self) -> bool {
+    pub(super) fn is_directory(&self) -> bool {
         self.kind == TreeEntryKind::Directory
     }
 
     /// The type of an entry after following symlinks.
-    pub fn target(&self) -> TargetKind {
+    pub(super) fn target(&self) -> TargetKind {
         match self.kind {
             TreeEntryKind::File => TargetKind::File,
             TreeEntryKind::Directory => TargetKind::Directory,
@@ -58,7 +56,7 @@ impl TreeEntry {
 
 /// The entries of `dir` below `root`, sorted by name; empty if `dir` does not exist. The root has
 /// to exist. Blocks.
-pub fn dir_entries(root: &RootedPath, dir: &Path) -> Result<Vec<TreeEntry>, DiskError> {
+pub(super) fn dir_entries(root: &RootedPath, dir: &Path) -> Result<Vec<TreeEntry>, DiskError> {
     let dir = root.join(dir);
     if dir != *root && !dir.checked_exists()? {
         return Ok(Vec::new());
