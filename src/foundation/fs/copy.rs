@@ -4,11 +4,11 @@ use std::fs::File;
 use std::io;
 use std::path::Path;
 
+use crate::fs::atomic::temp::TempFile;
 use crate::fs::digest::hash_package;
 use crate::fs::error::DiskError;
 use crate::fs::read::open_file;
 use crate::fs::system;
-use crate::fs::temp::TempFile;
 use crate::hash::Sha256Digest;
 use crate::task::run_blocking;
 
@@ -50,8 +50,8 @@ pub fn copy_into(from: &Path, to: &TempFile) -> Result<(), DiskError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::fs::path::rooted::RootedPath;
     use crate::fs::read_buffer::ReadBuffer;
-    use crate::fs::rooted_path::RootedPath;
 
     #[test]
     fn copied_bytes_have_the_digest_of_the_file() {

@@ -7,9 +7,9 @@ use std::path::Path;
 use sha2::Digest;
 
 use crate::fs::error::DiskError;
+use crate::fs::path::resolved::real_path;
 use crate::fs::read::open_file;
 use crate::fs::read_buffer::ReadBuffer;
-use crate::fs::resolved_path::real_path;
 use crate::hash::{Sha256Digest, Sha256Hasher};
 
 /// The maximum size of a package. A sparse file takes no disk space, but reading it could take

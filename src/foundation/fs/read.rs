@@ -66,10 +66,10 @@ mod tests {
     #[cfg(target_os = "linux")]
     #[test]
     fn system_file_behind_a_link_has_only_the_size_that_it_reports() {
+        use crate::fs::atomic::temp::TempFile;
         use crate::fs::copy::copy_hashed;
         use crate::fs::digest::sha256_file;
-        use crate::fs::rooted_path::RootedPath;
-        use crate::fs::temp::TempFile;
+        use crate::fs::path::rooted::RootedPath;
 
         let from = tempfile::tempdir().unwrap();
         let to = tempfile::tempdir().unwrap();

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::fs::list::file_names;
+use crate::fs::tree::list::file_names;
 
 /// Whether the file system of `dir` treats names that differ only in case as the same. Writes
 /// nothing: it looks up the directory, or its nearest parent whose name has letters, with the case

@@ -10,11 +10,11 @@ use std::time::{Duration, SystemTime, SystemTimeError, UNIX_EPOCH};
 use serde::{Deserialize, Serialize};
 
 use crate::fs::error::{DiskError, not_regular_file_error};
-use crate::fs::resolved_path::to_slash_string;
-use crate::fs::rooted_path::RootedPath;
+use crate::fs::path::resolved::to_slash_string;
+use crate::fs::path::rooted::RootedPath;
 use crate::fs::system;
-use crate::fs::system_types::Identity;
-use crate::fs::walk::{WalkLimits, walk};
+use crate::fs::system::types::Identity;
+use crate::fs::tree::walk::{WalkLimits, walk};
 use crate::hash::Sha256Digest;
 
 /// How far files are dated back, so that later changes cannot fall into the same tick of a coarse

@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
-use crate::fs::directory::TempDir;
+use crate::fs::atomic::move_into_place::{Durability, move_into_place};
 use crate::fs::error::DiskError;
-use crate::fs::move_into_place::{Durability, move_into_place};
-use crate::fs::rooted_path::RootedPath;
+use crate::fs::path::rooted::RootedPath;
+use crate::fs::tree::directory::TempDir;
 
 /// Creates the symbolic link `link` to the directory `target`, and replaces what is there.
 /// Creates missing parents of `link`.

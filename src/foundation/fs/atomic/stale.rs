@@ -5,13 +5,13 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-use crate::fs::directory::{TempDir, remove_dir_all};
+use crate::fs::atomic::temp_name::{PART_SUFFIX, TEMP_PREFIX, TEMP_SUFFIX};
 use crate::fs::error::DiskError;
-use crate::fs::list::file_names;
-use crate::fs::lock::FileLock;
-use crate::fs::rooted_path::RootedPath;
+use crate::fs::lock::file::FileLock;
+use crate::fs::path::rooted::RootedPath;
 use crate::fs::system;
-use crate::fs::temp_name::{PART_SUFFIX, TEMP_PREFIX, TEMP_SUFFIX};
+use crate::fs::tree::directory::{TempDir, remove_dir_all};
+use crate::fs::tree::list::file_names;
 
 /// Partial downloads are kept for this long.
 const PARTIAL_MAX_AGE: Duration = Duration::from_secs(7 * 24 * 60 * 60);
@@ -126,7 +126,7 @@ mod tests {
     use std::time::SystemTime;
 
     use super::*;
-    use crate::fs::temp::TempFile;
+    use crate::fs::atomic::temp::TempFile;
 
     fn backdate(path: &Path, age: Duration) {
         let past = SystemTime::now() - age;

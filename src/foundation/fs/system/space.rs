@@ -3,11 +3,11 @@
 use std::io::{self, Read};
 use std::path::Path;
 
+use crate::fs::atomic::move_into_place::sync_file;
+use crate::fs::atomic::temp::TempFile;
 use crate::fs::error::DiskError;
-use crate::fs::move_into_place::sync_file;
-use crate::fs::rooted_path::RootedPath;
+use crate::fs::path::rooted::RootedPath;
 use crate::fs::system;
-use crate::fs::temp::TempFile;
 
 /// A disk counts as full if it cannot take this many bytes.
 const PROBE_LEN: u64 = 16 << 20;

@@ -110,7 +110,7 @@ impl Iterator for DirWalk {
 
 /// The metadata of an entry itself, not of a link's target. Unlike its type, this costs a system
 /// call.
-pub(super) fn metadata(entry: &DirEntry) -> Result<Metadata, DiskError> {
+pub(crate) fn metadata(entry: &DirEntry) -> Result<Metadata, DiskError> {
     entry.path().symlink_metadata().map_err(DiskError::wrap("access", entry.path()))
 }
 

@@ -20,7 +20,7 @@ pub(crate) fn rename(from: &Path, to: &Path) -> io::Result<()> {
     retry_while_blocked(|| std::fs::rename(from, to))
 }
 
-pub(super) fn retry_while_blocked<T>(call: impl FnMut() -> io::Result<T>) -> io::Result<T> {
+pub(crate) fn retry_while_blocked<T>(call: impl FnMut() -> io::Result<T>) -> io::Result<T> {
     retry(call, system::may_be_blocked, sleep)
 }
 

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::fs::Metadata;
 use std::io::Write;
 
+use crate::fs::atomic::move_into_place::{Durability, sync_dir};
+use crate::fs::atomic::temp::TempFile;
 use crate::fs::error::DiskError;
-use crate::fs::move_into_place::{Durability, sync_dir};
-use crate::fs::normalize::parent_or_current_dir;
-use crate::fs::rooted_path::RootedPath;
+use crate::fs::path::normalize::parent_or_current_dir;
+use crate::fs::path::rooted::RootedPath;
 use crate::fs::system;
-use crate::fs::temp::TempFile;
 
 /// Replaces the file at `path` with one that contains `bytes`. An existing file keeps its mode, and
 /// its owner and group as far as this user may assign them. A new file has mode 0644.

@@ -18,7 +18,7 @@ use std::io;
 use std::os::windows::fs::{FileExt, MetadataExt, OpenOptionsExt, symlink_file};
 use std::path::{Component, Path, PathBuf, Prefix};
 
-use crate::fs::system_types::{Identity, ReadableBy};
+use crate::fs::system::types::{Identity, ReadableBy};
 
 const FILE_SHARE_READ: u32 = 1;
 const FILE_SHARE_DELETE: u32 = 4;
@@ -34,17 +34,17 @@ const ERROR_DIR_NOT_EMPTY: i32 = 145;
 /// appended.
 const MAX_PLAIN_PATH_LEN: usize = 200;
 
-pub(super) fn set_mode(_options: &mut OpenOptions, _readable_by: ReadableBy) {}
+pub(crate) fn set_mode(_options: &mut OpenOptions, _readable_by: ReadableBy) {}
 
-pub(super) fn set_private_dir_mode(_builder: &mut tempfile::Builder<'_, '_>) {}
+pub(crate) fn set_private_dir_mode(_builder: &mut tempfile::Builder<'_, '_>) {}
 
-pub(super) fn copy_mode(_original: &Metadata, _file: &File) {}
+pub(crate) fn copy_mode(_original: &Metadata, _file: &File) {}
 
-pub(super) fn copy_owner(_original: &Metadata, _file: &File) {}
+pub(crate) fn copy_owner(_original: &Metadata, _file: &File) {}
 
 /// New files inherit the access rules of their directory.
 #[expect(clippy::unnecessary_wraps, reason = "it can fail on other systems")]
-pub(super) fn inherit_access(_model: &Path, _path: &Path) -> io::Result<()> {
+pub(crate) fn inherit_access(_model: &Path, _path: &Path) -> io::Result<()> {
     Ok(())
 }
 
@@ -53,15 +53,15 @@ pub fn available_space(_dir: &Path) -> Option<u64> {
     None
 }
 
-pub(super) fn set_owner_only(_builder: &mut DirBuilder) {}
+pub(crate) fn set_owner_only(_builder: &mut DirBuilder) {}
 
-pub(super) fn set_world_readable(_options: &mut OpenOptions) {}
+pub(crate) fn set_world_readable(_options: &mut OpenOptions) {}
 
-pub(super) fn set_executable(_options: &mut OpenOptions) {}
+pub(crate) fn set_executable(_options: &mut OpenOptions) {}
 
-pub(super) fn set_no_follow(_options: &mut OpenOptions) {}
+pub(crate) fn set_no_follow(_options: &mut OpenOptions) {}
 
-pub(super) fn is_executable(path: &Path) -> io::Result<bool> {
+pub(crate) fn is_executable(path: &Path) -> io::Result<bool> {
     path.metadata().map(|_| true)
 }
 
@@ -69,24 +69,24 @@ pub(crate) fn is_owner_executable(_file: &File) -> bool {
     false
 }
 
-pub(super) fn make_executable(path: &Path) -> io::Result<()> {
+pub(crate) fn make_executable(path: &Path) -> io::Result<()> {
     path.metadata().map(drop)
 }
 
-pub(super) fn create_like(_original: &Metadata, path: &Path) -> io::Result<File> {
+pub(crate) fn create_like(_original: &Metadata, path: &Path) -> io::Result<File> {
     File::create_new(path)
 }
 
-pub(super) fn create_dir_like(_original: &Metadata, path: &Path) -> io::Result<()> {
+pub(crate) fn create_dir_like(_original: &Metadata, path: &Path) -> io::Result<()> {
     fs::create_dir(path)
 }
 
 /// Directories cannot be opened for syncing. The file system journals renames.
-pub(super) fn sync_dir(_dir: &Path) -> io::Result<()> {
+pub(crate) fn sync_dir(_dir: &Path) -> io::Result<()> {
     Ok(())
 }
 
-pub(super) fn sync(file: &File) -> io::Result<()> {
+pub(crate) fn sync(file: &File) -> io::Result<()> {
     file.sync_all().or_else(|error| match error.raw_os_error() {
         Some(ERROR_INVALID_FUNCTION | ERROR_NOT_SUPPORTED) => Ok(()),
         _ => Err(error),
@@ -94,7 +94,7 @@ pub(super) fn sync(file: &File) -> io::Result<()> {
 }
 
 /// A directory is not empty as long as a deleted file in it is open.
-pub(super) fn may_be_blocked(error: &io::Error) -> bool {
+pub(crate) fn may_be_blocked(error: &io::Error) -> bool {
     matches!(
         error.raw_os_error(),
         Some(
@@ -107,56 +107,56 @@ pub(super) fn may_be_blocked(error: &io::Error) -> bool {
 }
 
 /// Windows distinguishes links to files from links to directories.
-pub(super) fn symlink_like(target: &Path, model: &Path, link: &Path) -> io::Result<()> {
+pub(crate) fn symlink_like(target: &Path, model: &Path, link: &Path) -> io::Result<()> {
     if model.is_dir() { symlink_dir(target, link) } else { symlink_file(target, link) }
 }
 
-pub(super) fn symlink_dir(target: &Path, link: &Path) -> io::Result<()> {
+pub(crate) fn symlink_dir(target: &Path, link: &Path) -> io::Result<()> {
     std::os::windows::fs::symlink_dir(target, link)
 }
 
 /// Two directories, by path.
-pub(super) struct DirPair {
+pub(crate) struct DirPair {
     from: PathBuf,
     to: PathBuf,
 }
 
 impl DirPair {
-    pub(super) fn open(from: &Path, to: &Path) -> io::Result<Self> {
+    pub(crate) fn open(from: &Path, to: &Path) -> io::Result<Self> {
         Ok(Self { from: from.to_owned(), to: to.to_owned() })
     }
 
-    pub(super) fn link(&self, name: &OsStr) -> io::Result<()> {
+    pub(crate) fn link(&self, name: &OsStr) -> io::Result<()> {
         fs::hard_link(self.from.join(name), self.to.join(name))
     }
 }
 
-pub(super) fn swap(_one: &Path, _other: &Path) -> io::Result<bool> {
+pub(crate) fn swap(_one: &Path, _other: &Path) -> io::Result<bool> {
     Ok(false)
 }
 
-pub(super) fn share_blocks(_from: &File, _to: &File) -> bool {
+pub(crate) fn share_blocks(_from: &File, _to: &File) -> bool {
     false
 }
 
-pub(super) fn reflink(_from: &Path, _to: &Path) -> io::Result<bool> {
+pub(crate) fn reflink(_from: &Path, _to: &Path) -> io::Result<bool> {
     Ok(false)
 }
 
 /// The standard library has no stable file index. The time of creation, in steps of 100 ns, tells
 /// files apart instead.
-pub(super) fn identity(metadata: &Metadata) -> Identity {
+pub(crate) fn identity(metadata: &Metadata) -> Identity {
     Identity { inode: metadata.creation_time(), mode: 0, changed_ns: 0 }
 }
 
 /// The standard library has no stable link count.
-pub(super) fn has_hard_links(_metadata: &Metadata) -> bool {
+pub(crate) fn has_hard_links(_metadata: &Metadata) -> bool {
     false
 }
 
 /// Only checks that `path` is a regular file. A writer keeps its partial download open until it has
 /// renamed it, so a file that could be opened has not been moved since.
-pub(super) fn is_same_file(_file: &File, path: &Path) -> bool {
+pub(crate) fn is_same_file(_file: &File, path: &Path) -> bool {
     path.symlink_metadata().is_ok_and(|metadata| metadata.is_file())
 }
 
@@ -170,41 +170,41 @@ pub(crate) fn read_at(file: &File, buffer: &mut [u8], offset: u64) -> io::Result
 }
 
 /// Does nothing: on Windows, [`deny_other_writers`] marks the file as being in use.
-pub(super) fn try_lock_temp(_file: &File) -> Result<(), TryLockError> {
+pub(crate) fn try_lock_temp(_file: &File) -> Result<(), TryLockError> {
     Ok(())
 }
 
 /// Makes opening fail while the file is open for writing, and keeps writers out afterwards.
-pub(super) fn deny_other_writers(options: &mut OpenOptions) {
+pub(crate) fn deny_other_writers(options: &mut OpenOptions) {
     options.share_mode(FILE_SHARE_READ | FILE_SHARE_DELETE);
 }
 
 /// Whether opening has failed because of [`deny_other_writers`].
-pub(super) fn is_sharing_violation(error: &io::Error) -> bool {
+pub(crate) fn is_sharing_violation(error: &io::Error) -> bool {
     error.raw_os_error() == Some(ERROR_SHARING_VIOLATION)
 }
 
 /// There is only one kind of lock.
-pub(super) fn try_fcntl_lock(file: &File) -> Result<(), TryLockError> {
+pub(crate) fn try_fcntl_lock(file: &File) -> Result<(), TryLockError> {
     file.try_lock()
 }
 
-pub(super) fn is_too_many_open_files(error: &io::Error) -> bool {
+pub(crate) fn is_too_many_open_files(error: &io::Error) -> bool {
     error.raw_os_error() == Some(ERROR_TOO_MANY_OPEN_FILES)
 }
 
-pub(super) fn is_locking_unsupported(error: &io::Error) -> bool {
+pub(crate) fn is_locking_unsupported(error: &io::Error) -> bool {
     error.kind() == io::ErrorKind::Unsupported
 }
 
-pub(super) fn mount_point(path: &Path) -> &Path {
+pub(crate) fn mount_point(path: &Path) -> &Path {
     path.ancestors().last().unwrap_or(path)
 }
 
 /// Whether a component of a path means something other than a file with that name:
 /// devices (`nul`, `com1.txt`), alternate streams (`a:b`), reserved characters, and
 /// names whose end Windows strips.
-pub(super) fn is_special_name(name: &str) -> bool {
+pub(crate) fn is_special_name(name: &str) -> bool {
     const DEVICES: [&str; 6] = ["con", "prn", "aux", "nul", "conin$", "conout$"];
 
     let stem = name.split('.').next().unwrap_or(name).trim_end().to_ascii_lowercase();
@@ -222,7 +222,7 @@ pub(super) fn is_special_name(name: &str) -> bool {
 }
 
 /// A file name has to be text.
-pub(super) fn name_from_bytes(bytes: &[u8]) -> Option<&OsStr> {
+pub(crate) fn name_from_bytes(bytes: &[u8]) -> Option<&OsStr> {
     str::from_utf8(bytes).ok().map(OsStr::new)
 }
 
@@ -245,12 +245,12 @@ pub fn canonicalize(path: impl AsRef<Path>) -> io::Result<PathBuf> {
 }
 
 /// Only Linux has a call for this.
-pub(super) fn canonicalize_without_links(_path: &Path) -> Option<PathBuf> {
+pub(crate) fn canonicalize_without_links(_path: &Path) -> Option<PathBuf> {
     None
 }
 
 /// A long path in the form `\\?\C:\…`, which has no limit of 260 characters.
-pub(super) fn extended_length(path: &Path) -> Cow<'_, Path> {
+pub(crate) fn extended_length(path: &Path) -> Cow<'_, Path> {
     let absolute = std::path::absolute(path).unwrap_or_default();
     let Some(text) = absolute.to_str().filter(|text| text.len() > MAX_PLAIN_PATH_LEN) else {
         return Cow::Borrowed(path);

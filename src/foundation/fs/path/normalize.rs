@@ -12,7 +12,7 @@ pub fn relative_path(from: &Path, to: &Path) -> PathBuf {
 }
 
 /// The directory that contains `path`.
-pub(super) fn parent_or_current_dir(path: &Path) -> &Path {
+pub(crate) fn parent_or_current_dir(path: &Path) -> &Path {
     match path.parent() {
         Some(parent) if parent.as_os_str().is_empty() => Path::new("."),
         Some(parent) => parent,

@@ -7,7 +7,7 @@ use std::{io, thread};
 
 use crate::diagnostic::UserDisplay;
 use crate::fs::error::DiskError;
-use crate::fs::rooted_path::RootedPath;
+use crate::fs::path::rooted::RootedPath;
 use crate::fs::system;
 use crate::task::{POLL_INTERVAL, POLLS_BEFORE_NOTICE};
 
@@ -82,25 +82,25 @@ impl FileLock {
     }
 
     /// A lock that is already held on `file`; `None` if the file system does not support locks.
-    pub(super) fn from_locked_file(file: Option<File>) -> Self {
+    pub(crate) fn from_locked_file(file: Option<File>) -> Self {
         Self { _file: file }
     }
 }
 
 /// Marks a new temporary file or directory as being in use, in several attempts if necessary.
 #[derive(Default)]
-pub(super) struct InUseMarker {
+pub(crate) struct InUseMarker {
     lost_races: usize,
 }
 
 impl InUseMarker {
     /// After this many lost races, the file is used without a lock. Otherwise, any user who can read
     /// the directory could block this process forever by locking each new file first.
-    pub(super) const MAX_ATTEMPTS: usize = 10;
+    pub(crate) const MAX_ATTEMPTS: usize = 10;
 
     /// Locks the file; `false` if another process is deleting it as stale. On file systems
     /// without locks, its age decides whether it is stale.
-    pub(super) fn mark(&mut self, file: &File, path: &Path) -> bool {
+    pub(crate) fn mark(&mut self, file: &File, path: &Path) -> bool {
         match system::try_lock_temp(file) {
             Ok(()) => path.symlink_metadata().is_ok(),
             Err(TryLockError::WouldBlock) => {
@@ -121,7 +121,7 @@ pub fn cancel_lock_waits() {
 static IS_CANCELLED: AtomicBool = AtomicBool::new(false);
 
 /// Opens a lock file and creates it if it is missing. Does not follow links.
-pub(super) fn open_lock_file(path: &RootedPath) -> Result<File, DiskError> {
+pub(crate) fn open_lock_file(path: &RootedPath) -> Result<File, DiskError> {
     path.check_no_symlink_parents()?;
 
     let mut options = OpenOptions::new();
@@ -136,7 +136,7 @@ pub(super) fn open_lock_file(path: &RootedPath) -> Result<File, DiskError> {
 
 /// Interprets an attempt to lock: `Some(true)` if locked, `Some(false)` if the file system does not
 /// support locks, `None` if another process holds the lock.
-pub(super) fn interpret_try_lock(
+pub(crate) fn interpret_try_lock(
     result: Result<(), TryLockError>,
     path: &Path,
 ) -> Result<Option<bool>, DiskError> {

@@ -1,12 +1,12 @@
 //! Replaces hard links with independent files.
 
+use crate::fs::atomic::retry::rename;
 use crate::fs::copy::copy_file;
-use crate::fs::directory::TempDir;
 use crate::fs::error::DiskError;
-use crate::fs::retry::rename;
-use crate::fs::rooted_path::RootedPath;
+use crate::fs::path::rooted::RootedPath;
 use crate::fs::system;
-use crate::fs::walk::{WalkLimits, metadata, walk};
+use crate::fs::tree::directory::TempDir;
+use crate::fs::tree::walk::{WalkLimits, metadata, walk};
 
 /// Replaces each file below `dir` that has several names with a clone or a copy, atomically. A
 /// program that runs from such a file is not disturbed.

@@ -4,14 +4,14 @@ use std::fs::{self, File};
 use std::io;
 use std::path::Path;
 
+use crate::fs::atomic::move_into_place::{Durability, move_into_place};
+use crate::fs::atomic::retry::retry_while_blocked;
+use crate::fs::atomic::temp_name::temp_builder;
 use crate::fs::error::DiskError;
-use crate::fs::lock::{FileLock, InUseMarker};
-use crate::fs::move_into_place::{Durability, move_into_place};
-use crate::fs::normalize::parent_or_current_dir;
-use crate::fs::retry::retry_while_blocked;
-use crate::fs::rooted_path::RootedPath;
+use crate::fs::lock::file::{FileLock, InUseMarker};
+use crate::fs::path::normalize::parent_or_current_dir;
+use crate::fs::path::rooted::RootedPath;
 use crate::fs::system;
-use crate::fs::temp_name::temp_builder;
 
 /// Creates `path` and its missing parents.
 pub fn create_dir_all(path: &RootedPath) -> Result<(), DiskError> {
@@ -27,7 +27,7 @@ pub fn remove_dir_all(path: &RootedPath) -> Result<(), DiskError> {
 }
 
 /// Removes what is at a path that has already been checked for links.
-pub(super) fn remove_all(path: &Path) -> Result<(), DiskError> {
+pub(crate) fn remove_all(path: &Path) -> Result<(), DiskError> {
     match retry_while_blocked(|| remove(path)) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => {
             Err(DiskError::wrap("remove", path)(error))
@@ -97,7 +97,7 @@ impl TempDir {
     }
 
     /// Leaves the directory where it is.
-    pub(super) fn keep(self) {
+    pub(crate) fn keep(self) {
         let _ = self.inner.keep();
     }
 }

@@ -4,11 +4,11 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 /// Smaller files are deleted, because downloading them again is just as fast.
-pub(super) const MIN_RESUMABLE_SIZE: u64 = 1 << 20;
+pub(crate) const MIN_RESUMABLE_SIZE: u64 = 1 << 20;
 
 /// Decides what happens to a partial download that is dropped before it is moved into place.
 #[derive(Debug)]
-pub(super) struct PartialFileGuard {
+pub(crate) struct PartialFileGuard {
     path: PathBuf,
     should_keep: bool,
     /// The size of the complete file, as far as it is known.
@@ -17,21 +17,21 @@ pub(super) struct PartialFileGuard {
 
 impl PartialFileGuard {
     /// A file that `has_content` was kept by an earlier run, so it counts as large enough to keep.
-    pub(super) fn new(path: PathBuf, has_content: bool) -> Self {
+    pub(crate) fn new(path: PathBuf, has_content: bool) -> Self {
         let total_size = AtomicU64::new(if has_content { MIN_RESUMABLE_SIZE } else { 0 });
         Self { path, should_keep: true, total_size }
     }
 
-    pub(super) fn discard(&mut self) {
+    pub(crate) fn discard(&mut self) {
         self.should_keep = false;
     }
 
-    pub(super) fn set_total_size(&self, total_size: u64) {
+    pub(crate) fn set_total_size(&self, total_size: u64) {
         self.total_size.store(total_size, Ordering::Relaxed);
     }
 
     /// Call this after the file was renamed. Then there is nothing to remove.
-    pub(super) fn disarm(mut self) {
+    pub(crate) fn disarm(mut self) {
         self.path = PathBuf::new();
     }
 }

@@ -5,12 +5,12 @@ use std::io;
 use std::path::Path;
 
 use crate::diagnostic::UserDisplay;
-use crate::fs::directory::{TempDir, remove_all};
+use crate::fs::atomic::retry::{rename, retry_while_blocked};
 use crate::fs::error::DiskError;
-use crate::fs::normalize::parent_or_current_dir;
-use crate::fs::retry::{rename, retry_while_blocked};
-use crate::fs::rooted_path::RootedPath;
+use crate::fs::path::normalize::parent_or_current_dir;
+use crate::fs::path::rooted::RootedPath;
 use crate::fs::system;
+use crate::fs::tree::directory::{TempDir, remove_all};
 
 /// Whether a write has to survive a power failure. Every write survives a killed process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -81,7 +81,7 @@ pub fn sync_file(file: &File) -> io::Result<()> {
     system::sync(file)
 }
 
-pub(super) fn sync_dir(dir: &Path) -> Result<(), DiskError> {
+pub(crate) fn sync_dir(dir: &Path) -> Result<(), DiskError> {
     system::sync_dir(dir).map_err(DiskError::wrap("sync the directory", dir))
 }
 

@@ -8,8 +8,8 @@ use std::sync::Arc;
 use serde_json::Value;
 
 use crate::diagnostic::UserDisplay;
+use crate::fs::path::resolved::ResolvedPath;
 use crate::fs::read::read;
-use crate::fs::resolved_path::ResolvedPath;
 use crate::fs::system::canonicalize;
 
 /// A downloaded package or the user's repository: the directory whose files may enter requests and

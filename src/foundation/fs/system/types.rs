@@ -2,18 +2,18 @@
 
 /// The numbers that identify a file and its state; 0 where the system has none.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Identity {
+pub(crate) struct Identity {
     /// The number of the file on its file system.
-    pub(super) inode: u64,
-    pub(super) mode: u32,
+    pub(crate) inode: u64,
+    pub(crate) mode: u32,
     /// When anything about the file last changed, in nanoseconds since 1970; 0 if it has several
     /// hard links.
-    pub(super) changed_ns: i64,
+    pub(crate) changed_ns: i64,
 }
 
 /// Who can read a new file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum ReadableBy {
+pub(crate) enum ReadableBy {
     /// Everyone whom the umask allows: mode 0644.
     All,
     /// Only the owner: mode 0600.

@@ -3,16 +3,16 @@
 use std::path::Path;
 
 /// The prefix of all temporary files and directories. `terraform` and `tofu` ignore such names.
-pub(super) const TEMP_PREFIX: &str = ".provender-";
+pub(crate) const TEMP_PREFIX: &str = ".provender-";
 
 /// The suffix of temporary files, which distinguishes them from our other hidden files.
-pub(super) const TEMP_SUFFIX: &str = ".tmp";
+pub(crate) const TEMP_SUFFIX: &str = ".tmp";
 
 /// The suffix of partial downloads.
-pub(super) const PART_SUFFIX: &str = ".part";
+pub(crate) const PART_SUFFIX: &str = ".part";
 
 /// The naming scheme of temporary files and directories.
-pub(super) fn temp_builder() -> tempfile::Builder<'static, 'static> {
+pub(crate) fn temp_builder() -> tempfile::Builder<'static, 'static> {
     let mut builder = tempfile::Builder::new();
     builder.prefix(TEMP_PREFIX).suffix(TEMP_SUFFIX).rand_bytes(10);
     builder

@@ -10,13 +10,13 @@ use std::path::{Path, PathBuf};
 
 use tempfile::{NamedTempFile, TempPath};
 
+use crate::fs::atomic::partial_guard::PartialFileGuard;
+use crate::fs::atomic::temp::TempFile;
+use crate::fs::atomic::temp_name::{PART_SUFFIX, TEMP_PREFIX};
 use crate::fs::error::DiskError;
-use crate::fs::normalize::parent_or_current_dir;
-use crate::fs::partial_guard::PartialFileGuard;
-use crate::fs::rooted_path::RootedPath;
+use crate::fs::path::normalize::parent_or_current_dir;
+use crate::fs::path::rooted::RootedPath;
 use crate::fs::system;
-use crate::fs::temp::TempFile;
-use crate::fs::temp_name::{PART_SUFFIX, TEMP_PREFIX};
 use crate::hash::Sha256Digest;
 
 /// The name of a partial download whose complete file has this digest.
@@ -129,7 +129,7 @@ mod tests {
     use std::io::Write;
 
     use super::*;
-    use crate::fs::partial_guard::MIN_RESUMABLE_SIZE;
+    use crate::fs::atomic::partial_guard::MIN_RESUMABLE_SIZE;
 
     const DIGEST: Sha256Digest = Sha256Digest([7; 32]);
 

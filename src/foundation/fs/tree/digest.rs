@@ -15,7 +15,7 @@ use crate::fs::error::{DiskError, unsupported_file_type_error};
 use crate::fs::read::open_file;
 use crate::fs::read_buffer::ReadBuffer;
 use crate::fs::system;
-use crate::fs::walk::{WalkLimits, metadata, walk};
+use crate::fs::tree::walk::{WalkLimits, metadata, walk};
 use crate::hash::{Sha256Digest, Sha256Hasher};
 
 /// The digest and size of a directory tree.
@@ -37,7 +37,7 @@ pub fn hash_tree(dir: &Path) -> Result<TreeDigest, DiskError> {
 }
 
 /// Computes a [`TreeDigest`] from the entries of a [`walk()`], in their order.
-pub(super) struct TreeHasher {
+pub(crate) struct TreeHasher {
     /// The number of directories whose end has not been hashed yet, including the root.
     open_dirs: usize,
     hasher: Sha256Hasher,
@@ -46,16 +46,16 @@ pub(super) struct TreeHasher {
 }
 
 impl TreeHasher {
-    pub(super) const LIMITS: WalkLimits = WalkLimits { depth: 256, entries: usize::MAX };
+    pub(crate) const LIMITS: WalkLimits = WalkLimits { depth: 256, entries: usize::MAX };
 
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let buffer = ReadBuffer::new(ReadBuffer::DEFAULT_SIZE);
         Self { open_dirs: 1, hasher: Sha256Hasher::new(), bytes: 0, buffer }
     }
 
     /// Hashes the next entry. A regular file is also written to `copy`, so that it is read only
     /// once.
-    pub(super) fn add(&mut self, entry: &DirEntry, copy: Option<&Path>) -> Result<(), DiskError> {
+    pub(crate) fn add(&mut self, entry: &DirEntry, copy: Option<&Path>) -> Result<(), DiskError> {
         self.close_dirs(entry.depth());
         self.add_text(entry.file_name().as_encoded_bytes());
 
@@ -77,7 +77,7 @@ impl TreeHasher {
         Ok(())
     }
 
-    pub(super) fn finish(mut self) -> TreeDigest {
+    pub(crate) fn finish(mut self) -> TreeDigest {
         self.close_dirs(0);
         TreeDigest { digest: Sha256Digest(self.hasher.finalize().into()), bytes: self.bytes }
     }
@@ -127,7 +127,7 @@ impl TreeHasher {
 #[cfg(unix)]
 mod tests {
     use super::*;
-    use crate::fs::rooted_path::RootedPath;
+    use crate::fs::path::rooted::RootedPath;
     use std::os::unix::fs::{PermissionsExt, symlink};
 
     fn create_tree(root: &Path) {
@@ -146,7 +146,8 @@ mod tests {
         create_tree(&from);
         fs::create_dir(&to).unwrap();
 
-        let content = crate::fs::copy_tree::copy_tree_hashed(&from, &RootedPath::new(&to)).unwrap();
+        let content =
+            crate::fs::tree::copy::copy_tree_hashed(&from, &RootedPath::new(&to)).unwrap();
 
         assert_eq!(content.bytes, 4);
         assert_eq!(hash_tree(&from).unwrap(), content);

@@ -189,7 +189,7 @@ impl RootedPath {
     }
 
     /// Creates the missing parents of the path, but not the path itself.
-    pub(super) fn create_parents(&self) -> Result<(), DiskError> {
+    pub(crate) fn create_parents(&self) -> Result<(), DiskError> {
         if self.path != self.root {
             self.create_root()?;
         }
@@ -197,7 +197,7 @@ impl RootedPath {
     }
 
     /// Creates the directory and its missing parents.
-    pub(super) fn create_all(&self) -> Result<(), DiskError> {
+    pub(crate) fn create_all(&self) -> Result<(), DiskError> {
         if self.path == self.root {
             return self.create_root();
         }

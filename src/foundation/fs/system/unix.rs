@@ -11,10 +11,10 @@ use std::os::unix::fs::{
 };
 use std::path::{Path, PathBuf};
 
-use crate::fs::system_types::{Identity, ReadableBy};
+use crate::fs::system::types::{Identity, ReadableBy};
 
 /// Sets the mode of a new temporary file. The umask still applies.
-pub(super) fn set_mode(options: &mut OpenOptions, readable_by: ReadableBy) {
+pub(crate) fn set_mode(options: &mut OpenOptions, readable_by: ReadableBy) {
     let mode = match readable_by {
         ReadableBy::All => 0o644,
         ReadableBy::Owner => 0o600,
@@ -23,7 +23,7 @@ pub(super) fn set_mode(options: &mut OpenOptions, readable_by: ReadableBy) {
 }
 
 /// Gives `file` the mode of `original`. A failure is only logged, since some mounts have no modes.
-pub(super) fn copy_mode(original: &Metadata, file: &File) {
+pub(crate) fn copy_mode(original: &Metadata, file: &File) {
     if let Err(error) = file.set_permissions(Permissions::from_mode(original.mode() & 0o777)) {
         tracing::info!("cannot keep the mode of a file: {error}");
     }
@@ -31,7 +31,7 @@ pub(super) fn copy_mode(original: &Metadata, file: &File) {
 
 /// Gives `file` the owner and group of `original`. A failure is only logged: only root may assign
 /// the owner, and other users only their own groups.
-pub(super) fn copy_owner(original: &Metadata, file: &File) {
+pub(crate) fn copy_owner(original: &Metadata, file: &File) {
     let group = fchown(file, None, Some(original.gid()));
     let owner = fchown(file, Some(original.uid()), None);
 
@@ -42,7 +42,7 @@ pub(super) fn copy_owner(original: &Metadata, file: &File) {
 
 /// If this process runs as root, gives `path` the owner and group of the directory `model`, and at
 /// least its permissions. Does not follow a symlink at `path`.
-pub(super) fn inherit_access(model: &Path, path: &Path) -> io::Result<()> {
+pub(crate) fn inherit_access(model: &Path, path: &Path) -> io::Result<()> {
     const STICKY: u32 = 0o1000;
 
     if !rustix::process::geteuid().is_root() {
@@ -77,17 +77,17 @@ pub fn available_space(dir: &Path) -> Option<u64> {
 }
 
 /// Makes a new temporary directory inaccessible to others.
-pub(super) fn set_private_dir_mode(builder: &mut tempfile::Builder<'_, '_>) {
+pub(crate) fn set_private_dir_mode(builder: &mut tempfile::Builder<'_, '_>) {
     builder.permissions(Permissions::from_mode(0o700));
 }
 
 /// Syncs the entries of `dir` to disk, so that a rename survives a power failure.
-pub(super) fn sync_dir(dir: &Path) -> io::Result<()> {
+pub(crate) fn sync_dir(dir: &Path) -> io::Result<()> {
     sync(&File::open(dir)?)
 }
 
 /// Writes an open file or directory to the disk, unless the file system has no call for that.
-pub(super) fn sync(file: &File) -> io::Result<()> {
+pub(crate) fn sync(file: &File) -> io::Result<()> {
     use rustix::io::Errno;
 
     let is_unsupported = |error: &io::Error| {
@@ -105,28 +105,28 @@ pub(super) fn sync(file: &File) -> io::Result<()> {
 }
 
 /// Whether a rename or a deletion may have failed because another process has a file open.
-pub(super) fn may_be_blocked(_error: &io::Error) -> bool {
+pub(crate) fn may_be_blocked(_error: &io::Error) -> bool {
     false
 }
 
 /// Creates the link `link` to `target`, of the same kind as the link `model`.
-pub(super) fn symlink_like(target: &Path, _model: &Path, link: &Path) -> io::Result<()> {
+pub(crate) fn symlink_like(target: &Path, _model: &Path, link: &Path) -> io::Result<()> {
     symlink(target, link)
 }
 
 /// Two open directories, so that thousands of hard links between them need no path lookups.
-pub(super) struct DirPair {
+pub(crate) struct DirPair {
     from: OwnedFd,
     to: OwnedFd,
 }
 
 impl DirPair {
-    pub(super) fn open(from: &Path, to: &Path) -> io::Result<Self> {
+    pub(crate) fn open(from: &Path, to: &Path) -> io::Result<Self> {
         Ok(Self { from: File::open(from)?.into(), to: File::open(to)?.into() })
     }
 
     /// Creates a hard link to the file `name` of the first directory in the second directory.
-    pub(super) fn link(&self, name: &OsStr) -> io::Result<()> {
+    pub(crate) fn link(&self, name: &OsStr) -> io::Result<()> {
         use rustix::fs::{AtFlags, linkat};
 
         Ok(linkat(&self.from, name, &self.to, name, AtFlags::empty())?)
@@ -136,7 +136,7 @@ impl DirPair {
 /// Swaps two directory entries atomically; `false` if the system or file system does not support
 /// it.
 #[cfg(any(target_os = "linux", target_os = "macos"))]
-pub(super) fn swap(one: &Path, other: &Path) -> io::Result<bool> {
+pub(crate) fn swap(one: &Path, other: &Path) -> io::Result<bool> {
     use rustix::fs::{CWD, RenameFlags, renameat_with};
     use rustix::io::Errno;
 
@@ -150,12 +150,12 @@ pub(super) fn swap(one: &Path, other: &Path) -> io::Result<bool> {
 /// Not supported on this system.
 #[cfg(not(any(target_os = "linux", target_os = "macos")))]
 #[expect(clippy::unnecessary_wraps, reason = "it can fail on other systems")]
-pub(super) fn swap(_one: &Path, _other: &Path) -> io::Result<bool> {
+pub(crate) fn swap(_one: &Path, _other: &Path) -> io::Result<bool> {
     Ok(false)
 }
 
 /// The inode, the mode and the time of the last change.
-pub(super) fn identity(metadata: &Metadata) -> Identity {
+pub(crate) fn identity(metadata: &Metadata) -> Identity {
     let seconds = metadata.ctime().saturating_mul(1_000_000_000);
     Identity {
         inode: metadata.ino(),
@@ -169,12 +169,12 @@ pub(super) fn identity(metadata: &Metadata) -> Identity {
 }
 
 /// Whether a file has more than one name.
-pub(super) fn has_hard_links(metadata: &Metadata) -> bool {
+pub(crate) fn has_hard_links(metadata: &Metadata) -> bool {
     metadata.nlink() > 1
 }
 
 /// Whether the open file is a regular file and is still the one at `path`.
-pub(super) fn is_same_file(file: &File, path: &Path) -> bool {
+pub(crate) fn is_same_file(file: &File, path: &Path) -> bool {
     let (Ok(opened), Ok(metadata)) = (file.metadata(), path.symlink_metadata()) else {
         return false;
     };
@@ -182,18 +182,18 @@ pub(super) fn is_same_file(file: &File, path: &Path) -> bool {
 }
 
 /// Makes a new file readable by everyone.
-pub(super) fn set_world_readable(options: &mut OpenOptions) {
+pub(crate) fn set_world_readable(options: &mut OpenOptions) {
     options.mode(0o644);
 }
 
 /// Makes opening fail if the path is a symbolic link, and not block if it is a pipe.
-pub(super) fn set_no_follow(options: &mut OpenOptions) {
+pub(crate) fn set_no_follow(options: &mut OpenOptions) {
     let flags = rustix::fs::OFlags::NOFOLLOW | rustix::fs::OFlags::NONBLOCK;
     options.custom_flags(flags.bits().cast_signed());
 }
 
 /// Makes a new file executable by everyone whom the umask allows.
-pub(super) fn set_executable(options: &mut OpenOptions) {
+pub(crate) fn set_executable(options: &mut OpenOptions) {
     options.mode(0o777);
 }
 
@@ -217,20 +217,20 @@ pub fn read_cached(_: &File, _buffer: &mut [u8], _offset: u64) -> Option<usize> 
 /// Makes the empty file `to` share the blocks of `from`; `false` if the system or file system does
 /// not support it.
 #[cfg(target_os = "linux")]
-pub(super) fn share_blocks(from: &File, to: &File) -> bool {
+pub(crate) fn share_blocks(from: &File, to: &File) -> bool {
     rustix::fs::ioctl_ficlone(to, from).is_ok()
 }
 
 /// Other systems clone only whole files by name, or none at all.
 #[cfg(not(target_os = "linux"))]
-pub(super) fn share_blocks(_from: &File, _to: &File) -> bool {
+pub(crate) fn share_blocks(_from: &File, _to: &File) -> bool {
     false
 }
 
 /// Creates the file `to` with the mode of `from` and shared blocks. If the system or file system
 /// does not support this, returns `false` and creates no file.
 #[cfg(target_os = "linux")]
-pub(super) fn reflink(from: &Path, to: &Path) -> io::Result<bool> {
+pub(crate) fn reflink(from: &Path, to: &Path) -> io::Result<bool> {
     let source = File::open(from)?;
     let target = create_like(&source.metadata()?, to)?;
     if share_blocks(&source, &target) {
@@ -245,7 +245,7 @@ pub(super) fn reflink(from: &Path, to: &Path) -> io::Result<bool> {
 /// Creates the file `to` with the mode of `from` and shared blocks. If the file system does not
 /// support this, returns `false` and creates no file.
 #[cfg(target_os = "macos")]
-pub(super) fn reflink(from: &Path, to: &Path) -> io::Result<bool> {
+pub(crate) fn reflink(from: &Path, to: &Path) -> io::Result<bool> {
     use rustix::fs::{CWD, CloneFlags, fclonefileat};
 
     let source = File::open(from)?;
@@ -255,21 +255,21 @@ pub(super) fn reflink(from: &Path, to: &Path) -> io::Result<bool> {
 /// This is not supported, or there is no safe function for it.
 #[cfg(not(any(target_os = "linux", target_os = "macos")))]
 #[expect(clippy::unnecessary_wraps, reason = "it can fail on other systems")]
-pub(super) fn reflink(_from: &Path, _to: &Path) -> io::Result<bool> {
+pub(crate) fn reflink(_from: &Path, _to: &Path) -> io::Result<bool> {
     Ok(false)
 }
 
 /// Creates a link to a directory.
-pub(super) fn symlink_dir(target: &Path, link: &Path) -> io::Result<()> {
+pub(crate) fn symlink_dir(target: &Path, link: &Path) -> io::Result<()> {
     symlink(target, link)
 }
 
-pub(super) fn is_executable(path: &Path) -> io::Result<bool> {
+pub(crate) fn is_executable(path: &Path) -> io::Result<bool> {
     Ok(path.metadata()?.permissions().mode() & 0o111 != 0)
 }
 
 /// Makes a file executable for everyone who can read it.
-pub(super) fn make_executable(path: &Path) -> io::Result<()> {
+pub(crate) fn make_executable(path: &Path) -> io::Result<()> {
     let mut permissions = path.metadata()?.permissions();
     let mode = permissions.mode();
     permissions.set_mode(mode | ((mode & 0o444) >> 2));
@@ -278,18 +278,18 @@ pub(super) fn make_executable(path: &Path) -> io::Result<()> {
 
 /// Creates a file with the mode of `original`, as far as the umask allows. Needs no `chmod`, which
 /// some mounts refuse.
-pub(super) fn create_like(original: &Metadata, path: &Path) -> io::Result<File> {
+pub(crate) fn create_like(original: &Metadata, path: &Path) -> io::Result<File> {
     File::options().write(true).create_new(true).mode(original.mode() & 0o777).open(path)
 }
 
 /// Creates a directory with the mode of `original`, as far as the umask allows. Its owner can
 /// always fill it.
-pub(super) fn create_dir_like(original: &Metadata, path: &Path) -> io::Result<()> {
+pub(crate) fn create_dir_like(original: &Metadata, path: &Path) -> io::Result<()> {
     DirBuilder::new().mode(original.mode() & 0o777 | 0o700).create(path)
 }
 
 /// Tries to lock a whole file for this process, with the `fcntl` locks that other programs use.
-pub(super) fn try_fcntl_lock(file: &File) -> Result<(), TryLockError> {
+pub(crate) fn try_fcntl_lock(file: &File) -> Result<(), TryLockError> {
     use rustix::fs::{FlockOperation, fcntl_lock};
     use rustix::io::Errno;
 
@@ -301,7 +301,7 @@ pub(super) fn try_fcntl_lock(file: &File) -> Result<(), TryLockError> {
 }
 
 /// The root of the file system that contains `path`.
-pub(super) fn mount_point(path: &Path) -> &Path {
+pub(crate) fn mount_point(path: &Path) -> &Path {
     let device = |path: &Path| path.metadata().ok().map(|metadata| metadata.dev());
     let path_device = device(path);
     path.ancestors().take_while(|ancestor| device(ancestor) == path_device).last().unwrap_or(path)
@@ -317,7 +317,7 @@ pub fn canonicalize(path: impl AsRef<Path>) -> io::Result<PathBuf> {
 /// The canonical form of an absolute path that exists and has no symlinks; otherwise `None`. Asks
 /// the kernel once, whereas `realpath` asks for each component.
 #[cfg(target_os = "linux")]
-pub(super) fn canonicalize_without_links(path: &Path) -> Option<PathBuf> {
+pub(crate) fn canonicalize_without_links(path: &Path) -> Option<PathBuf> {
     use rustix::fs::{CWD, Mode, OFlags, ResolveFlags, openat2};
 
     let flags = OFlags::PATH | OFlags::CLOEXEC;
@@ -328,12 +328,12 @@ pub(super) fn canonicalize_without_links(path: &Path) -> Option<PathBuf> {
 
 /// Only Linux has a call for this.
 #[cfg(not(target_os = "linux"))]
-pub(super) fn canonicalize_without_links(_path: &Path) -> Option<PathBuf> {
+pub(crate) fn canonicalize_without_links(_path: &Path) -> Option<PathBuf> {
     None
 }
 
 /// Makes new directories inaccessible to others.
-pub(super) fn set_owner_only(builder: &mut DirBuilder) {
+pub(crate) fn set_owner_only(builder: &mut DirBuilder) {
     builder.mode(0o700);
 }
 
@@ -348,20 +348,20 @@ pub(crate) fn read_at(file: &File, buffer: &mut [u8], offset: u64) -> io::Result
 }
 
 /// Marks an open temporary file or directory as being in use, until it is closed.
-pub(super) fn try_lock_temp(file: &File) -> Result<(), TryLockError> {
+pub(crate) fn try_lock_temp(file: &File) -> Result<(), TryLockError> {
     file.try_lock()
 }
 
 /// Does nothing: on Unix, [`try_lock_temp`] keeps other writers away.
-pub(super) fn deny_other_writers(_options: &mut OpenOptions) {}
+pub(crate) fn deny_other_writers(_options: &mut OpenOptions) {}
 
 /// Always `false`: on Unix, any number of processes can open a file.
-pub(super) fn is_sharing_violation(_error: &io::Error) -> bool {
+pub(crate) fn is_sharing_violation(_error: &io::Error) -> bool {
     false
 }
 
 /// Whether the process or the system ran out of file handles.
-pub(super) fn is_too_many_open_files(error: &io::Error) -> bool {
+pub(crate) fn is_too_many_open_files(error: &io::Error) -> bool {
     use rustix::io::Errno;
 
     matches!(Errno::from_io_error(error), Some(Errno::MFILE | Errno::NFILE))
@@ -369,20 +369,20 @@ pub(super) fn is_too_many_open_files(error: &io::Error) -> bool {
 
 /// Whether the error means that the file system does not support locks, as on a network file system
 /// without a lock service.
-pub(super) fn is_locking_unsupported(error: &io::Error) -> bool {
+pub(crate) fn is_locking_unsupported(error: &io::Error) -> bool {
     use rustix::io::Errno;
 
     error.kind() == io::ErrorKind::Unsupported || Errno::from_io_error(error) == Some(Errno::NOLCK)
 }
 
 /// Always `false`: unlike Windows, Unix reserves no file names for devices or streams.
-pub(super) fn is_special_name(_name: &str) -> bool {
+pub(crate) fn is_special_name(_name: &str) -> bool {
     false
 }
 
 /// A file name may have any bytes.
 #[expect(clippy::unnecessary_wraps, reason = "on Windows, a name has to be text")]
-pub(super) fn name_from_bytes(bytes: &[u8]) -> Option<&OsStr> {
+pub(crate) fn name_from_bytes(bytes: &[u8]) -> Option<&OsStr> {
     Some(OsStr::from_bytes(bytes))
 }
 
@@ -392,7 +392,7 @@ pub(crate) fn name_to_bytes(name: &OsStr) -> Option<&[u8]> {
 }
 
 /// Long paths need no special form.
-pub(super) fn extended_length(path: &Path) -> Cow<'_, Path> {
+pub(crate) fn extended_length(path: &Path) -> Cow<'_, Path> {
     Cow::Borrowed(path)
 }
 

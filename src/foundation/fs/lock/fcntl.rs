@@ -1,5 +1,5 @@
 //! A lock between processes, of the kind that Go and C programs take with `fcntl`. On Unix, it is
-//! independent of [`FileLock`](crate::fs::lock::FileLock): neither kind sees the other.
+//! independent of [`FileLock`](crate::fs::lock::file::FileLock): neither kind sees the other.
 //!
 //! Such a lock belongs to the process. It does not exclude other threads, and is lost as soon as
 //! the process closes the file anywhere. This module therefore keeps a list of locked files and
@@ -12,9 +12,9 @@ use std::path::{Path, PathBuf};
 use parking_lot::{Mutex, MutexGuard};
 
 use crate::fs::error::DiskError;
-use crate::fs::lock::{interpret_try_lock, open_lock_file};
-use crate::fs::normalize::parent_or_current_dir;
-use crate::fs::rooted_path::RootedPath;
+use crate::fs::lock::file::{interpret_try_lock, open_lock_file};
+use crate::fs::path::normalize::parent_or_current_dir;
+use crate::fs::path::rooted::RootedPath;
 use crate::fs::system;
 
 /// The files that this process has locked or is about to lock.

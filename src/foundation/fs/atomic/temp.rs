@@ -7,16 +7,16 @@ use std::path::Path;
 use tempfile::NamedTempFile;
 use tokio::task::spawn_blocking;
 
-use crate::fs::directory::TempDir;
+use crate::fs::atomic::move_into_place::{Durability, move_into_place, sync_dir, sync_file};
+use crate::fs::atomic::partial_guard::PartialFileGuard;
+use crate::fs::atomic::temp_name::temp_builder;
 use crate::fs::error::DiskError;
-use crate::fs::lock::InUseMarker;
-use crate::fs::move_into_place::{Durability, move_into_place, sync_dir, sync_file};
-use crate::fs::normalize::parent_or_current_dir;
-use crate::fs::partial_guard::PartialFileGuard;
-use crate::fs::rooted_path::RootedPath;
+use crate::fs::lock::file::InUseMarker;
+use crate::fs::path::normalize::parent_or_current_dir;
+use crate::fs::path::rooted::RootedPath;
 use crate::fs::system;
-use crate::fs::system_types::ReadableBy;
-use crate::fs::temp_name::temp_builder;
+use crate::fs::system::types::ReadableBy;
+use crate::fs::tree::directory::TempDir;
 
 /// A file that is being written. Dropping it removes it; `TempFile::persist` moves it into place.
 ///
@@ -80,7 +80,7 @@ impl TempFile {
         }
     }
 
-    pub(super) fn new(inner: NamedTempFile, partial_guard: Option<PartialFileGuard>) -> Self {
+    pub(crate) fn new(inner: NamedTempFile, partial_guard: Option<PartialFileGuard>) -> Self {
         Self { partial_guard, inner, _private_dir: None }
     }
 
@@ -154,7 +154,7 @@ impl TempFile {
         Ok(true)
     }
 
-    pub(super) fn sync(&self, target: &RootedPath) -> Result<(), DiskError> {
+    pub(crate) fn sync(&self, target: &RootedPath) -> Result<(), DiskError> {
         sync_file(self.file()).map_err(DiskError::wrap("write", target.unchecked()))
     }
 
@@ -180,7 +180,7 @@ impl Write for TempFile {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fs::temp_name::{TEMP_PREFIX, TEMP_SUFFIX, is_temp_file};
+    use crate::fs::atomic::temp_name::{TEMP_PREFIX, TEMP_SUFFIX, is_temp_file};
 
     #[test]
     fn persist_replaces_the_target_and_leaves_nothing_else() {

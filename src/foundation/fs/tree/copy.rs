@@ -9,11 +9,11 @@ use crate::fs::copy::copy_file;
 use crate::fs::error::{
     DiskError, SymlinkInPathError, not_regular_file_error, unsupported_file_type_error,
 };
-use crate::fs::rooted_path::RootedPath;
+use crate::fs::path::rooted::RootedPath;
 use crate::fs::system;
 use crate::fs::system::DirPair;
-use crate::fs::tree_digest::{TreeDigest, TreeHasher};
-use crate::fs::walk::{WalkLimits, metadata, walk};
+use crate::fs::tree::digest::{TreeDigest, TreeHasher};
+use crate::fs::tree::walk::{WalkLimits, metadata, walk};
 
 /// How files were copied, from the cheapest and most independent method to the most expensive one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -317,7 +317,7 @@ mod tests {
 
         copy_tree(&from, &RootedPath::new(&to), CopyOptions::VISIBLE).unwrap();
 
-        let mut names: Vec<String> = crate::fs::list::file_names(&to).unwrap();
+        let mut names: Vec<String> = crate::fs::tree::list::file_names(&to).unwrap();
         names.sort();
         assert_eq!(names, ["broken", "d", "l"]);
         assert_eq!(fs::read_link(to.join("l")).unwrap(), Path::new("d/x.sh"));

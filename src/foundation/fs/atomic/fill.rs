@@ -5,12 +5,12 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
 
-use crate::fs::directory::TempDir;
+use crate::fs::atomic::move_into_place::{move_entries, sync_dir};
+use crate::fs::atomic::retry::rename;
 use crate::fs::error::DiskError;
-use crate::fs::move_into_place::{move_entries, sync_dir};
-use crate::fs::normalize::parent_or_current_dir;
-use crate::fs::retry::rename;
-use crate::fs::rooted_path::RootedPath;
+use crate::fs::path::normalize::parent_or_current_dir;
+use crate::fs::path::rooted::RootedPath;
+use crate::fs::tree::directory::TempDir;
 
 /// Whether `dir` is empty or missing.
 pub fn is_empty_or_missing(dir: &Path) -> Result<bool, DiskError> {

@@ -1,0 +1,12 @@
+//! Directories with everything in them: creating, listing, copying, hashing and removing them.
+//!
+//! `walk` is the one directory walk, and `copy` the one tree copy. `fingerprint` notices changes
+//! without reading the files.
+
+pub(super) mod copy;
+pub(super) mod digest;
+pub(super) mod directory;
+pub(super) mod fingerprint;
+pub(super) mod list;
+pub(super) mod unshare;
+pub(super) mod walk;
