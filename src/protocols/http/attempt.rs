@@ -22,7 +22,7 @@ use crate::http::origin;
 use crate::http::proxy::ProxyUrl;
 use crate::http::request_body::RequestBody;
 use crate::http::response::header_str;
-use crate::http::retry_policy::{is_transient_status, parse_retry_after};
+use crate::http::retry::policy::{is_transient_status, parse_retry_after};
 use crate::http::transport_error::{TransportError, TransportErrorKind};
 
 pub(crate) struct OutgoingRequest<'a> {

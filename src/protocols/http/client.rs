@@ -19,8 +19,8 @@ use crate::http::options::{BasicCredentials, ClientOptions};
 use crate::http::origin;
 use crate::http::private_network::{PublicResolver, is_private_ip, resolve_host};
 use crate::http::proxy::ProxyUrl;
-use crate::http::rate_limiter::{HostRateLimiters, RateLimiter};
-use crate::http::tls_config::{LazyTlsConfigs, TlsConfigs};
+use crate::http::retry::rate_limiter::{HostRateLimiters, RateLimiter};
+use crate::http::tls::config::{LazyTlsConfigs, TlsConfigs};
 use crate::http::transport_error::TransportError;
 
 /// Limits the memory of downloads. Each download takes one permit. A range download takes several

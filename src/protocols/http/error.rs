@@ -12,9 +12,9 @@ use provender_foundation::diagnostic::{
 use provender_foundation::fs::DiskError;
 use provender_foundation::secret::RedactedUrl;
 
+use crate::http::download::renewal::may_be_expired;
 use crate::http::evidence::{Evidence, Resource, proxy_login_hint};
-use crate::http::renewal::may_be_expired;
-use crate::http::retry_policy::is_permanent_status;
+use crate::http::retry::policy::is_permanent_status;
 use crate::http::transport_error::{TransportError, TransportErrorKind};
 
 /// A failed request, or invalid client settings. All URLs in it are redacted.

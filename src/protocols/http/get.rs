@@ -16,8 +16,8 @@ use crate::http::client::{AttemptTimeouts, Client};
 use crate::http::error::HttpError;
 use crate::http::request_body::RequestBody;
 use crate::http::response::{Response, header_pairs, header_str};
-use crate::http::retry_loop::Attempts;
-use crate::http::retry_policy::{RetryPolicy, is_transient_status};
+use crate::http::retry::attempts::Attempts;
+use crate::http::retry::policy::{RetryPolicy, is_transient_status};
 use crate::http::transport_error::{TransportError, TransportErrorKind};
 
 /// The body of an error response is only shown to the user, so the rest is not needed.

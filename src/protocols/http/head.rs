@@ -11,8 +11,8 @@ use crate::http::client::Client;
 use crate::http::error::HttpError;
 use crate::http::get::with_timeout;
 use crate::http::response::header_str;
-use crate::http::retry_loop::Attempts;
-use crate::http::retry_policy::RetryPolicy;
+use crate::http::retry::attempts::Attempts;
+use crate::http::retry::policy::RetryPolicy;
 
 impl Client {
     /// The size of the package at `url`, if its server announces it. Uses the same credentials as a

@@ -1,9 +1,8 @@
 //! The HTTP client, with retries, redirects and resumable downloads.
 //!
 //! [`Client`] reads small responses into memory (`get`, `post`) and streams packages to disk
-//! (`download`, `transfer`). `attempt` sends a request and follows its redirects. `access` decides
-//! which credentials and networks it may use. See also `retry_policy`, `renewal`, `proxy` and
-//! `tls_config`.
+//! (`download`). `attempt` sends a request and follows its redirects. `access` decides which
+//! credentials and networks it may use. See also `retry`, `proxy` and `tls`.
 //!
 //! Only this module creates `reqwest` clients. It interprets statuses only to decide on retries:
 //! the protocol clients know what a 404 means. It follows facts/providers on discovery (1.5 to
@@ -30,15 +29,12 @@
 mod access;
 mod attempt;
 mod basic_auth;
-mod certificate;
 mod client;
 mod download;
-mod download_request;
 mod encoding;
 mod error;
 mod evidence;
 mod get;
-mod hashing_writer;
 mod head;
 mod loopback;
 mod no_proxy;
@@ -47,23 +43,13 @@ mod origin;
 mod post;
 mod private_network;
 mod proxy;
-mod range_download;
-mod rate_limiter;
-mod renewal;
 mod request_body;
 mod response;
-mod resume;
-mod retry_loop;
-mod retry_policy;
-mod speed_monitor;
+mod retry;
 #[cfg(test)]
 mod tests;
-mod tls_algorithms;
-mod tls_config;
-mod tls_verifier;
-mod transfer;
+mod tls;
 mod transport_error;
-mod trust_store;
 
 pub use access::{
     AccessLevel, AccessRules, AllowedHost, AllowedHosts, DownloadPurpose, SpecifiedBy,
@@ -72,12 +58,15 @@ pub use access::{
 pub(crate) use attempt::{AttemptError, MIN_UPLOAD_BYTES_PER_SEC, receive_with_timeout};
 pub(crate) use basic_auth::set_userinfo;
 pub use client::Client;
-pub use download_request::{DownloadProgress, DownloadRequest, DownloadedFile, NoProgress};
+pub use download::hashing_writer::MAX_BUFFERED_BYTES;
+pub use download::ranges::RangeSource;
+pub use download::renewal::{UrlRenewal, may_be_expired};
+pub use download::request::{DownloadProgress, DownloadRequest, DownloadedFile, NoProgress};
+pub(crate) use download::speed_monitor::SpeedMonitor;
 pub use error::HttpError;
 pub(crate) use error::allow_host_hint;
 pub use evidence::{Evidence, Resource};
 pub use get::{DocumentRequest, OverflowPolicy};
-pub use hashing_writer::MAX_BUFFERED_BYTES;
 pub use loopback::{is_https_or_loopback, is_loopback};
 pub use no_proxy::NoProxy;
 pub use options::{BasicCredentials, ClientIdentity, ClientOptions};
@@ -86,16 +75,13 @@ pub(crate) use origin::is_same_origin;
 pub use post::PostRequest;
 pub use private_network::{is_private_ip, resolve_host};
 pub use proxy::{Proxies, ProxyUrl};
-pub use range_download::RangeSource;
-pub use renewal::{UrlRenewal, may_be_expired};
 pub use request_body::RequestBody;
 pub use response::Response;
-pub use retry_policy::RetryPolicy;
-pub(crate) use retry_policy::is_permanent_status;
-pub(crate) use speed_monitor::SpeedMonitor;
-pub use tls_algorithms::crypto_provider;
-pub use tls_config::{read_certificates, read_private_key};
+pub use retry::policy::RetryPolicy;
+pub(crate) use retry::policy::is_permanent_status;
+pub use tls::algorithms::crypto_provider;
+pub use tls::config::{read_certificates, read_private_key};
+pub use tls::trust_store::TrustStore;
 pub(crate) use transport_error::TransportErrorKind;
-pub use trust_store::TrustStore;
 
 pub use reqwest::Method;

@@ -15,8 +15,6 @@ mod expired_key_policy;
 mod known_signers;
 mod known_signers_file;
 mod openpgp;
-#[cfg(test)]
-mod openpgp_tests;
 mod packet;
 mod parse_keys;
 mod shasums;

@@ -387,3 +387,6 @@ fn unsupported_digest_error(
         digest: digest.to_string(),
     })
 }
+
+#[cfg(test)]
+mod tests;

@@ -10,7 +10,7 @@ use provender_foundation::fs::{RootedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
 
 use crate::http::client::Client;
-use crate::http::download_request::{
+use crate::http::download::request::{
     DownloadProgress, DownloadRequest, DownloadedFile, NoProgress,
 };
 use crate::http::error::HttpError;

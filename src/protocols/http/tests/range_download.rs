@@ -10,12 +10,12 @@ use provender_foundation::fs::{RootedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
 
 use crate::http::client::Client;
-use crate::http::download_request::{
+use crate::http::download::ranges::{RANGE_SIZE, RangeSource};
+use crate::http::download::request::{
     DownloadProgress, DownloadRequest, DownloadedFile, NoProgress,
 };
 use crate::http::error::HttpError;
 use crate::http::options::ClientOptions;
-use crate::http::range_download::{RANGE_SIZE, RangeSource};
 use crate::http::tests::server::{ScriptedResponse, Server, fast_retries, options};
 
 const SIZE: usize = 18 << 20;

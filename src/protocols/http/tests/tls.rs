@@ -152,7 +152,7 @@ async fn client_certificate_is_sent_only_to_user_specified_servers() {
 async fn server_that_only_offers_p521_for_the_key_exchange_is_reached() {
     let generated = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
     let key = PrivateKeyDer::try_from(generated.signing_key.serialize_der()).unwrap();
-    let mut provider = crate::http::tls_algorithms::crypto_provider();
+    let mut provider = crate::http::tls::algorithms::crypto_provider();
     provider.kx_groups.retain(|group| group.name() == rustls::NamedGroup::secp521r1);
     let config = ServerConfig::builder_with_provider(Arc::new(provider))
         .with_safe_default_protocol_versions()

@@ -20,7 +20,7 @@ use rustls_pki_types::{
     SignatureVerificationAlgorithm, UnixTime,
 };
 
-use crate::http::certificate::Certificate;
+use crate::http::tls::certificate::Certificate;
 
 #[derive(Debug)]
 pub(crate) struct CertificateVerifier {
@@ -210,7 +210,7 @@ mod tests {
     use rustls_pki_types::pem::PemObject;
 
     use super::*;
-    use crate::http::tls_algorithms::crypto_provider;
+    use crate::http::tls::algorithms::crypto_provider;
 
     fn trusting(trusted: &CertificateDer<'static>) -> CertificateVerifier {
         let mut verifier =

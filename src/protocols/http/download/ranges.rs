@@ -34,9 +34,9 @@ use crate::http::attempt::{
     AttemptError, OutgoingRequest, ResponseStream, send_following_redirects,
 };
 use crate::http::client::Client;
-use crate::http::rate_limiter::RateLimiter;
-use crate::http::resume::{ContentRange, Validator};
-use crate::http::speed_monitor::SpeedMonitor;
+use crate::http::download::resume::{ContentRange, Validator};
+use crate::http::download::speed_monitor::SpeedMonitor;
+use crate::http::retry::rate_limiter::RateLimiter;
 use crate::http::transport_error::TransportError;
 
 /// Large enough that the time between two requests hardly counts.

@@ -15,7 +15,7 @@ const BASIC_CONSTRAINTS: ObjectIdentifier = ObjectIdentifier::new_unwrap("2.5.29
 const KEY_CERT_SIGN: usize = 5;
 
 /// A certificate in DER.
-pub(super) struct Certificate<'a> {
+pub(crate) struct Certificate<'a> {
     der: &'a [u8],
     is_version_1: bool,
     /// The index in `der` of the byte that says `CA:TRUE`.
@@ -26,7 +26,7 @@ pub(super) struct Certificate<'a> {
 
 impl<'a> Certificate<'a> {
     /// Fails if the structure or one of the two extensions is malformed. Verifies nothing.
-    pub(super) fn parse(der: &'a [u8]) -> der::Result<Self> {
+    pub(crate) fn parse(der: &'a [u8]) -> der::Result<Self> {
         let signed: AnyRef<'_> = SliceReader::new(AnyRef::from_der(der)?.value())?.decode()?;
         let fields: Vec<AnyRef<'_>> = signed.decode_as()?;
         let extensions = match fields.iter().find(|field| field.tag() == EXTENSIONS) {
@@ -64,12 +64,12 @@ impl<'a> Certificate<'a> {
 
     /// Whether this certificate may issue others. As in Go, a version 1 certificate may, because
     /// that version has no extensions.
-    pub(super) fn is_ca(&self) -> bool {
+    pub(crate) fn is_ca(&self) -> bool {
         (self.is_version_1 || self.ca_flag.is_some()) && self.has_signing_usage
     }
 
     /// A copy with `CA:FALSE` instead of `CA:TRUE`. `webpki` has no option to ignore this flag.
-    pub(super) fn without_ca_flag(&self) -> Vec<u8> {
+    pub(crate) fn without_ca_flag(&self) -> Vec<u8> {
         let mut edited = self.der.to_vec();
         if let Some(flag) = self.ca_flag {
             edited[flag] = 0;

@@ -14,15 +14,15 @@ use crate::http::attempt::{
     AttemptError, OutgoingRequest, ResponseStream, send_following_redirects,
 };
 use crate::http::client::Client;
-use crate::http::download_request::{DownloadProgress, DownloadRequest, DownloadedFile};
+use crate::http::download::hashing_writer::HashingWriter;
+use crate::http::download::ranges::{RangeDownload, RangeSource};
+use crate::http::download::request::{DownloadProgress, DownloadRequest, DownloadedFile};
+use crate::http::download::resume::{ContentRange, Validator, request_from_offset};
+use crate::http::download::speed_monitor::SpeedMonitor;
 use crate::http::error::HttpError;
-use crate::http::hashing_writer::HashingWriter;
-use crate::http::range_download::{RangeDownload, RangeSource};
-use crate::http::rate_limiter::Permit;
 use crate::http::response::header_str;
-use crate::http::resume::{ContentRange, Validator, request_from_offset};
-use crate::http::retry_loop::Attempts;
-use crate::http::speed_monitor::SpeedMonitor;
+use crate::http::retry::attempts::Attempts;
+use crate::http::retry::rate_limiter::Permit;
 use crate::http::transport_error::TransportError;
 
 /// An attempt that gets this many bytes further does not count as a retry. So a large package

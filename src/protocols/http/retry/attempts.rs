@@ -10,8 +10,8 @@ use provender_foundation::task::Waiting;
 use crate::http::access::host_and_port;
 use crate::http::attempt::AttemptError;
 use crate::http::client::Client;
-use crate::http::rate_limiter::{Permit, RateLimiter};
-use crate::http::retry_policy::RetryPolicy;
+use crate::http::retry::policy::RetryPolicy;
+use crate::http::retry::rate_limiter::{Permit, RateLimiter};
 
 pub(crate) struct Attempts<'a> {
     url: &'a Url,

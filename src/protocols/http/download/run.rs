@@ -4,9 +4,9 @@ use provender_foundation::fs::TempFile;
 use provender_foundation::secret::RedactedUrl;
 
 use crate::http::client::Client;
-use crate::http::download_request::{DownloadProgress, DownloadRequest, DownloadedFile};
+use crate::http::download::request::{DownloadProgress, DownloadRequest, DownloadedFile};
+use crate::http::download::transfer::{Transfer, TransferOutcome};
 use crate::http::error::HttpError;
-use crate::http::transfer::{Transfer, TransferOutcome};
 
 impl Client {
     /// Downloads a package into `target` and hashes it while it arrives.

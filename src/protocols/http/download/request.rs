@@ -8,9 +8,9 @@ use url::Url;
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::secret::Secret;
 
-use crate::http::range_download::RangeSource;
-use crate::http::renewal::UrlRenewal;
-use crate::http::retry_policy::RetryPolicy;
+use crate::http::download::ranges::RangeSource;
+use crate::http::download::renewal::UrlRenewal;
+use crate::http::retry::policy::RetryPolicy;
 
 /// Receives the progress of a download.
 pub trait DownloadProgress: Send + Sync {

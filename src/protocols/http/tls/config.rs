@@ -14,9 +14,9 @@ use provender_foundation::fs::read_capped;
 
 use crate::http::error::HttpError;
 use crate::http::options::{ClientIdentity, ClientOptions};
-use crate::http::tls_algorithms::crypto_provider;
-use crate::http::tls_verifier::CertificateVerifier;
-use crate::http::trust_store::{HAS_PLATFORM_VERIFIER, MAX_CA_FILE_SIZE};
+use crate::http::tls::algorithms::crypto_provider;
+use crate::http::tls::trust_store::{HAS_PLATFORM_VERIFIER, MAX_CA_FILE_SIZE};
+use crate::http::tls::verifier::CertificateVerifier;
 
 /// Loads the certificates at the first request, since that takes longer than a whole run without
 /// requests.

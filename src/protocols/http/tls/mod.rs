@@ -1,0 +1,9 @@
+//! TLS that accepts the same servers as the tools do.
+//!
+//! `config` combines the `algorithms`, the `trust_store` and the `verifier` for a client.
+
+pub(super) mod algorithms;
+mod certificate;
+pub(super) mod config;
+pub(super) mod trust_store;
+mod verifier;
