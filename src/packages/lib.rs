@@ -2,9 +2,8 @@
 //!
 //! | folder | holds |
 //! |---|---|
-//! | [`provider`] | provider sources, version selection, download, the plugin cache |
+//! | [`provider`] | provider sources, version selection, download, verification, the plugin cache |
 //! | [`module`] | module versions, getters (http, buckets, OCI, files, git), `modules.json` |
-//! | [`package`] | the check that turns a downloaded provider into a `VerifiedPackage` |
 //! | [`cache`] | our own cache of providers and modules, by content |
 //! | [`report`] | progress, outcomes and the findings of `verify`, as values |
 //! | [`context`] | the settings of a run, and the clients and package sources built from them |
@@ -12,6 +11,5 @@
 pub mod cache;
 pub mod context;
 pub mod module;
-pub mod package;
 pub mod provider;
 pub mod report;

@@ -11,7 +11,7 @@ use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode};
 use provender_foundation::fs::sha256_file;
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::task::run_cpu_bound;
-use provender_packages::package::{
+use provender_packages::provider::verify::{
     FetchedPackage, PackageExpectation, VerifiedPackage, authenticate,
 };
 use provender_packages::provider::{

@@ -14,7 +14,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::Prereleases;
-use provender_packages::package::TrustSource;
+use provender_packages::provider::verify::TrustSource;
 use provender_packages::provider::{
     MissingPlatformPolicy, PackageSource, PlatformChoice, Prepared, ProviderFetcher,
     ProviderRequirement, Resolution, SourceError, resolve, run_largest_first,

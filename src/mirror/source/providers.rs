@@ -11,7 +11,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::PackageHash;
 use provender_foundation::task::run_cpu_bound;
 use provender_foundation::version::Version;
-use provender_packages::package::TrustSource;
+use provender_packages::provider::verify::TrustSource;
 use provender_packages::provider::{
     AcceptedLayouts, ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, PackageSource,
     ReleaseChecksums, SourceError, SourceTrust,

@@ -10,7 +10,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::Version;
-use provender_packages::package::TrustSource;
+use provender_packages::provider::verify::TrustSource;
 use provender_packages::provider::{
     ExpectedChecksums, PackageLocation, PackageMeta, PackageSource, SourceError, SourceTrust,
 };

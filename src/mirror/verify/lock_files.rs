@@ -21,7 +21,7 @@ use provender_foundation::fs;
 use provender_foundation::fs::{RootedPath, TempDir};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::task::{SingleFlightCache, run_blocking};
-use provender_packages::package::UnpackedPackage;
+use provender_packages::provider::verify::UnpackedPackage;
 use provender_packages::provider::{
     PackageError, PackageLocation, PackageMeta, PackageSource, Prepared, ProviderFetcher,
     SourceError, UnpackMode, WorkerSlot, open_download_file, run_largest_first,

@@ -20,7 +20,7 @@ use crate::cache::error::CacheError;
 use crate::cache::layout::CacheLayout;
 use crate::cache::packages::PackageCache;
 use crate::cache::record::CacheRecord;
-use crate::package::{
+use crate::provider::verify::{
     CachedArchive, CachedVerification, CheckLevel, ContentHashes, IntactArchive, PublishedHashes,
     VerifiedPackage,
 };

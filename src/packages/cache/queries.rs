@@ -10,7 +10,7 @@ use provender_foundation::version::Version;
 
 use crate::cache::error::CacheError;
 use crate::cache::packages::PackageCache;
-use crate::package::ContentHashes;
+use crate::provider::verify::ContentHashes;
 
 impl PackageCache {
     /// The known contents of all cached archives of package `id`, with the archives' digests.

@@ -12,7 +12,7 @@ use provender_foundation::fs::FileFingerprint;
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_protocols::signature::Verdict;
 
-use crate::package::{
+use crate::provider::verify::{
     CachedVerification, ContentHashes, PublishedHashes, SignerIdentity, TrustSource,
 };
 

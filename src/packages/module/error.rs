@@ -8,7 +8,7 @@ use provender_protocols::git::GitError;
 use provender_settings::BlockedRelease;
 
 use crate::module::getter::ModuleFetchError;
-use crate::module::mismatch::ModuleMismatch;
+use crate::module::lock::mismatch::ModuleMismatch;
 
 /// Why a module could not be installed or mirrored.
 #[derive(Debug, thiserror::Error)]

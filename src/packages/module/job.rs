@@ -9,7 +9,7 @@ use provender_protocols::git::{CommitScope, LockedCommit};
 use provender_protocols::registry::SpecifiedModule;
 
 use crate::module::getter::Subdir;
-use crate::module::lock_check::pins_package;
+use crate::module::lock::entries::pins_package;
 
 /// A module call whose package has to be fetched.
 pub struct ModuleJob {

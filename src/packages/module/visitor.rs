@@ -14,8 +14,8 @@ use provender_foundation::hash::PackageIdentity;
 
 use crate::module::error::ModuleInstallError;
 use crate::module::job::{ModuleJob, ResolvedModuleJob};
-use crate::module::releases::OfflineVersions;
-use crate::module::resolver::ModuleResolver;
+use crate::module::resolve::releases::OfflineVersions;
+use crate::module::resolve::resolver::ModuleResolver;
 use crate::report::module_span;
 
 /// A command that follows the calls of modules.

@@ -6,8 +6,8 @@ use provender_foundation::fs::DiskError;
 use provender_protocols::http::HttpError;
 
 use crate::cache::CacheError;
-use crate::package::AuthenticationError;
 use crate::provider::source::SourceError;
+use crate::provider::verify::AuthenticationError;
 
 /// Why a provider package could not be obtained, verified or stored.
 #[derive(Debug, thiserror::Error)]

@@ -11,9 +11,9 @@ use provender_foundation::secret::RedactedUrl;
 use provender_foundation::version::Version;
 use provender_protocols::registry::{DiscoveryClient, ServiceId};
 
-use crate::provider::release_policy::ReleasePolicy;
+use crate::provider::select::release_policy::ReleasePolicy;
+use crate::provider::select::version_selection::{VersionCandidates, versions_error};
 use crate::provider::source::{ChainedSource, PackageSource, SourceChain};
-use crate::provider::version_selection::{VersionCandidates, versions_error};
 use crate::report::package_error;
 
 /// The provider and platform to explain.

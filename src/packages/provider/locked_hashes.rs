@@ -3,8 +3,8 @@
 use provender_foundation::diagnostic::{ExitCode, hint};
 use provender_foundation::hash::{HashScheme, PackageHash};
 
-use crate::package::LockMatch;
 use crate::provider::error::PackageError;
+use crate::provider::verify::LockMatch;
 
 /// How strictly the lock file applies to an installation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

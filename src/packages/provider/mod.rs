@@ -1,54 +1,51 @@
 //! Provider packages: sources, version selection, download and storage.
 //!
 //! - `source` lists versions and package metadata, from registries and mirrors.
-//! - `version_selection` and `resolution` choose versions and packages, within `release_policy`.
-//! - `fetcher` downloads and verifies a package, `cached_fetcher` adds the package cache, and
-//!   `scheduler` runs many at once.
-//! - `providers_dir` and `plugin_cache` store unpacked packages.
-//! - `explain` and `versions` query the sources for the commands of those names.
+//! - `select` chooses versions and packages.
+//! - `fetch` downloads them, or takes them from the package cache.
+//! - [`verify`] turns a download into a `VerifiedPackage`, and `locked_hashes` compares it with the
+//!   lock file.
+//! - `install` stores unpacked packages.
+//! - `explain` says which source serves a provider.
 
-mod cache_access;
-mod cached_fetcher;
 mod error;
 mod explain;
-mod fetcher;
-mod hardlink_pool;
+mod fetch;
+mod install;
 mod locked_hashes;
-mod plugin_cache;
-mod providers_dir;
-mod providers_dir_scan;
-mod release_policy;
-mod requirement;
-mod resolution;
-mod scheduler;
-mod seen_signers;
+mod select;
 mod source;
-mod streaming_unpack;
 mod tree_entry;
-mod version_selection;
-mod versions;
+pub mod verify;
 
-pub use cache_access::{tolerate_cache_error, warn_cache_unusable};
-pub use cached_fetcher::{AcquiredPackage, CachedFetcher};
 pub use error::PackageError;
 pub use explain::{
     ExplainRequest, ExplainedHost, ExplainedMethod, Explanation, explain, explain_host,
 };
-pub use fetcher::{
+pub use fetch::cache_access::{tolerate_cache_error, warn_cache_unusable};
+pub use fetch::cached_fetcher::{AcquiredPackage, CachedFetcher};
+pub use fetch::fetcher::{
     PackageSizes, ProviderFetcher, SignaturePolicy, VerifiedDownload, claim_download_file,
     open_download_file,
 };
-pub use hardlink_pool::HardlinkPool;
+pub use fetch::scheduler::{Prepared, WorkerSlot, run_largest_first};
+pub use fetch::seen_signers::{SeenSigners, add_for_new_providers, add_signers, today};
+pub use fetch::streaming_unpack::UnpackMode;
+pub use install::hardlink_pool::HardlinkPool;
+pub use install::plugin_cache::{PluginCache, PluginCacheLock, StagedEntry, UnlockedEntryPolicy};
+pub use install::providers_dir::{HardLinks, ProvidersDir, StagedPackage};
 pub use locked_hashes::{LockMode, LockedHashes};
-pub use plugin_cache::{PluginCache, PluginCacheLock, StagedEntry, UnlockedEntryPolicy};
-pub use providers_dir::{HardLinks, ProvidersDir, StagedPackage};
-pub use release_policy::ReleasePolicy;
-pub use requirement::{ProviderRequirement, VersionLimit};
-pub use resolution::{
+pub use select::release_policy::ReleasePolicy;
+pub use select::requirement::{ProviderRequirement, VersionLimit};
+pub use select::resolution::{
     MissingPlatformPolicy, PlatformChoice, Resolution, RetainedVersions, resolve,
 };
-pub use scheduler::{Prepared, WorkerSlot, run_largest_first};
-pub use seen_signers::{SeenSigners, add_for_new_providers, add_signers, today};
+pub use select::version_selection::check_provider_release;
+pub(crate) use select::version_selection::with_min_age_hint;
+pub use select::version_selection::{
+    Eligibility, VersionCandidates, VersionChoice, VersionSelection, select_latest, versions_error,
+};
+pub use select::versions::{list_versions, report_registry_warnings};
 pub(crate) use source::AliasSource;
 pub use source::{
     AcceptedLayouts, ChainedSource, DownloadUrl, ExpectedChecksums, FilesystemMirrorSource,
@@ -57,10 +54,3 @@ pub use source::{
     SourceFilter, SourceTrust, StoredArchive, find_packages,
 };
 pub(crate) use source::{OciMirrorSource, PolicySource};
-pub use streaming_unpack::UnpackMode;
-pub use version_selection::check_provider_release;
-pub(crate) use version_selection::with_min_age_hint;
-pub use version_selection::{
-    Eligibility, VersionCandidates, VersionChoice, VersionSelection, select_latest, versions_error,
-};
-pub use versions::{list_versions, report_registry_warnings};

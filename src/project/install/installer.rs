@@ -8,7 +8,7 @@ use provender_foundation::address::PackageId;
 use provender_foundation::hash::PackageHash;
 use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_packages::cache::CacheError;
-use provender_packages::package::{PublishedHashes, UnpackedPackage};
+use provender_packages::provider::verify::{PublishedHashes, UnpackedPackage};
 use provender_packages::provider::{
     AcquiredPackage, CachedFetcher, LockedHashes, PackageError, PackageLocation, PackageMeta,
     PluginCache, ProvidersDir, SourceTrust, StagedPackage, UnpackMode, WorkerSlot,

@@ -10,7 +10,7 @@ use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_packages::module::{InstalledModules, ModuleInstaller, ScratchDir};
-use provender_packages::package::LockMatch;
+use provender_packages::provider::verify::LockMatch;
 use provender_packages::provider::{
     CachedFetcher, LockMode, LockedHashes, PackageError, PackageMeta, PackageSource,
     ProviderFetcher, WorkerSlot,

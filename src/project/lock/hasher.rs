@@ -7,7 +7,7 @@ use provender_foundation::address::{PackageId, Tool};
 use provender_foundation::fs::{RootedPath, TempDir};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::task::{run_blocking, run_cpu_bound};
-use provender_packages::package::{
+use provender_packages::provider::verify::{
     ContentHashes, PackageExpectation, PublishedHashes, UnpackedPackage,
 };
 use provender_packages::provider::{

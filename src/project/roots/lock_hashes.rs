@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use provender_foundation::address::Tool;
 use provender_foundation::hash::{HashScheme, PackageHash};
-use provender_packages::package::PublishedHashes;
+use provender_packages::provider::verify::PublishedHashes;
 
 /// The hashes to lock for a package that was just installed. `archive` contains the hashes of its
 /// archive, if there was one.

@@ -10,7 +10,7 @@ use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::{HashScheme, PackageHash};
-use provender_packages::package::PackageExpectation;
+use provender_packages::provider::verify::PackageExpectation;
 use provender_packages::provider::{PackageError, PackageMeta, ProviderFetcher, WorkerSlot};
 use provender_packages::report::{
     Action, Finding, FindingKind, FindingSubject, PackageOutcome, package_error,

@@ -6,7 +6,7 @@ use std::time::SystemTime;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::hash::{PackageHash, Sha256Digest};
-use provender_packages::package::{
+use provender_packages::provider::verify::{
     AuthenticationError, FetchedPackage, PackageExpectation, RegistryExpectation, ReportedEntry,
     authenticate,
 };

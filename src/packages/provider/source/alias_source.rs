@@ -11,10 +11,10 @@ use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::Verdict;
 use provender_settings::BlockedRelease;
 
-use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::PackageMeta;
 use crate::provider::source::package_source::PackageSource;
+use crate::provider::verify::TrustSource;
 
 /// A registry or a mirror of ours, for root modules with the same backend host. Their lock files
 /// and directories keep the alias, as with the tools (facts/providers 1.17).

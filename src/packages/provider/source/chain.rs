@@ -19,11 +19,11 @@ use provender_protocols::registry::{AvailableVersion, AvailableVersions};
 use provender_protocols::signature::Verdict;
 use provender_settings::{InstallationMethod, InstallationMethodKind};
 
-use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::filesystem_mirror::{AcceptedLayouts, FilesystemMirrorSource};
 use crate::provider::source::package_meta::{PackageMeta, SourceTrust};
 use crate::provider::source::package_source::{MirrorUse, PackageSource};
+use crate::provider::verify::TrustSource;
 
 /// A source and the providers that it serves.
 #[derive(Debug)]

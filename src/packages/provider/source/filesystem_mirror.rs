@@ -13,13 +13,13 @@ use provender_foundation::task::run_blocking;
 use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::Verdict;
 
-use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::filesystem_search::{LocalLayout, LocalPackage, find_packages};
 use crate::provider::source::package_meta::{
     ExpectedChecksums, PackageLocation, PackageMeta, SourceTrust,
 };
 use crate::provider::source::package_source::PackageSource;
+use crate::provider::verify::TrustSource;
 
 /// Which layouts the caller can use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -12,13 +12,13 @@ use provender_protocols::http::UrlRenewal;
 use provender_protocols::registry::{AvailableVersion, AvailableVersions, NetworkMirrorClient};
 use provender_protocols::signature::Verdict;
 
-use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::{
     DownloadUrl, ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, SourceTrust,
     single_zh_digest,
 };
 use crate::provider::source::package_source::PackageSource;
+use crate::provider::verify::TrustSource;
 
 /// The number of invalid versions whose text is reported.
 const MAX_REPORTED_VERSIONS: usize = 5;

@@ -19,12 +19,12 @@ use provender_protocols::oci::{ArtifactType, Descriptor, OciClient, OciManifest}
 use provender_protocols::registry::{AvailableVersion, AvailableVersions};
 use provender_protocols::signature::Verdict;
 
-use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::{
     ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, SourceTrust, StoredArchive,
 };
 use crate::provider::source::package_source::PackageSource;
+use crate::provider::verify::TrustSource;
 
 /// A source that reads OCI repositories as `tofu` does.
 #[derive(Debug)]

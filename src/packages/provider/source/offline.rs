@@ -8,11 +8,11 @@ use provender_foundation::address::{PackageId, ProviderAddr, Tool};
 use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::{GpgEnforcement, Verdict};
 
-use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::origin::origin_accepts_cached_verdict;
 use crate::provider::source::package_meta::PackageMeta;
 use crate::provider::source::package_source::PackageSource;
+use crate::provider::verify::TrustSource;
 
 /// Fails every query with [`SourceError::Offline`].
 #[derive(Debug)]

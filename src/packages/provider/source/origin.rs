@@ -22,13 +22,13 @@ use provender_protocols::signature::{
     VerifiedChecksums, revoked_keys,
 };
 
-use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::{
     DownloadUrl, ExpectedChecksums, PackageLocation, PackageMeta, SourceTrust,
 };
 use crate::provider::source::package_source::PackageSource;
 use crate::provider::source::release_checksums::ReleaseChecksums;
+use crate::provider::verify::TrustSource;
 
 /// Platforms share a verified SHA256SUMS document if their metadata names the same documents and
 /// keys.

@@ -18,11 +18,11 @@ use provender_protocols::http::UrlRenewal;
 use provender_protocols::registry::ReportedPackage;
 use provender_protocols::signature::ShasumsError;
 
-use crate::package::{
+use crate::provider::source::release_checksums::ReleaseChecksums;
+use crate::provider::verify::{
     PackageExpectation, PublishedHashes, RegistryExpectation, ReportedEntry, SignerIdentity,
     TrustSource, unix_seconds,
 };
-use crate::provider::source::release_checksums::ReleaseChecksums;
 
 /// Where the bytes of a package are.
 #[derive(Debug, Clone)]

@@ -12,10 +12,10 @@ use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::Verdict;
 use provender_settings::BlockedRelease;
 
-use crate::package::TrustSource;
-use crate::provider::release_policy::ReleasePolicy;
+use crate::provider::select::release_policy::ReleasePolicy;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::PackageMeta;
+use crate::provider::verify::TrustSource;
 
 /// Whether the installation methods take a provider from a mirror.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -15,11 +15,11 @@ use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::Verdict;
 use provender_settings::BlockedRelease;
 
-use crate::package::TrustSource;
-use crate::provider::release_policy::ReleasePolicy;
+use crate::provider::select::release_policy::ReleasePolicy;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::PackageMeta;
 use crate::provider::source::package_source::{MirrorUse, PackageSource};
+use crate::provider::verify::TrustSource;
 
 /// A source with a release policy. Version selection applies the policy to versions, since it knows
 /// which are locked. This type checks the age of each package.

@@ -1,0 +1,388 @@
+//! Obtains module packages through the package cache. Each is downloaded or restored once per run;
+//! further uses are copies (facts/modules 3.3).
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use parking_lot::Mutex as SyncMutex;
+use tokio::sync::Mutex;
+
+use provender_configuration::lockfile::LockedModule;
+use provender_foundation::address::{ModuleAddr, PackageDir};
+use provender_foundation::archive::check_installable;
+use provender_foundation::fs;
+use provender_foundation::fs::{RootedPath, TempDir};
+use provender_foundation::hash::PackageIdentity;
+use provender_foundation::task::run_blocking;
+use provender_foundation::version::ModuleVersion;
+
+use crate::cache::{ModuleReleaseIndex, PackageCache};
+use crate::module::error::ModuleInstallError;
+use crate::module::fetch::cache::{Freshness, ModuleCacheClient};
+use crate::module::fetch::in_place::InPlacePackages;
+use crate::module::fetch::package_source::ModulePackageSource;
+use crate::module::fetch::scratch_dir::ScratchDir;
+use crate::module::getter::{FetchedModule, Subdir};
+use crate::module::install::persist::{copy_package, persist_package};
+use crate::module::job::{ModulePackage, ResolvedModuleJob};
+use crate::module::lock::verify::{DownloadedModule, check_directory, check_package};
+use crate::module::resolve::releases::{OfflineVersions, lookup_release, record_release};
+use crate::module::resolve::resolver::ModuleResolver;
+
+/// A copy of a package that this run has written.
+#[derive(Debug, Clone)]
+struct PackageCopy {
+    dir: RootedPath,
+    downloaded: DownloadedModule,
+    /// Whether this is the source's current package, rather than a locked one that may be older.
+    is_current: bool,
+}
+
+/// The uses of a package. Locked while the package is fetched.
+type PackageCopies = Arc<Mutex<Vec<PackageCopy>>>;
+
+/// A package that was fetched to be read, and not yet compared with the module lock.
+pub struct FetchedModulePackage {
+    pub downloaded: DownloadedModule,
+    /// The module's directory in it, according to its call and the registry.
+    pub subdir: Subdir,
+}
+
+/// A package that was put into a directory.
+pub(crate) struct InstalledPackage {
+    pub(crate) identity: PackageIdentity,
+    /// The module's directory in it.
+    pub(crate) subdir: PackageDir,
+}
+
+/// Obtains module packages for all commands that use them on this machine. A locked package comes
+/// from an earlier use in this run or from the cache, without any request. Otherwise the source is
+/// resolved to its current package, and that package comes from an earlier use, from the cache, or
+/// from a download, which is added to the cache.
+pub struct CachedModuleFetcher<'g> {
+    resolver: &'g ModuleResolver,
+    releases: Option<ModuleReleaseIndex>,
+    cache: ModuleCacheClient,
+    in_place: Option<InPlacePackages>,
+    /// The first copy in each modules directory, by `ModulePackageSource::key`.
+    copies: SyncMutex<BTreeMap<String, PackageCopies>>,
+}
+
+impl<'g> CachedModuleFetcher<'g> {
+    pub fn new(resolver: &'g ModuleResolver, cache: Option<&PackageCache>) -> Self {
+        Self {
+            resolver,
+            releases: cache.map(PackageCache::module_releases),
+            cache: ModuleCacheClient::new(cache),
+            in_place: cache.map(InPlacePackages::new),
+            copies: SyncMutex::default(),
+        }
+    }
+
+    pub fn resolver(&self) -> &'g ModuleResolver {
+        self.resolver
+    }
+
+    /// The versions in the cache, for selecting one under `--offline`.
+    pub fn offline_versions(&self) -> OfflineVersions<'_> {
+        OfflineVersions::Cache(self.releases.as_ref())
+    }
+
+    /// Puts the package of a call into the directory `target`, replacing what is there. If it is not
+    /// the locked package, `target` does not change.
+    pub(crate) async fn install(
+        &self,
+        resolved: &ResolvedModuleJob,
+        target: &RootedPath,
+    ) -> Result<InstalledPackage, ModuleInstallError> {
+        let locked = resolved.job.locked_package();
+        let (origin, subdir) = self.locate(resolved).await?;
+        if let (Subdir::Literal(directory), Some(locked)) = (&subdir, locked) {
+            check_directory(locked, directory)?;
+        }
+
+        let copies = self.copies_for(&origin);
+        let existing = self.find_or_fetch(resolved, &origin, &copies, target, locked).await?;
+        let identity = existing.downloaded.identity.clone();
+        if existing.dir != *target {
+            check_package(&existing.downloaded, locked).await?;
+            copy_package(existing.dir.unchecked().to_owned(), target.to_owned()).await?;
+            record_copy(
+                &mut *copies.lock().await,
+                PackageCopy { dir: target.to_owned(), ..existing },
+            );
+        }
+
+        let directory = subdir.locate(target.unchecked()).await?;
+        locked.map_or(Ok(()), |locked| check_directory(locked, &directory))?;
+        Ok(InstalledPackage { identity, subdir: directory })
+    }
+
+    /// Returns the package of a call for reading: in the cache, from an earlier use in this run, or
+    /// in `scratch`. It may differ from the locked package; the caller has to compare them.
+    pub async fn fetch(
+        &self,
+        resolved: &ResolvedModuleJob,
+        scratch: &ScratchDir,
+    ) -> Result<FetchedModulePackage, ModuleInstallError> {
+        let (origin, subdir) = self.locate(resolved).await?;
+
+        if let Some(in_place) = &self.in_place
+            && let Some(locked) = resolved.job.locked_package()
+            && let Some(downloaded) = in_place.find(&origin, locked).await
+        {
+            scratch.add_cached_package(&downloaded.root_dir);
+            return Ok(FetchedModulePackage { downloaded, subdir });
+        }
+
+        let target = &scratch.next_path().await?;
+        let copies = self.copies_for(&origin);
+        let existing = self.find_or_fetch(resolved, &origin, &copies, target, None).await?;
+        Ok(FetchedModulePackage { downloaded: existing.downloaded, subdir })
+    }
+
+    /// The location of the package, and the module's directory in it. Queries the registry only if
+    /// the cache cannot supply the package.
+    async fn locate(
+        &self,
+        ResolvedModuleJob { job, package, subdir }: &ResolvedModuleJob,
+    ) -> Result<(ModulePackageSource, Subdir), ModuleInstallError> {
+        let (addr, version) = match package {
+            ModulePackage::Release(addr, version) => (addr, version),
+            ModulePackage::Remote(module) => {
+                return Ok((ModulePackageSource::Source(module.clone()), subdir.clone()));
+            }
+        };
+
+        let tool = self.resolver.tool();
+        let is_offline = self.resolver.is_offline();
+        let locked = job.locked_package();
+        // A mirror is always asked, since it may deny the version.
+        let cached = match &self.releases {
+            Some(releases) if self.resolver.mirror.is_none() => {
+                lookup_release(releases, (addr, version), tool, locked, is_offline).await
+            }
+            Some(_) | None => None,
+        };
+        let (origin, registry_subdir) = match cached {
+            Some(cached) => cached,
+            None => self.query_registry(addr, version).await?,
+        };
+
+        // The call's directory is relative to the directory from the registry (facts/modules 2.3).
+        Ok((origin, subdir.with_prefix(&registry_subdir)))
+    }
+
+    async fn query_registry(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Result<(ModulePackageSource, PackageDir), ModuleInstallError> {
+        let (origin, registry_subdir) = self.resolver.locate(addr, version).await?;
+        if let Some(releases) = &self.releases {
+            let tool = self.resolver.tool();
+            record_release(releases, (addr, version), tool, &origin, &registry_subdir).await;
+        }
+
+        Ok((origin, registry_subdir))
+    }
+
+    fn copies_for(&self, origin: &ModulePackageSource) -> PackageCopies {
+        let mut copies = self.copies.lock();
+        Arc::clone(copies.entry(origin.key()).or_default())
+    }
+
+    /// Returns a copy of the package that this run has already written, or fetches a new copy into
+    /// `target`. A new copy must match `required`.
+    async fn find_or_fetch(
+        &self,
+        resolved: &ResolvedModuleJob,
+        origin: &ModulePackageSource,
+        copies: &PackageCopies,
+        target: &RootedPath,
+        required: Option<&LockedModule>,
+    ) -> Result<PackageCopy, ModuleInstallError> {
+        let mut copies = copies.lock().await;
+        let expected = resolved.job.locked_package().map(|locked| &locked.identity);
+        if let Some(earlier) = find_copy(&copies, target, expected) {
+            return Ok(earlier);
+        }
+
+        let target_dir = target.to_owned();
+        let staged = run_blocking(move || TempDir::create_beside(&target_dir)).await?;
+        // Git and archives fill a subdirectory, so that the mode of the temporary directory does
+        // not stay.
+        let content = staged.path().join("package");
+
+        let _download = self.cache.await_download(origin, expected).await;
+        let restored = self.cache.restore(origin, expected, &content).await;
+        let is_restored = restored.is_some();
+
+        // Of all sources, only a repository can supply a package other than its current one.
+        let has_locked_commit = resolved.job.locked_commit().is_some();
+        let current = find_copy(&copies, target, None)
+            .filter(|copy| !has_locked_commit || copy.downloaded.identity.commit().is_none());
+        let (fetched, renewed) = match (restored, current) {
+            (Some(identity), _) => (FetchedModule::Files(identity), None),
+            (None, Some(current)) => return Ok(current),
+            (None, None) => self.fetch_from_source(resolved, origin, &content).await?,
+        };
+
+        let is_current = !is_restored && !resolved.job.is_locked_commit(&fetched.identity());
+        let downloaded = DownloadedModule::new(fetched.identity(), target.unchecked().to_owned());
+        if matches!(fetched, FetchedModule::Files(_)) {
+            run_blocking(move || check_installable(content.unchecked())).await?;
+        }
+        persist_package(fetched, staged, target, required).await?;
+
+        let new_copy = PackageCopy { dir: target.to_owned(), downloaded, is_current };
+        if let Some(renewed) = renewed {
+            drop(copies);
+            record_copy(&mut *self.copies_for(&renewed).lock().await, new_copy.clone());
+        } else {
+            record_copy(&mut copies, new_copy.clone());
+        }
+
+        Ok(new_copy)
+    }
+
+    /// Puts the package that the source points to now, or the locked commit of its branch, into the
+    /// new directory `content`.
+    ///
+    /// Also returns the origin that has replaced a refused one. The package is remembered only under
+    /// that origin: otherwise a registry could supply the files for a URL of somebody else.
+    async fn fetch_from_source(
+        &self,
+        resolved: &ResolvedModuleJob,
+        origin: &ModulePackageSource,
+        content: &RootedPath,
+    ) -> Result<(FetchedModule, Option<ModulePackageSource>), ModuleInstallError> {
+        let is_from_mirror = matches!(
+            origin,
+            ModulePackageSource::Source(module) if self.resolver.mirror_for(module).is_some()
+        );
+        let cached = if is_from_mirror {
+            // Only the mirror may say what the source points to.
+            None
+        } else if let Some(locked) = resolved.job.locked_package() {
+            // The cache does not have the locked package, and no other package there is of use.
+            self.restore_repacked(origin, locked, content).await?
+        } else {
+            let getter = &self.resolver.getter;
+            self.cache.restore_current(origin, getter, content).await
+        };
+
+        if let Some(identity) = cached {
+            return Ok((FetchedModule::Files(identity), None));
+        }
+
+        let located;
+        let origin =
+            if let (ModulePackage::Release(addr, version), ModulePackageSource::Cached { .. }) =
+                (&resolved.package, origin)
+            {
+                // The cache has lost the package.
+                located = self.query_registry(addr, version).await?.0;
+                &located
+            } else {
+                origin
+            };
+
+        fs::create_dir_all(content)?;
+        let (fetched, renewed) = self.download(resolved, origin, content).await?;
+        let origin = renewed.as_ref().unwrap_or(origin);
+        let identity = fetched.identity();
+
+        // The user may set up git-lfs before the next run.
+        let is_partial = matches!(identity, PackageIdentity::Commit(_))
+            && self.resolver.getter.git.has_lfs_pointers(content.unchecked()).await;
+        // The cache also serves runs without the mirror, and only a commit id verifies the files.
+        let is_unverified = is_from_mirror && !matches!(identity, PackageIdentity::Commit(_));
+        if !is_partial && !is_unverified {
+            let is_locked = resolved.job.is_locked_commit(&identity);
+            let freshness = if is_locked { Freshness::MayBeOld } else { Freshness::Current };
+            self.cache.insert(origin, &identity, content.unchecked(), freshness).await;
+        }
+
+        Ok((fetched, renewed))
+    }
+
+    /// Downloads a package into `content`. Also returns the origin that has replaced a refused one.
+    async fn download(
+        &self,
+        resolved: &ResolvedModuleJob,
+        origin: &ModulePackageSource,
+        content: &RootedPath,
+    ) -> Result<(FetchedModule, Option<ModulePackageSource>), ModuleInstallError> {
+        let locked = resolved.job.locked_commit();
+        let ModulePackage::Release(addr, version) = &resolved.package else {
+            return Ok((self.resolver.fetch(origin, locked.as_ref(), content).await?, None));
+        };
+
+        let release = (addr, version);
+        let fetched =
+            self.resolver.fetch_release(release, origin, locked.as_ref(), content).await?;
+        if let (Some(releases), Some((origin, subdir))) = (&self.releases, &fetched.renewed) {
+            record_release(releases, release, self.resolver.tool(), origin, subdir).await;
+        }
+
+        Ok((fetched.module, fetched.renewed.map(|(origin, _)| origin)))
+    }
+
+    /// For offline use behind a mirror: the cache has the mirror's archive of the locked files,
+    /// whose digest differs from the locked one.
+    async fn restore_repacked(
+        &self,
+        origin: &ModulePackageSource,
+        locked: &LockedModule,
+        content: &RootedPath,
+    ) -> Result<Option<PackageIdentity>, ModuleInstallError> {
+        let getter = &self.resolver.getter;
+        if getter.http.is_some() || locked.version.is_none() {
+            return Ok(None);
+        }
+
+        let Some(identity) = self.cache.restore_current(origin, getter, content).await else {
+            return Ok(None);
+        };
+
+        let downloaded = DownloadedModule::new(identity, content.unchecked().to_owned());
+        let checked = check_package(&downloaded, Some(locked)).await;
+        if checked.is_err() {
+            fs::remove_dir_all(content)?;
+            return Ok(None);
+        }
+
+        Ok(Some(downloaded.identity))
+    }
+}
+
+/// An earlier copy of the `expected` package or, if none is expected, of the source's current
+/// package. Prefers a copy beside `target`.
+fn find_copy(
+    copies: &[PackageCopy],
+    target: &RootedPath,
+    expected: Option<&PackageIdentity>,
+) -> Option<PackageCopy> {
+    let is_match = |copy: &&PackageCopy| match expected {
+        Some(expected) => copy.downloaded.identity == *expected,
+        None => copy.is_current,
+    };
+
+    let matching = || copies.iter().filter(is_match);
+    let sibling =
+        matching().find(|copy| copy.dir.unchecked().parent() == target.unchecked().parent());
+    sibling.or_else(|| matching().next()).cloned()
+}
+
+fn record_copy(copies: &mut Vec<PackageCopy>, new: PackageCopy) {
+    let is_duplicate = |copy: &PackageCopy| {
+        copy.dir.unchecked().parent() == new.dir.unchecked().parent()
+            && copy.downloaded.identity == new.downloaded.identity
+            && copy.is_current == new.is_current
+    };
+
+    if !copies.iter().any(is_duplicate) {
+        copies.push(new);
+    }
+}

@@ -1,0 +1,67 @@
+//! The location of a module package, once the registry or the cache has been consulted.
+
+use provender_foundation::address::Getter;
+use provender_foundation::secret::{RedactedUrl, redact_known_secrets};
+use provender_protocols::registry::{DirectArchive, SpecifiedModule};
+
+use crate::cache::ModuleCacheKey;
+use crate::module::mirror::MirroredRelease;
+
+/// Where a module package is fetched from.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ModulePackageSource {
+    /// Fetched by a getter.
+    Source(SpecifiedModule),
+    /// An archive that the registry itself serves.
+    Direct(DirectArchive),
+    /// A registry module in the mirror of `--mirror`.
+    Mirrored(MirroredRelease),
+    /// The package cache, which had the package when it was checked: a locked package, or any
+    /// package under `--offline`. `source` is the text for messages.
+    Cached { key: ModuleCacheKey, source: String },
+}
+
+impl ModulePackageSource {
+    /// Identifies uses of the same package by their exact text, as the tools do (facts/modules 1.6).
+    pub(crate) fn key(&self) -> String {
+        match self {
+            Self::Source(module) => module.module.package().to_owned(),
+            Self::Direct(archive) => archive.url.to_string(),
+            Self::Mirrored(release) => {
+                format!("mirrored {} {} {}", release.addr, release.version, release.sha256)
+            }
+            Self::Cached { key, .. } => format!("cached {}", key.digest()),
+        }
+    }
+
+    /// The key of its packages in the cache.
+    pub(crate) fn cache_key(&self) -> ModuleCacheKey {
+        match self {
+            Self::Cached { key, .. } => *key,
+            Self::Source(_) | Self::Direct(_) | Self::Mirrored(_) => {
+                ModuleCacheKey::from_source(&self.key())
+            }
+        }
+    }
+
+    /// The source without secrets, for messages.
+    pub(crate) fn redacted(&self) -> String {
+        match self {
+            Self::Source(module) => redact_known_secrets(&module.module.redacted()),
+            Self::Direct(archive) => RedactedUrl::new(&archive.url).to_string(),
+            Self::Mirrored(release) => {
+                format!("{} {} from a mirror", release.addr, release.version)
+            }
+            Self::Cached { source, .. } => source.clone(),
+        }
+    }
+
+    /// Local files are not copied to the cache, but clones of local repositories are.
+    pub(crate) fn is_cacheable(&self) -> bool {
+        match self {
+            Self::Source(module) => module.module.getter() != Getter::File,
+            Self::Direct(_) | Self::Mirrored(_) => true,
+            Self::Cached { .. } => false,
+        }
+    }
+}

@@ -1,0 +1,74 @@
+//! A temporary directory for module packages that are read but not installed.
+
+use std::collections::HashSet;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use parking_lot::Mutex;
+use tokio::sync::OnceCell;
+
+use provender_configuration::{ModuleWalk, PACKAGE_PLACEHOLDER};
+use provender_foundation::fs;
+use provender_foundation::fs::{DiskError, RootedPath, TempDir};
+use provender_foundation::task::run_blocking;
+
+/// A temporary directory, which is created when it is first needed and exists as long as this
+/// value.
+pub struct ScratchDir {
+    parent: RootedPath,
+    dir: OnceCell<TempDir>,
+    /// The number of paths handed out.
+    count: AtomicUsize,
+    /// The packages that are read in the cache instead.
+    cached: Mutex<HashSet<PathBuf>>,
+}
+
+impl ScratchDir {
+    pub fn new(parent: &Path) -> Self {
+        let parent = RootedPath::new(parent);
+        Self { parent, dir: OnceCell::new(), count: AtomicUsize::new(0), cached: Mutex::default() }
+    }
+
+    /// A new path for a package. The caller creates the directory.
+    pub async fn next_path(&self) -> Result<RootedPath, DiskError> {
+        let parent = self.parent.clone();
+        let make = || {
+            run_blocking(move || {
+                fs::create_dir_all(&parent)?;
+                TempDir::create_private_in(&parent)
+            })
+        };
+        let dir = self.dir.get_or_try_init(make).await?;
+
+        let index = self.count.fetch_add(1, Ordering::Relaxed);
+        Ok(dir.path().join(index.to_string()))
+    }
+
+    /// Makes messages show a package in the cache like one in this directory.
+    pub(crate) fn add_cached_package(&self, dir: &Path) {
+        self.cached.lock().insert(dir.to_owned());
+    }
+
+    /// Rewrites the temporary paths in the failures of a walk, since they are deleted before the
+    /// user reads the message.
+    pub fn redact_paths(&self, walk: &mut ModuleWalk) {
+        walk.failures
+            .iter_mut()
+            .for_each(|failure| failure.map_paths(|path| self.display_path(path)));
+    }
+
+    /// The path for messages: `<package>/…` if it is in a package.
+    pub fn display_path(&self, path: &Path) -> PathBuf {
+        let cached = path.ancestors().find(|dir| self.cached.lock().contains(*dir));
+        if let Some(relative) = cached.and_then(|dir| path.strip_prefix(dir).ok()) {
+            return Path::new(PACKAGE_PLACEHOLDER).iter().chain(relative).collect();
+        }
+
+        match self.dir.get().and_then(|dir| path.strip_prefix(dir.path().unchecked()).ok()) {
+            Some(relative) => {
+                Path::new(PACKAGE_PLACEHOLDER).iter().chain(relative.iter().skip(1)).collect()
+            }
+            None => path.to_owned(),
+        }
+    }
+}

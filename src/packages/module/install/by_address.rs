@@ -1,0 +1,164 @@
+//! Puts the files of one module into a directory of their own: `install` with the address of a
+//! module, and `-from-module` of the tools.
+
+use std::path::{Path, PathBuf};
+
+use tracing::Instrument;
+
+use provender_configuration::UnresolvedCall;
+use provender_foundation::address::{ModuleSource, PackageDir, RegistryModule};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt, UserDisplay};
+use provender_foundation::fs;
+use provender_foundation::fs::{CopyOptions, DiskError, RootedPath, TempDir};
+use provender_foundation::task::run_blocking;
+use provender_foundation::version::{ModuleConstraints, ModuleVersion};
+
+use crate::module::error::ModuleInstallError;
+use crate::module::fetch::cached_fetcher::CachedModuleFetcher;
+use crate::module::getter::{ModuleFetchError, local_directory};
+use crate::module::install::detach::detach_subtree;
+use crate::module::job::ModuleJob;
+use crate::module::resolve::resolver::ModuleResolver;
+use crate::provider::ProviderFetcher;
+use crate::report::{Action, ModuleOutcome, Summary, labelled_span};
+
+/// The arguments of `install ADDRESS --dir DIR` for a registry module.
+#[derive(Debug, Clone)]
+pub struct InstallModuleRequest {
+    /// The module, with its directory in the package.
+    pub module: RegistryModule,
+    /// `None` allows any version.
+    pub constraints: Option<ModuleConstraints>,
+    /// Must be empty or absent.
+    pub dir: PathBuf,
+}
+
+/// Puts the files of the newest matching version into the directory. After a failure, the directory
+/// is unchanged.
+pub async fn install_module(
+    resolver: &ModuleResolver,
+    fetcher: &ProviderFetcher<'_>,
+    request: &InstallModuleRequest,
+) -> Result<Summary, Diagnostic> {
+    let dir = request.dir.clone();
+    let is_free = run_blocking(move || fs::is_empty_or_missing(&dir)).await?;
+    if !is_free {
+        return Err(directory_in_use(request));
+    }
+
+    let source = request.module.to_string();
+    let module = ModuleSource::Registry(request.module.clone());
+    let call = UnresolvedCall::from_command_line(0, module, request.constraints.clone());
+
+    let span = labelled_span(&request.module.addr);
+    let installed = install(resolver, fetcher, call, &request.dir).instrument(span).await;
+    if let Err(ModuleInstallError::Fetch(ModuleFetchError::Disk(error))) = &installed
+        && is_not_empty_error(error)
+    {
+        return Err(directory_in_use(request));
+    }
+
+    let version = installed.with_context(|| format!("cannot install module `{source}`"))?;
+    let outcome = ModuleOutcome::new("", source, version.as_ref(), Action::Installed);
+    fetcher.reporter.on_module_change(&outcome);
+    Ok(Summary { modules: vec![outcome], ..Summary::default() })
+}
+
+/// Copies a module into `dir` as `init -from-module` does: the newest version, without names that
+/// start with a dot. `source` is not a relative path. A failed download leaves `dir` unchanged.
+pub async fn copy_module(
+    resolver: &ModuleResolver,
+    fetcher: &ProviderFetcher<'_>,
+    source: &ModuleSource,
+    dir: &Path,
+) -> Result<(), Diagnostic> {
+    let staged = create_staging_dir(dir).await?;
+    let files = if let Some(package) = local_directory(&source.to_string(), resolver.tool()) {
+        source.directory().map_err(ModuleFetchError::from)?.to_path(&package)
+    } else {
+        let call = UnresolvedCall::from_command_line(0, source.clone(), None);
+        resolver.register_call_host(&call);
+        let files = staged.path().join("module").checked()?.to_owned();
+        install(resolver, fetcher, call, &files).await?;
+        files
+    };
+
+    let dir = dir.to_owned();
+    let copy = move || {
+        let visible = staged.path().join("visible");
+        fs::create_dir_all(&visible)?;
+        fs::copy_tree(&files, &visible, CopyOptions::VISIBLE)?;
+        fs::fill_dir(&staged, &visible, &dir)
+    };
+
+    Ok(run_blocking(copy).await?)
+}
+
+async fn install(
+    resolver: &ModuleResolver,
+    fetcher: &ProviderFetcher<'_>,
+    call: UnresolvedCall,
+    dir: &Path,
+) -> Result<Option<ModuleVersion>, ModuleInstallError> {
+    let module_fetcher = CachedModuleFetcher::new(resolver, fetcher.cache);
+    let resolved =
+        resolver.resolve(ModuleJob::new(call, None), module_fetcher.offline_versions()).await;
+    let resolved = resolved.map_err(|(_, error)| error)?;
+
+    let staged = create_staging_dir(dir).await?;
+    let package = staged.path().join("package");
+    let subdir = module_fetcher.install(&resolved, &package).await?.subdir;
+
+    let dir = dir.to_owned();
+    run_blocking(move || move_module(&staged, &package, &subdir, &dir)).await?;
+    Ok(resolved.job.version)
+}
+
+async fn create_staging_dir(dir: &Path) -> Result<TempDir, DiskError> {
+    let dir = dir.to_owned();
+    run_blocking(move || {
+        fs::create_staging_dir(&dir).inspect(|staged| remove_stale_temps(staged.path().unchecked()))
+    })
+    .await
+}
+
+/// Whether another process has put files into the directory in the meantime.
+fn is_not_empty_error(error: &DiskError) -> bool {
+    use std::io::ErrorKind::{AlreadyExists, DirectoryNotEmpty};
+    matches!(error.source.kind(), AlreadyExists | DirectoryNotEmpty)
+}
+
+/// Removes leftovers of killed runs beside `staged`.
+fn remove_stale_temps(staged: &Path) {
+    if let Some(Err(error)) =
+        staged.parent().map(|dir| fs::remove_stale_temps(&RootedPath::new(dir)))
+    {
+        tracing::info!("{error}: {}", error.source);
+    }
+}
+
+/// Moves the module out of its package into `dir`. Links to other parts of the package become
+/// copies.
+fn move_module(
+    staged: &TempDir,
+    package: &RootedPath,
+    subdir: &PackageDir,
+    dir: &Path,
+) -> Result<(), ModuleFetchError> {
+    let real = |path: &Path| fs::canonicalize(path).map_err(DiskError::wrap("read", path));
+    let package = package.checked()?;
+
+    // The directory may be a link in the package.
+    let module = real(&subdir.to_path(package))?;
+    let module = RootedPath::new(real(package)?).join_descendant(&module);
+
+    detach_subtree(package, &module).context("cannot extract its directory from the package")?;
+    Ok(fs::fill_dir(staged, &module, dir)?)
+}
+
+fn directory_in_use(request: &InstallModuleRequest) -> Diagnostic {
+    let message = format!("`{}` exists and is not an empty directory", request.dir.user_display());
+    ExitCode::Local
+        .error(message)
+        .hint("choose another directory with `--dir DIR`, or empty this one")
+}

@@ -1,0 +1,238 @@
+//! Finds the files in which an installed module differs from the locked package.
+//!
+//! The module lock has one hash for all files. To tell which files differ, `install` saves the file
+//! list behind that hash in `.terraform/modules/.provender/files`. The hash verifies the list,
+//! wherever it came from. Without a list, the package is fetched.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::path::{Path, PathBuf};
+
+use provender_configuration::lockfile::{LockedModule, ModuleLock};
+use provender_configuration::{UnresolvedCall, is_configuration_file};
+use provender_foundation::archive::{FileChanges, FileList, HiddenFiles};
+use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::fs;
+use provender_foundation::fs::ResolvedPath;
+use provender_foundation::hash::{PackageHash, Sha256Digest};
+use provender_foundation::task::run_blocking;
+
+use crate::module::error::ModuleInstallError;
+use crate::module::fetch::cached_fetcher::CachedModuleFetcher;
+use crate::module::fetch::scratch_dir::ScratchDir;
+use crate::module::install::modules_dir::ModulesDir;
+use crate::module::job::ModuleJob;
+use crate::module::lock::verify::check_package;
+
+/// How many files of each kind a message names.
+const MAX_NAMES: usize = 10;
+
+/// How an installed module differs from its package. Displays as "changed `a`; added `b`, `c`".
+#[derive(Debug, Default)]
+pub struct ModuleChanges {
+    files: FileChanges,
+    has_other_configuration: bool,
+}
+
+impl ModuleChanges {
+    pub fn new(files: FileChanges, package: &FileList) -> Self {
+        let configuration: Vec<_> =
+            package.names().filter(|name| is_configuration_file(name)).collect();
+        let modules: BTreeSet<_> = configuration.iter().map(|name| parent_dir(name)).collect();
+
+        let mut names = files.changed.iter().chain(&files.removed).chain(&files.added);
+        let has_other_configuration =
+            names.any(|name| is_configuration_file(name) && modules.contains(parent_dir(name)));
+
+        Self { files, has_other_configuration }
+    }
+
+    /// The paths of the changed, removed and added files.
+    pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
+        let FileChanges { changed, removed, added } = &self.files;
+        changed.iter().chain(removed).chain(added).map(String::as_str)
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.names().next().is_none()
+    }
+
+    /// Whether all files of the package are there, and unchanged.
+    pub(crate) fn is_package_intact(&self) -> bool {
+        self.files.changed.is_empty() && self.files.removed.is_empty()
+    }
+
+    /// Whether the package is intact, and no configuration was added in any directory.
+    pub fn is_harmless(&self) -> bool {
+        self.is_package_intact() && !self.names().any(is_configuration_file)
+    }
+
+    pub fn has_added_files(&self) -> bool {
+        !self.files.added.is_empty()
+    }
+
+    /// Whether a configuration file differs in a directory in which the package has a module. Plans
+    /// may write such files elsewhere, for example when they copy sources to a build directory.
+    pub(crate) fn has_other_configuration(&self) -> bool {
+        self.has_other_configuration
+    }
+
+    /// Whether `other` has all of these paths, and more.
+    pub(crate) fn is_proper_subset(&self, other: &Self) -> bool {
+        let own: BTreeSet<_> = self.names().collect();
+        let others: BTreeSet<_> = other.names().collect();
+        own.len() < others.len() && own.is_subset(&others)
+    }
+
+    /// Whether the changes to the package in `dir` affect any of `files`. Blocks.
+    pub(crate) fn affects_any(&self, dir: &Path, files: &[ResolvedPath]) -> bool {
+        let Ok(dir) = fs::canonicalize(dir) else { return false };
+        let mut paths: BTreeSet<_> = self.names().map(|name| dir.join(name)).collect();
+
+        // A symlink to a directory may now lead to files that have not changed themselves.
+        for name in self.files.changed.iter().chain(&self.files.removed) {
+            if let Ok(resolved) = ResolvedPath::resolve(&dir.join(name)) {
+                paths.insert(resolved.target);
+            }
+        }
+
+        let mut steps = files.iter().flat_map(|file| file.links.iter().chain([&file.target]));
+        steps.any(|path| paths.contains(path))
+    }
+}
+
+fn parent_dir(name: &str) -> &str {
+    name.rsplit_once('/').map_or("", |(dir, _)| dir)
+}
+
+impl fmt::Display for ModuleChanges {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let FileChanges { changed, removed, added } = &self.files;
+
+        let mut separator = "";
+        for (verb, names) in [("changed", changed), ("removed", removed), ("added", added)] {
+            if names.is_empty() {
+                continue;
+            }
+
+            // Configuration comes first, so that build output cannot hide it.
+            let mut names: Vec<_> = names.iter().collect();
+            names.sort_by_key(|name| !is_configuration_file(name));
+            let shown: Vec<_> = names
+                .iter()
+                .take(MAX_NAMES)
+                .map(|name| format!("`{}`", name.escape_debug()))
+                .collect();
+
+            write!(f, "{separator}{verb} {}", shown.join(", "))?;
+            if names.len() > MAX_NAMES {
+                write!(f, " and {} more", names.len() - MAX_NAMES)?;
+            }
+            separator = "; ";
+        }
+
+        Ok(())
+    }
+}
+
+/// Compares the installed modules of a root module with their locked packages.
+#[derive(Clone, Copy)]
+pub struct ChangeFinder<'c> {
+    pub fetcher: &'c CachedModuleFetcher<'c>,
+    /// Must exist as long as `fetcher`, which reuses the packages in it.
+    pub scratch: &'c ScratchDir,
+    pub modules_dir: &'c ModulesDir,
+    pub lock: &'c ModuleLock,
+}
+
+impl ChangeFinder<'_> {
+    /// Compares the directory `dir` with the package `locked`. Fails if there is no saved list, and
+    /// `call` is unknown or its package cannot be fetched.
+    pub async fn find(
+        &self,
+        dir: &Path,
+        locked: &LockedModule,
+        call: Option<&UnresolvedCall>,
+    ) -> Result<ModuleChanges, ModuleInstallError> {
+        let expected = match (saved_file_list(self.modules_dir, &locked.hash.all), call) {
+            (Some(saved), _) => saved,
+            (None, Some(call)) => read_file_list(self.fetch(call, locked).await?, locked).await?,
+            (None, None) => {
+                return Err(ExitCode::Local
+                    .error("the module that calls it cannot be read")
+                    .into());
+            }
+        };
+
+        self.compare(dir, locked, expected).await
+    }
+
+    /// Compares the directory `dir` with the files `expected` of a package from the source of
+    /// `locked`.
+    pub(crate) async fn compare(
+        &self,
+        dir: &Path,
+        locked: &LockedModule,
+        expected: FileList,
+    ) -> Result<ModuleChanges, ModuleInstallError> {
+        let hidden_files = if self.lock.has_several_uses(locked) {
+            HiddenFiles::Optional
+        } else {
+            HiddenFiles::Required
+        };
+
+        let dir = dir.to_owned();
+        let identity = locked.identity.clone();
+        let compare = move || {
+            let files = expected.compare(&dir, &identity, hidden_files);
+            files.map(|files| ModuleChanges::new(files, &expected))
+        };
+        Ok(run_blocking(compare).await?)
+    }
+
+    /// Fetches and verifies the locked package, and returns its directory. Installs nothing.
+    pub async fn fetch(
+        &self,
+        call: &UnresolvedCall,
+        locked: &LockedModule,
+    ) -> Result<PathBuf, ModuleInstallError> {
+        let job = ModuleJob::new(call.clone(), Some(locked.clone()));
+        let resolved = self.fetcher.resolver().resolve(job, self.fetcher.offline_versions()).await;
+        let resolved = resolved.map_err(|(_, error)| error)?;
+
+        let package = Box::pin(self.fetcher.fetch(&resolved, self.scratch)).await?;
+        check_package(&package.downloaded, Some(locked)).await?;
+
+        Ok(package.downloaded.root_dir)
+    }
+}
+
+/// Saves the list of the files in `dir`, if they are exactly the package `locked`.
+pub(crate) async fn save_file_list(modules_dir: &ModulesDir, dir: &Path, locked: &LockedModule) {
+    let hash = &locked.hash.all;
+
+    if saved_file_list(modules_dir, hash).is_none()
+        && let Ok(files) = read_file_list(dir.to_owned(), locked).await
+        && files.matches(hash)
+    {
+        modules_dir.write_private(&file_list_name(hash), &files.to_json());
+    }
+}
+
+/// The saved list of the files that have this `hash`.
+pub(crate) fn saved_file_list(modules_dir: &ModulesDir, hash: &PackageHash) -> Option<FileList> {
+    let bytes = modules_dir.read_private(&file_list_name(hash))?;
+    FileList::from_json(&bytes).filter(|files| files.matches(hash))
+}
+
+fn file_list_name(hash: &PackageHash) -> String {
+    format!("files/{}.json", Sha256Digest::compute(hash.to_string().as_bytes()))
+}
+
+async fn read_file_list(
+    dir: PathBuf,
+    locked: &LockedModule,
+) -> Result<FileList, ModuleInstallError> {
+    let identity = locked.identity.clone();
+    Ok(run_blocking(move || FileList::read(&dir, &identity)).await?)
+}

@@ -1,0 +1,329 @@
+//! `.terraform/modules` of a root module, with the module packages and the module manifest.
+
+use std::io::{ErrorKind, Write};
+use std::path::{Path, PathBuf};
+
+use provender_configuration::{RootModule, UnresolvedCall};
+use provender_foundation::address::{CallKey, ModuleSource, PackageDir, Tool, clean_path};
+use provender_foundation::diagnostic::{Diagnostic, ResultExt, UserDisplay};
+use provender_foundation::fs;
+use provender_foundation::fs::{DiskError, Durability, FileLock, ReadRoot, RootedPath, TempFile};
+use provender_foundation::task::{poll_until_ready, run_blocking};
+
+use crate::module::getter::local_directory;
+use crate::module::install::manifest_format::{
+    MODULES_MANIFEST_NAME, ModuleRecord, ModulesManifest,
+};
+use crate::report::Reporter;
+
+/// The manifest of several thousand modules has a few hundred kilobytes.
+const MAX_MANIFEST_BYTES: u64 = 64 << 20;
+
+/// How many characters of a digest are in the name of a lock file: enough that unrelated runs
+/// rarely wait, and few enough to limit the number of files.
+const LOCK_NAME_CHARS: usize = 3;
+
+/// The directory for our own files among the packages. No [`CallKey`] starts with a dot.
+const PRIVATE_DIR_NAME: &str = ".provender";
+
+/// The directory with the installed modules of a root module.
+#[derive(Clone)]
+pub struct ModulesDir {
+    root: PathBuf,
+    dir: RootedPath,
+    /// Its name in the manifest: relative to the root module, or absolute.
+    manifest_prefix: String,
+    repository: ReadRoot,
+    tool: Tool,
+    /// The directory of this user's lock files.
+    locks_dir: Option<PathBuf>,
+}
+
+impl ModulesDir {
+    /// The directory `modules` in the root module's data directory. Creates nothing.
+    pub fn for_root(root: &RootModule) -> Self {
+        let dir = root.data_dir.join("modules");
+        let name = dir.unchecked().strip_prefix(&root.dir).unwrap_or(dir.unchecked());
+        Self {
+            manifest_prefix: clean_path(&fs::to_slash_string(name)),
+            root: root.dir.clone(),
+            tool: root.tool,
+            repository: root.repository.clone(),
+            dir,
+            locks_dir: root.user_data_dir.as_ref().map(|dir| dir.join("locks")),
+        }
+    }
+
+    /// Waits until no other process of this user installs modules for this root module, because one
+    /// process would copy files that the other replaces. Then removes leftovers of killed runs.
+    ///
+    /// Processes of different users do not wait for each other, since the lock files are in each
+    /// user's data directory. Each package and the manifest are still replaced
+    /// atomically, and the last writer wins.
+    pub(crate) async fn lock(&self, reporter: &dyn Reporter) -> Option<FileLock> {
+        let locked = self.wait_for_lock(reporter).await;
+        self.remove_stale_temps();
+        locked
+    }
+
+    async fn wait_for_lock(&self, reporter: &dyn Reporter) -> Option<FileLock> {
+        let locks_dir = self.locks_dir.as_ref()?;
+        let attempt = || {
+            let locks_dir = locks_dir.clone();
+            let root = self.root.clone();
+            move || try_lock(&locks_dir, &root)
+        };
+        let on_wait =
+            || reporter.note("waiting for another process that is installing modules here");
+
+        // Writes are atomic even without the lock.
+        let locked = poll_until_ready(attempt, on_wait).await;
+        locked.inspect_err(|error: &DiskError| tracing::info!("{error}: {}", error.source)).ok()
+    }
+
+    fn remove_stale_temps(&self) {
+        if self.dir.unchecked().is_dir()
+            && let Err(error) = fs::remove_stale_temps(&self.dir)
+        {
+            tracing::info!("{error}: {}", error.source);
+        }
+    }
+
+    /// The directory in which the package of a call is installed.
+    pub fn package_dir(&self, key: &CallKey) -> RootedPath {
+        self.dir.join(key.as_str())
+    }
+
+    /// The top directory of the root module's checkout, as a canonical path.
+    pub(crate) fn checkout_dir(&self) -> &Path {
+        self.repository.dir()
+    }
+
+    /// The path of one of our own files. It is saved and restored together with the packages.
+    fn private_path(&self, name: &str) -> RootedPath {
+        self.dir.join(PRIVATE_DIR_NAME).join(name)
+    }
+
+    /// The content of one of our own files, which may have come with the checkout.
+    pub(crate) fn read_private(&self, name: &str) -> Option<Vec<u8>> {
+        fs::read_capped(self.private_path(name).checked().ok()?, MAX_MANIFEST_BYTES).ok()
+    }
+
+    /// Writes one of our own files. Later runs can do without it, so it is not synced,
+    /// and a failure is only logged.
+    pub(crate) fn write_private(&self, name: &str, content: &serde_json::Value) {
+        let path = self.private_path(name);
+        let written = TempFile::create_beside(&self.manifest_path()).and_then(|mut file| {
+            file.write_all(content.to_string().as_bytes())
+                .map_err(DiskError::wrap("write", path.unchecked()))?;
+            file.persist(&path, Durability::Unsynced)
+        });
+
+        if let Err(error) = written {
+            tracing::info!("{error}: {}", error.source);
+        }
+    }
+
+    /// Saves the package of a call in a new directory before it is replaced, and returns that
+    /// directory. Blocks.
+    pub(crate) fn move_aside(&self, key: &CallKey) -> Result<RootedPath, DiskError> {
+        let backups = self.dir.with_file_name("provender").join("changed").join(key.as_str());
+        let mut number = 1_u64;
+        while backups.join(number.to_string()).checked_exists()? {
+            number += 1;
+        }
+
+        let backup = backups.join(number.to_string());
+        let package = self.package_dir(key);
+        match fs::move_into_place(&package, &backup, Durability::Synced) {
+            // Overlayfs cannot rename a directory in a layer of a container image.
+            Err(error) if error.source.kind() == ErrorKind::CrossesDevices => {
+                fs::create_dir_all(&backup)?;
+                fs::copy_tree_hashed(package.checked()?, &backup)?;
+            }
+            moved => moved?,
+        }
+
+        Ok(backup)
+    }
+
+    /// The name in the manifest for the directory `subdir` in the package of a call.
+    pub fn manifest_dir(&self, key: &CallKey, subdir: &PackageDir) -> String {
+        clean_path(&format!("{}/{key}/{subdir}", self.manifest_prefix))
+    }
+
+    /// The package that contains `dir`, a directory in the manifest, if `dir` is the package's
+    /// `subdir`. This is the call's own package, or a package that another program put elsewhere.
+    pub fn find_package(&self, key: &CallKey, dir: &str, subdir: &PackageDir) -> Option<PathBuf> {
+        if self.is_in_own_package(key, dir) {
+            if dir != self.manifest_dir(key, subdir) {
+                return None;
+            }
+            return Some(self.package_dir(key).unchecked().to_owned());
+        }
+
+        let package = if subdir.is_root() {
+            dir
+        } else {
+            dir.strip_suffix(subdir.as_str())?.strip_suffix('/')?
+        };
+        self.repository.resolve(&self.root.join(package)).ok()
+    }
+
+    /// Whether `dir`, a directory in the manifest, can belong to a call that is not locked.
+    pub fn is_plausible_dir(&self, key: &CallKey, dir: &str, source: &ModuleSource) -> bool {
+        let Some(relative) = self.strip_own_package(key, dir) else {
+            return source.directory().is_ok();
+        };
+
+        relative.parse().is_ok_and(|subdir| {
+            source.matches_dir(&subdir) && dir == self.manifest_dir(key, &subdir)
+        })
+    }
+
+    /// Whether `dir`, a directory in the manifest, is in the call's own package.
+    pub(crate) fn is_in_own_package(&self, key: &CallKey, dir: &str) -> bool {
+        self.strip_own_package(key, dir).is_some()
+    }
+
+    fn strip_own_package<'d>(&self, key: &CallKey, dir: &'d str) -> Option<&'d str> {
+        let relative = dir.strip_prefix(&self.manifest_dir(key, &PackageDir::root()));
+        relative.filter(|rest| rest.is_empty() || rest.starts_with('/'))
+    }
+
+    /// The call's own package, if it contains `dir`, a directory in the manifest.
+    pub fn own_package(&self, key: &CallKey, dir: &str) -> Option<PathBuf> {
+        self.is_in_own_package(key, dir).then(|| self.package_dir(key).unchecked().to_owned())
+    }
+
+    /// Whether the manifest's directory for a module from `source` exists. The manifest may be
+    /// hostile, so outside the repository and the data directory only the directory that the source
+    /// itself names is accepted.
+    ///
+    /// In directories where `install` puts packages, only the call's own package is accepted, and
+    /// only a directory on this disk may be linked there.
+    pub fn is_trusted_dir(&self, key: &CallKey, dir: &str, source: &str) -> bool {
+        let path = self.root.join(dir);
+        if !path.is_dir() {
+            return false;
+        }
+
+        let is_below = |top: &Path| ReadRoot::new(top).resolve(&path).is_ok();
+        let is_in_repository = || {
+            let resolved = self.repository.resolve(&path);
+            let unresolved = ReadRoot::new(&self.root).dir().join(dir);
+            resolved.is_ok_and(|resolved| {
+                [resolved, unresolved]
+                    .iter()
+                    .all(|candidate| !self.repository.is_replaceable(candidate))
+            })
+        };
+
+        let is_in_allowed_dir = if self.is_in_own_package(key, dir) {
+            let package = self.package_dir(key);
+            package.exists_without_links() && is_below(package.unchecked())
+        } else {
+            is_in_repository()
+        };
+
+        is_in_allowed_dir
+            || local_directory(source, self.tool).is_some_and(|source_dir| is_below(&source_dir))
+    }
+
+    /// Whether a directory in the manifest exists, wherever it is.
+    pub fn exists(&self, dir: &str) -> bool {
+        self.root.join(dir).is_dir()
+    }
+
+    /// The record of a call in the manifest, if it matches the call and its directory exists.
+    pub fn installed_record<'m>(
+        &self,
+        manifest: &'m ModulesManifest,
+        call: &UnresolvedCall,
+    ) -> Option<&'m ModuleRecord> {
+        let record = manifest.records.get(&call.key)?;
+        let matches_call = record.satisfies(&call.written_source(), call.constraints.as_ref());
+        let is_complete = !fs::is_incomplete(self.package_dir(&call.key).unchecked());
+        (matches_call && is_complete && self.is_trusted_dir(&call.key, &record.dir, &record.source))
+            .then_some(record)
+    }
+
+    fn manifest_path(&self) -> RootedPath {
+        self.dir.join(MODULES_MANIFEST_NAME)
+    }
+
+    /// Reads the module manifest. A missing one is empty.
+    pub fn read_manifest(&self, tool: Tool) -> Result<ModulesManifest, Diagnostic> {
+        let path = self.manifest_path();
+        if !path.checked_exists()? {
+            return Ok(ModulesManifest::default());
+        }
+
+        let bytes = fs::read_capped(path.unchecked(), MAX_MANIFEST_BYTES)?;
+        ModulesManifest::parse(&bytes, tool)
+            .with_context(|| format!("cannot parse the module manifest `{}`", path.user_display()))
+    }
+
+    /// Removes the record `key`, and the package that the tools install under that name. The
+    /// directory in the record plays no part, since it may be anywhere (promise 2). Blocks.
+    pub fn uninstall(&self, key: &str) -> Result<(), Diagnostic> {
+        let mut manifest = self.read_manifest(self.tool)?;
+        manifest.remove(key);
+        fs::write_atomically(
+            &self.manifest_path(),
+            manifest.render().as_bytes(),
+            Durability::Synced,
+        )?;
+
+        if Path::new(key).file_name().is_some_and(|name| name == key)
+            && key != MODULES_MANIFEST_NAME
+        {
+            fs::remove_dir_all(&self.dir.join(key))?;
+        }
+        Ok(())
+    }
+
+    /// Creates an empty manifest in a data directory with a custom name. Later runs then recognise
+    /// the directory without `TF_DATA_DIR`, even if this one fails.
+    pub(crate) fn ensure_manifest(&self) -> Result<(), DiskError> {
+        if self.manifest_prefix.starts_with(".terraform")
+            || self.manifest_path().checked_exists()?
+        {
+            return Ok(());
+        }
+        fs::write_atomically(
+            &self.manifest_path(),
+            ModulesManifest::default().render().as_bytes(),
+            Durability::Synced,
+        )
+    }
+
+    /// Writes the module manifest if it has changed. A root module without calls gets none, as with
+    /// `init`.
+    pub(crate) async fn write_manifest(
+        &self,
+        before: &ModulesManifest,
+        after: &ModulesManifest,
+    ) -> Result<(), Diagnostic> {
+        let has_no_calls = before.records.is_empty() && after.records.len() <= 1;
+        let path = self.manifest_path();
+        if has_no_calls || (before == after && path.unchecked().is_file()) {
+            return Ok(());
+        }
+
+        let text = after.render();
+        run_blocking(move || fs::write_atomically(&path, text.as_bytes(), Durability::Synced))
+            .await?;
+        Ok(())
+    }
+}
+
+/// Locks a file that stands for the directory `root`.
+fn try_lock(locks_dir: &Path, root: &Path) -> Result<Option<FileLock>, DiskError> {
+    let root = fs::canonicalize(root).map_err(DiskError::wrap("read", root))?;
+    let mut name = fs::sha256_path_text(&root).to_string();
+    name.truncate(LOCK_NAME_CHARS);
+
+    fs::create_private_dir_all(locks_dir)?;
+    FileLock::try_exclusive(&RootedPath::new(locks_dir).join(name + ".lock"))
+}

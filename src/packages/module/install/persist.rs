@@ -1,0 +1,70 @@
+//! The last step of an installation: moves a module package into place atomically.
+
+use std::path::PathBuf;
+
+use provender_configuration::lockfile::LockedModule;
+use provender_foundation::fs;
+use provender_foundation::fs::{CopyOptions, Durability, RootedPath, TempDir};
+use provender_foundation::task::run_blocking;
+
+use crate::module::error::ModuleInstallError;
+use crate::module::getter::FetchedModule;
+use crate::module::lock::verify::{DownloadedModule, check_package};
+
+/// Moves the package to `target`, if it is the `locked` one.
+pub(crate) async fn persist_package(
+    fetched: FetchedModule,
+    staged: TempDir,
+    target: &RootedPath,
+    locked: Option<&LockedModule>,
+) -> Result<(), ModuleInstallError> {
+    let target = target.to_owned();
+    let identity = fetched.identity();
+    let content = staged.path().join("package");
+
+    let files = match &fetched {
+        FetchedModule::Files(_) => content.unchecked().to_owned(),
+        FetchedModule::Symlink(dir) => dir.clone(),
+    };
+    let downloaded = DownloadedModule::new(identity, files);
+    check_package(&downloaded, locked).await?;
+
+    run_blocking(move || {
+        // Dropped at the end, which removes the staged files.
+        let _staged = staged;
+        match fetched {
+            FetchedModule::Files(_) => fs::move_into_place(&content, &target, Durability::Unsynced),
+            FetchedModule::Symlink(dir) => fs::link_dir(&dir, &target),
+        }
+    })
+    .await?;
+    Ok(())
+}
+
+/// Copies an installed package. Plans write to modules, so the files are never hard links. Only a
+/// copy in another modules directory has the hidden files, because it is the first use there. If
+/// the package is a symlink to a local directory, only the symlink is copied.
+pub(crate) async fn copy_package(
+    from: PathBuf,
+    target: RootedPath,
+) -> Result<(), ModuleInstallError> {
+    let copied = run_blocking(move || {
+        if let Ok(linked) = from.read_link() {
+            return fs::link_dir(&linked, &target);
+        }
+
+        let staged = TempDir::create_beside(&target)?;
+        let content = staged.path().join("package");
+        fs::create_dir_all(&content)?;
+
+        let is_second_use = from.parent() == target.unchecked().parent();
+        let options = if is_second_use { CopyOptions::VISIBLE } else { CopyOptions::WHOLE };
+        let copy_method = fs::copy_tree(&from, &content, options)?;
+        tracing::debug!("installed `{}` by {copy_method}", target.display());
+
+        // Not synced here: the module manifest is written to the same directory later, which syncs
+        // both.
+        fs::move_into_place(&content, &target, Durability::Unsynced)
+    });
+    Ok(copied.await?)
+}

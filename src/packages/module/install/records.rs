@@ -1,0 +1,130 @@
+//! Remembers which lock entry was installed for each call.
+//!
+//! The records are in `.terraform/modules/.provender`, so they are saved and restored together with
+//! the packages. They may also come with a checkout, so a record never makes `install` accept a
+//! file (promise 4). Its fingerprint only saves the comparison, and no checkout can predict it.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+
+use provender_configuration::lockfile::LockedModule;
+use provender_foundation::address::CallKey;
+use provender_foundation::fs;
+use provender_foundation::fs::DiskError;
+use provender_foundation::hash::PackageHash;
+use provender_foundation::secret::redact_url;
+
+use crate::module::install::manifest_format::ModuleRecord;
+use crate::module::install::modules_dir::ModulesDir;
+
+const RECORDS_NAME: &str = "records.json";
+
+/// A package that `install` has installed or adopted. It had no hard links then.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct InstallRecord {
+    /// The source in the manifest, without secrets.
+    source: String,
+    version: Option<String>,
+    /// The hash in the lock entry. `None` if the package was not known to be a locked one.
+    pub(crate) hash: Option<String>,
+    /// The commit, if `install` has fetched it.
+    pub(crate) commit: Option<String>,
+    /// The result of [`read_fingerprint`] while the directory had exactly the locked files.
+    pub(crate) fingerprint: Option<String>,
+}
+
+/// What a record says about a package, compared with the current lock entry.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum RecordedPackage {
+    Locked,
+    /// The package of another lock entry, which had this hash.
+    OtherEntry(PackageHash),
+    /// Another commit, which was installed without a lock entry.
+    OtherCommit,
+    Unknown,
+}
+
+impl InstallRecord {
+    /// A record that says no more than `entry` in the manifest.
+    pub(crate) fn new(entry: &ModuleRecord) -> Self {
+        Self {
+            source: redact_url(&entry.source),
+            version: entry.version.as_ref().map(ToString::to_string),
+            hash: None,
+            commit: None,
+            fingerprint: None,
+        }
+    }
+
+    pub(crate) fn compare(&self, locked: &LockedModule) -> RecordedPackage {
+        if let Some(Ok(hash)) = self.hash.as_deref().map(str::parse::<PackageHash>) {
+            let is_locked = hash == locked.hash.all;
+            return if is_locked {
+                RecordedPackage::Locked
+            } else {
+                RecordedPackage::OtherEntry(hash)
+            };
+        }
+
+        match (&self.commit, locked.identity.commit().map(ToString::to_string)) {
+            (Some(commit), Some(locked)) if *commit == locked => RecordedPackage::Locked,
+            (Some(_), Some(_)) => RecordedPackage::OtherCommit,
+            (None, _) | (_, None) => RecordedPackage::Unknown,
+        }
+    }
+
+    fn describes(&self, entry: &ModuleRecord) -> bool {
+        let expected = Self::new(entry);
+        self.source == expected.source && self.version == expected.version
+    }
+}
+
+/// The records of a root module, by call key. All methods block briefly.
+#[derive(Default)]
+pub(crate) struct InstallRecords {
+    records: BTreeMap<String, InstallRecord>,
+    has_changed: bool,
+}
+
+impl InstallRecords {
+    /// Reads the records. A damaged file has none.
+    pub(crate) fn read(modules_dir: &ModulesDir) -> Self {
+        let bytes = modules_dir.read_private(RECORDS_NAME).unwrap_or_default();
+        Self { records: serde_json::from_slice(&bytes).unwrap_or_default(), has_changed: false }
+    }
+
+    /// The record of a call, unless its `entry` in the manifest shows that the tool has installed
+    /// another module since.
+    pub(crate) fn get(
+        &self,
+        key: &CallKey,
+        entry: Option<&ModuleRecord>,
+    ) -> Option<&InstallRecord> {
+        let record = self.records.get(key.as_str())?;
+        entry.is_none_or(|entry| record.describes(entry)).then_some(record)
+    }
+
+    pub(crate) fn insert(&mut self, key: &CallKey, record: InstallRecord) {
+        self.has_changed |= self.records.get(key.as_str()) != Some(&record);
+        self.records.insert(key.to_string(), record);
+    }
+
+    pub(crate) fn write(&self, modules_dir: &ModulesDir) {
+        if self.has_changed {
+            modules_dir.write_private(RECORDS_NAME, &serde_json::json!(self.records));
+        }
+    }
+}
+
+/// A digest of the names, sizes, times and inodes in `package`. `None` for a symlink, whose target
+/// can change, and for an unreadable directory. Blocks, but reads no file.
+pub(crate) fn read_fingerprint(package: &Path) -> Option<String> {
+    if package.is_symlink() {
+        return None;
+    }
+
+    let log = |error: &DiskError| tracing::info!("{error}: {}", error.source);
+    Some(fs::fingerprint_tree(package).inspect_err(log).ok()?.to_string())
+}

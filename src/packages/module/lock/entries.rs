@@ -1,0 +1,280 @@
+//! Reads the module lock, and matches the calls of a root module with its entries.
+
+use std::collections::BTreeMap;
+
+use provender_configuration::lockfile::{
+    LockFileError, LockFileText, LockedModule, MODULE_LOCK_NAME, ModuleLock,
+};
+use provender_configuration::{ModuleWalk, RootModule, UnresolvedCall};
+use provender_foundation::address::{
+    CallKey, ModuleSource, RemoteModule, Tool, query_pairs, split_query,
+};
+use provender_foundation::archive::UrlFormat;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint};
+use provender_foundation::hash::PackageIdentity;
+use provender_foundation::version::ModuleVersion;
+use provender_settings::ReleaseRules;
+
+use crate::module::error::ModuleInstallError;
+use crate::provider::LockMode;
+use crate::report::Reporter;
+
+/// Why a module lock does not cover a call.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ModuleLockGap {
+    /// The call has no entry.
+    Absent,
+    /// The entry is for another source, or for a version that the call does not allow.
+    Other(Box<LockedModule>),
+    /// The entry does not identify the package.
+    Incomplete,
+}
+
+impl ModuleLockGap {
+    /// The error under `--locked`.
+    fn error(&self) -> Diagnostic {
+        let problem = match self {
+            Self::Absent => "has no entry for it, and `--locked` requires one".to_owned(),
+            Self::Other(locked) => {
+                let LockedModule { source, version, directory, .. } = &**locked;
+                let version =
+                    version.as_ref().map(|version| format!(" {version}")).unwrap_or_default();
+                let directory = if directory.is_root() {
+                    String::new()
+                } else {
+                    format!(" in the directory `{directory}`")
+                };
+                format!(
+                    "locks it from `{source}`{version}{directory}, which does not match the call"
+                )
+            }
+            Self::Incomplete => {
+                "locks it without the `commit` or `archive` of its package".to_owned()
+            }
+        };
+
+        ExitCode::Difference.error(format!("`{MODULE_LOCK_NAME}` {problem}")).hint(lock_hint())
+    }
+}
+
+fn lock_hint() -> Hint {
+    hint!("run ", ["lock"], ", then commit the file")
+}
+
+/// The note for a user who asks an installation to upgrade locked modules.
+pub fn locked_versions_note() -> String {
+    format!(
+        "note: the modules in `{MODULE_LOCK_NAME}` keep their versions; run `provender lock --upgrade` to upgrade them"
+    )
+}
+
+/// The error of `install --locked` and `lock --check`.
+pub fn module_lock_differs(changes: &[String]) -> Diagnostic {
+    let changes = changes.join("; ");
+    ExitCode::Difference
+        .error(format!("the module lock `{MODULE_LOCK_NAME}` would change: {changes}"))
+}
+
+/// Reads the module lock of a root module; `None` if there is none. Blocks.
+pub fn read_module_lock(root: &RootModule) -> Result<Option<ModuleLock>, LockFileError> {
+    let path = &root.lock_files.modules.current;
+    let Some(file) = LockFileText::read(path, Some(&root.repository))? else {
+        return Ok(None);
+    };
+
+    let lock = ModuleLock::parse(&file.text);
+    let lock = lock.map_err(|error| file.redact_error("module lock", path, error))?;
+    Ok(Some(lock))
+}
+
+/// The lock entry of a call, if it still matches the call's source and constraints.
+pub fn find_lock_entry<'l>(
+    lock: &'l ModuleLock,
+    call: &UnresolvedCall,
+) -> Option<&'l LockedModule> {
+    lock.calls.get(&call.key).filter(|locked| fits_call(locked, call))
+}
+
+/// The entry whose package a renamed or added call gets: one of another call with the same source,
+/// if it fits and is not denied. `walk` is waiting for `call`.
+pub fn find_entry_of_source<'l>(
+    lock: &'l ModuleLock,
+    call: &UnresolvedCall,
+    walk: &ModuleWalk,
+    rules: &ReleaseRules,
+) -> Option<&'l LockedModule> {
+    if lock.calls.get(&call.key).is_some_and(|own| own.source == call.source.redacted()) {
+        return None;
+    }
+
+    let is_usable = |locked: &LockedModule| {
+        fits_call(locked, call)
+            && pins_package(locked, &call.source)
+            && rules.check_call(&call.source, locked.version.as_ref()).is_ok()
+    };
+
+    // A renamed call leaves its old entry behind, and the calls in its module keep their names.
+    let usable = lock.calls.iter().filter(|(_, locked)| is_usable(locked));
+    let best = usable.max_by_key(|(key, locked)| {
+        let has_same_name = key.rsplit('.').next() == call.key.rsplit('.').next();
+        (!walk.may_call(key), has_same_name, locked.version.clone())
+    });
+    best.map(|(_, locked)| locked)
+}
+
+fn fits_call(locked: &LockedModule, call: &UnresolvedCall) -> bool {
+    let constraints = call.constraints.as_ref();
+    let is_allowed = match (&call.source, &locked.version) {
+        (ModuleSource::Registry(_), Some(version)) => {
+            constraints.is_none_or(|constraints| constraints.allows(version))
+        }
+        (ModuleSource::Remote(_), None) => true,
+        (ModuleSource::Registry(_), None)
+        | (ModuleSource::Remote(_), Some(_))
+        | (ModuleSource::Local(_), _) => false,
+    };
+
+    is_allowed
+        && locked.source == call.source.redacted()
+        && call.source.matches_dir(&locked.directory)
+}
+
+/// Whether a lock entry identifies the package of a call. Only a local directory has neither a
+/// commit nor an archive.
+pub fn pins_package(locked: &LockedModule, source: &ModuleSource) -> bool {
+    match (source, &locked.identity) {
+        (_, PackageIdentity::Commit(_) | PackageIdentity::Archive(_)) => true,
+        (ModuleSource::Remote(module), PackageIdentity::Directory) => may_be_directory(module),
+        (ModuleSource::Registry(_) | ModuleSource::Local(_), PackageIdentity::Directory) => false,
+    }
+}
+
+/// Why the module lock does not cover a call; `None` if the call is locked.
+pub fn find_lock_gap(lock: &ModuleLock, call: &UnresolvedCall) -> Option<ModuleLockGap> {
+    match (find_lock_entry(lock, call), lock.calls.get(&call.key)) {
+        (Some(locked), _) if pins_package(locked, &call.source) => None,
+        (Some(_), _) => Some(ModuleLockGap::Incomplete),
+        (None, Some(other)) => Some(ModuleLockGap::Other(Box::new(other.clone()))),
+        (None, None) => Some(ModuleLockGap::Absent),
+    }
+}
+
+/// A module lock, and how strictly it applies.
+pub(crate) struct ModuleLockCheck {
+    pub(crate) lock: Option<ModuleLock>,
+    mode: LockMode,
+    has_calls: bool,
+    /// The calls seen so far that are not locked.
+    unlocked: BTreeMap<CallKey, ModuleLockGap>,
+}
+
+impl ModuleLockCheck {
+    pub(crate) fn new(lock: Option<ModuleLock>, mode: LockMode) -> Self {
+        Self { lock, mode, has_calls: false, unlocked: BTreeMap::new() }
+    }
+
+    /// The lock entry that the call's package has to match. It also holds with `--upgrade` (promise
+    /// 4), because only `lock` writes the module lock.
+    pub(crate) fn lock_entry(&self, call: &UnresolvedCall) -> Option<&LockedModule> {
+        let lock = self.lock.as_ref()?;
+        find_lock_entry(lock, call).filter(|locked| pins_package(locked, &call.source))
+    }
+
+    /// The version that is locked now, whether it may change or not.
+    pub(crate) fn locked_version(&self, call: &UnresolvedCall) -> Option<ModuleVersion> {
+        find_lock_entry(self.lock.as_ref()?, call)?.version.clone()
+    }
+
+    /// Splits the calls into allowed and rejected ones. Under `--locked`, calls that are not locked
+    /// are rejected.
+    pub(crate) fn partition_calls(
+        &mut self,
+        open: Vec<UnresolvedCall>,
+    ) -> (Vec<UnresolvedCall>, Vec<(UnresolvedCall, ModuleInstallError)>) {
+        let mut allowed = Vec::new();
+        let mut rejected = Vec::new();
+        for call in open {
+            self.has_calls = true;
+            let gap = match &self.lock {
+                Some(lock) => find_lock_gap(lock, &call),
+                // Nothing is locked, whether the module lock was deleted or never written.
+                None => (self.mode == LockMode::Locked).then_some(ModuleLockGap::Absent),
+            };
+
+            let gap = if call.needs_lock_entry() { gap } else { None };
+            if let Some(gap) = &gap {
+                self.unlocked.insert(call.key.clone(), gap.clone());
+            }
+
+            match gap {
+                Some(gap) if self.mode == LockMode::Locked => {
+                    rejected.push((call, ModuleInstallError::Call(gap.error())));
+                }
+                Some(_) | None => allowed.push(call),
+            }
+        }
+
+        (allowed, rejected)
+    }
+
+    /// Prints a note if the user should run `provender lock`.
+    pub(crate) fn report(&self, reporter: &dyn Reporter) {
+        if self.lock.is_none() || !self.has_calls {
+            return;
+        }
+
+        match self.mode {
+            LockMode::Locked => {}
+            LockMode::Upgrade => reporter.note(&locked_versions_note()),
+            LockMode::Keep => note_unlocked_calls(&self.unlocked, reporter),
+        }
+    }
+}
+
+/// Prints a note about the calls that an existing module lock does not cover, if there are any.
+pub fn note_unlocked_calls(unlocked: &BTreeMap<CallKey, ModuleLockGap>, reporter: &dyn Reporter) {
+    if unlocked.is_empty() {
+        return;
+    }
+
+    let text = format!("note: {}; run `provender lock` to lock them", describe_unlocked(unlocked));
+    let for_all =
+        "note: some modules are not locked; run `provender lock --recursive` to lock them";
+    reporter.note_in_root(&text, Some(for_all));
+}
+
+/// Lists the calls that are not locked, grouped by the reason.
+fn describe_unlocked(unlocked: &BTreeMap<CallKey, ModuleLockGap>) -> String {
+    let mut by_reason: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    for (key, gap) in unlocked {
+        let text = match gap {
+            ModuleLockGap::Absent => "missing from",
+            ModuleLockGap::Other(_) => "different in",
+            ModuleLockGap::Incomplete => "without `commit` or `archive` in",
+        };
+        by_reason.entry(text).or_default().push(format!("`{key}`"));
+    }
+
+    let parts = by_reason.iter();
+    let parts =
+        parts.map(|(text, keys)| format!("{text} `{MODULE_LOCK_NAME}`: {}", keys.join(", ")));
+    parts.collect::<Vec<_>>().join("; ")
+}
+
+/// Whether the source may be a directory. A local archive is recognized by its name or by an
+/// `archive` argument.
+fn may_be_directory(module: &RemoteModule) -> bool {
+    if !module.getter().name().eq_ignore_ascii_case("file") {
+        return false;
+    }
+
+    let (path, query) = split_query(module.url());
+    let pairs = query_pairs(query).unwrap_or_default();
+    let archive = pairs.iter().find(|(key, _)| key == "archive");
+    let archive = archive.map(|(_, value)| value.as_str());
+
+    // The tools know different archive extensions.
+    [Tool::Terraform, Tool::Tofu]
+        .iter()
+        .any(|tool| UrlFormat::detect(path, archive, *tool) == UrlFormat::None)
+}

@@ -1,0 +1,8 @@
+//! Applies the module lock (promise 4).
+//!
+//! `entries` finds the entry of a call, `verify` compares a package with it, and `mismatch`
+//! describes the difference.
+
+pub(super) mod entries;
+pub(super) mod mismatch;
+pub(super) mod verify;

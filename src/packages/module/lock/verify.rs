@@ -1,0 +1,157 @@
+//! Compares a module package with its lock entry.
+//!
+//! The package's identity and the hash of its files, including hidden ones, both have to match. So
+//! a tag that was moved to another commit and an archive that was packed again are reported even if
+//! the files are the same. The exception is an archive of a registry's module: `mirror` packs these
+//! again, and a module lock has to work on both sides of an air gap. The files decide then
+//! (promise 4).
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use tokio::sync::OnceCell;
+
+use provender_configuration::lockfile::{LockedModule, ModuleLock};
+use provender_foundation::address::PackageDir;
+use provender_foundation::archive::{ModuleHashError, ModuleHashes, hash_module, is_visible_copy};
+use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::hash::{ModuleHash, PackageIdentity};
+use provender_foundation::task::run_blocking;
+
+use crate::module::error::ModuleInstallError;
+use crate::module::install::modules_dir::ModulesDir;
+use crate::module::lock::mismatch::{ModuleMismatch, changed_hint};
+
+/// A fetched package on disk. Clones share its hash, which is computed on first use.
+#[derive(Debug, Clone)]
+pub struct DownloadedModule {
+    pub identity: PackageIdentity,
+    /// The directory with all of its files, including hidden ones.
+    pub root_dir: PathBuf,
+    hash: Arc<OnceCell<ModuleHashes>>,
+}
+
+impl DownloadedModule {
+    pub fn new(identity: PackageIdentity, root_dir: PathBuf) -> Self {
+        Self { identity, root_dir, hash: Arc::default() }
+    }
+
+    pub(crate) fn with_hashes(
+        identity: PackageIdentity,
+        root_dir: PathBuf,
+        hashes: ModuleHashes,
+    ) -> Self {
+        Self { identity, root_dir, hash: Arc::new(OnceCell::from(hashes)) }
+    }
+
+    /// Reads the files only once, since thousands of calls can have the same package.
+    pub async fn hash(&self) -> Result<&ModuleHashes, ModuleHashError> {
+        let dir = self.root_dir.clone();
+        self.hash.get_or_try_init(|| run_blocking(move || hash_module(&dir))).await
+    }
+}
+
+/// Fails if a package is locked and another one was received.
+pub(crate) async fn check_package(
+    downloaded: &DownloadedModule,
+    locked: Option<&LockedModule>,
+) -> Result<(), ModuleInstallError> {
+    let Some(locked) = locked else {
+        return Ok(());
+    };
+    Ok(check_downloaded(downloaded, downloaded.hash().await?, locked)?)
+}
+
+/// Fails if the files of the package installed in `dir` differ from the locked ones. Copies may
+/// lack hidden files.
+pub(crate) async fn check_installed_files(
+    dir: PathBuf,
+    modules_dir: &ModulesDir,
+    lock: &ModuleLock,
+    locked: &LockedModule,
+) -> Result<(), ModuleInstallError> {
+    let files = dir.clone();
+    let hashes = run_blocking(move || hash_module(&files)).await?;
+    let hash = hashes.for_package(&locked.identity);
+
+    match ModuleMismatch::find(locked, None, hash) {
+        Some(mismatch) if !is_locked_package(&dir, hash, modules_dir, lock, locked).await => {
+            Err(ModuleInstallError::LockMismatch(Box::new(mismatch)))
+        }
+        Some(_) | None => Ok(()),
+    }
+}
+
+/// Whether the package installed in `dir`, whose files have `hash`, is the locked one.
+///
+/// In a copy for a second use, a link to a hidden file leads nowhere, which changes the hash. Such a
+/// copy is compared with the complete package of another call.
+pub async fn is_locked_package(
+    dir: &Path,
+    hash: &ModuleHash,
+    modules_dir: &ModulesDir,
+    lock: &ModuleLock,
+    locked: &LockedModule,
+) -> bool {
+    if lock.accepts(locked, hash) {
+        return true;
+    }
+
+    let uses = lock.calls.iter().filter(|(_, entry)| entry.hash == locked.hash);
+    let packages = uses.map(|(key, _)| modules_dir.package_dir(key).unchecked().to_owned());
+    let others: Vec<_> = packages.filter(|other| other != dir).collect();
+
+    let dir = dir.to_owned();
+    let locked = locked.clone();
+    run_blocking(move || {
+        let is_complete = |other: &&PathBuf| {
+            hash_module(other)
+                .is_ok_and(|hashes| *hashes.for_package(&locked.identity) == locked.hash)
+        };
+        let original = others.iter().find(is_complete);
+        original
+            .is_some_and(|original| is_visible_copy(&dir, original).is_ok_and(|is_copy| is_copy))
+    })
+    .await
+}
+
+/// Fails if a package whose files have these `hashes` is not the locked one.
+pub fn check_downloaded(
+    downloaded: &DownloadedModule,
+    hashes: &ModuleHashes,
+    locked: &LockedModule,
+) -> Result<(), Box<ModuleMismatch>> {
+    let hash = hashes.for_package(&locked.identity);
+    let Some(mismatch) = ModuleMismatch::find(locked, Some(&downloaded.identity), hash) else {
+        return Ok(());
+    };
+    if *hash == locked.hash && may_be_repacked(&downloaded.identity, locked) {
+        return Ok(());
+    }
+
+    Err(Box::new(mismatch))
+}
+
+/// Fails if the module's directory in the package is not the locked one.
+pub fn check_directory(
+    locked: &LockedModule,
+    actual: &PackageDir,
+) -> Result<(), ModuleInstallError> {
+    let LockedModule { source, directory: expected, .. } = locked;
+    if actual == expected {
+        return Ok(());
+    }
+
+    let error = ExitCode::Verification.error(format!(
+        "`{source}` is now in the directory `{actual}` of its package, but `{expected}` is locked"
+    ));
+    Err(ModuleInstallError::Call(error.hint(changed_hint())))
+}
+
+/// Whether either package may be an archive that `mirror` packed from the other's files. This
+/// happens if the module is downloaded from a mirror, or was locked from one. The digest of such
+/// an archive depends on the compressor, so it cannot be computed from the files.
+fn may_be_repacked(downloaded: &PackageIdentity, locked: &LockedModule) -> bool {
+    let is_archive = |identity| matches!(identity, &PackageIdentity::Archive(_));
+    locked.version.is_some() && (is_archive(downloaded) || is_archive(&locked.identity))
+}

@@ -1,0 +1,98 @@
+//! Resolves registry modules without a registry: finds locked packages in the cache, and lists the
+//! versions in the cache or a mirror under `--offline`.
+
+use futures_util::future::BoxFuture;
+
+use provender_configuration::lockfile::LockedModule;
+use provender_foundation::address::{ModuleAddr, PackageDir, Tool};
+use provender_foundation::task::run_blocking;
+use provender_foundation::version::ModuleVersion;
+
+use crate::cache::{CachedRelease, ModuleReleaseIndex};
+use crate::module::fetch::package_source::ModulePackageSource;
+
+/// The package of a version, and the module's directory in it, if the cache is enough to get it:
+/// because it has the locked package, or because the run is offline.
+pub(crate) async fn lookup_release(
+    releases: &ModuleReleaseIndex,
+    (addr, version): (&ModuleAddr, &ModuleVersion),
+    tool: Tool,
+    locked: Option<&LockedModule>,
+    is_offline: bool,
+) -> Option<(ModulePackageSource, PackageDir)> {
+    let releases = releases.clone();
+    let addr = addr.clone();
+    let version = version.clone();
+    let identity = locked.map(|locked| locked.identity.clone());
+
+    let release = run_blocking(move || {
+        let release = releases.find(&addr, tool, &version)?;
+        let is_cached = identity.is_some_and(|identity| releases.is_cached(&release, &identity));
+        (is_cached || is_offline).then_some(release)
+    });
+
+    let CachedRelease { key, source, subdir } = release.await?;
+    Some((ModulePackageSource::Cached { key, source }, subdir))
+}
+
+/// A mirror that can list the versions of a module.
+pub trait MirroredVersions: Sync {
+    /// The error is the text of a warning.
+    fn mirrored_versions(
+        &self,
+        addr: ModuleAddr,
+    ) -> BoxFuture<'_, Result<Vec<ModuleVersion>, String>>;
+}
+
+/// The source of module versions under `--offline`.
+#[derive(Clone, Copy)]
+pub enum OfflineVersions<'r> {
+    /// The package cache, if it is in use.
+    Cache(Option<&'r ModuleReleaseIndex>),
+    Mirror(&'r dyn MirroredVersions),
+}
+
+impl OfflineVersions<'_> {
+    /// The versions of a module. An error is logged as a warning and gives an empty list.
+    pub(crate) async fn list(self, addr: &ModuleAddr, tool: Tool) -> Vec<ModuleVersion> {
+        let addr = addr.clone();
+        let versions = match self {
+            Self::Cache(None) => Ok(Vec::new()),
+            Self::Cache(Some(releases)) => {
+                let releases = releases.clone();
+                let versions = run_blocking(move || releases.versions(&addr, tool)).await;
+                versions.map_err(|error| format!("the package cache cannot be read: {error}"))
+            }
+            Self::Mirror(mirror) => mirror.mirrored_versions(addr).await,
+        };
+
+        versions.unwrap_or_else(|error| {
+            tracing::warn!("{error}");
+            Vec::new()
+        })
+    }
+}
+
+/// Records the registry's response for later runs with `--offline`. A failure to write it is only
+/// logged.
+pub(crate) async fn record_release(
+    releases: &ModuleReleaseIndex,
+    (addr, version): (&ModuleAddr, &ModuleVersion),
+    tool: Tool,
+    origin: &ModulePackageSource,
+    subdir: &PackageDir,
+) {
+    let release = CachedRelease {
+        key: origin.cache_key(),
+        source: origin.redacted(),
+        subdir: subdir.clone(),
+    };
+
+    let releases = releases.clone();
+    let addr = addr.clone();
+    let version = version.clone();
+    let inserted = run_blocking(move || releases.insert(&addr, tool, &version, &release)).await;
+    if let Err(error) = inserted {
+        tracing::info!("{error}");
+    }
+}

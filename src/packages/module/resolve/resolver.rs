@@ -1,0 +1,500 @@
+//! Selects the version for a module call, and finds the location of its package (facts/modules 2.3,
+//! 3.4).
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use url::Url;
+
+use provender_configuration::UnresolvedCall;
+use provender_foundation::address::{
+    Hostname, ModuleAddr, ModuleSource, Origin, PackageDir, RegistryModule, Tool,
+};
+use provender_foundation::archive::ModuleLimits;
+use provender_foundation::diagnostic::{Citation, Diagnostic, ExitCode, hint};
+use provender_foundation::fs::RootedPath;
+use provender_foundation::task::SingleFlightCache;
+use provender_foundation::version::{
+    LatestVersions, ModuleConstraints, ModuleVersion, PrereleaseSyntax, Prereleases,
+};
+use provender_protocols::git::{GitClient, GitSource, LockedCommit};
+use provender_protocols::http::{RetryPolicy, SpecifiedBy};
+use provender_protocols::registry::{ModuleLocation, ModuleRegistryClient, SpecifiedModule};
+use provender_settings::{BlockedRelease, Environment, ReleaseName};
+
+use crate::module::error::ModuleInstallError;
+use crate::module::fetch::package_source::ModulePackageSource;
+use crate::module::getter::{FetchedModule, ModuleFetchError, ModuleFetcher, Subdir};
+use crate::module::job::{ModuleJob, ModulePackage, ResolvedModuleJob};
+use crate::module::mirror::ModuleMirror;
+use crate::module::resolve::releases::OfflineVersions;
+use crate::provider::{ReleasePolicy, VersionSelection, select_latest, with_min_age_hint};
+
+/// Resolves module calls to packages. Holds the clients and the release policy of a run.
+#[derive(Debug)]
+pub struct ModuleResolver {
+    /// `None` under `--offline`.
+    pub registry: Option<ModuleRegistryClient>,
+    /// Downloads a package once its remote source is known.
+    pub getter: ModuleFetcher,
+    /// Replaces the registries, and all sources that are not on this machine.
+    pub mirror: Option<Arc<dyn ModuleMirror>>,
+    /// Which releases may be chosen.
+    pub policy: Arc<ReleasePolicy>,
+    /// Whether all providers come from mirrors, as on an air-gapped machine.
+    pub is_behind_mirror: bool,
+    /// Lets all calls of a module share one list of versions.
+    pub version_cache: ModuleVersionCache,
+}
+
+/// The package of a version of a registry module.
+#[derive(Debug)]
+pub struct FetchedRelease {
+    pub module: FetchedModule,
+    /// The location that has replaced a refused one, as [`ModuleResolver::locate`] returns it.
+    pub(crate) renewed: Option<(ModulePackageSource, PackageDir)>,
+}
+
+/// The versions of each module that a run can choose from, newest first. Of several equal ones, the
+/// first is chosen.
+pub type ModuleVersionCache = SingleFlightCache<ModuleAddr, Vec<ModuleVersion>>;
+
+/// The maximum number of versions of a module that are compared with the constraints of each call.
+/// No module has that many.
+const MAX_VERSIONS: usize = 100_000;
+
+impl ModuleResolver {
+    /// Makes no requests; only local directories and archives can be used.
+    pub fn offline(tool: Tool) -> Self {
+        Self {
+            registry: None,
+            getter: ModuleFetcher {
+                oci: None,
+                http: None,
+                retry: RetryPolicy::none(),
+                tool,
+                limits: ModuleLimits::default(),
+                git: GitClient::default(),
+                environment: Environment::default(),
+            },
+            mirror: None,
+            policy: Arc::default(),
+            is_behind_mirror: false,
+            version_cache: ModuleVersionCache::default(),
+        }
+    }
+
+    /// The tool whose rules apply.
+    pub fn tool(&self) -> Tool {
+        self.getter.tool
+    }
+
+    /// Whether neither a registry nor a mirror can be asked for versions.
+    pub fn is_offline(&self) -> bool {
+        self.registry.is_none() && self.mirror.is_none()
+    }
+
+    /// The mirror that replaces the server of `module`.
+    pub(crate) fn mirror_for(&self, module: &SpecifiedModule) -> Option<&dyn ModuleMirror> {
+        let is_local = module.module.is_local_path()
+            || GitSource::from_module(module).is_ok_and(|source| source.is_local());
+        if is_local { None } else { self.mirror.as_deref() }
+    }
+
+    /// Finds the package of a call, and how the call names the module's directory in it. Selects
+    /// a version unless the call has one.
+    pub(crate) async fn resolve(
+        &self,
+        mut job: ModuleJob,
+        offline: OfflineVersions<'_>,
+    ) -> Result<ResolvedModuleJob, (ModuleJob, ModuleInstallError)> {
+        self.register_call_host(&job.call);
+
+        match self.resolve_package(&job, offline).await {
+            Ok((package, subdir)) => {
+                if let ModulePackage::Release(_, version) = &package {
+                    job.version = Some(version.clone());
+                }
+                Ok(ResolvedModuleJob { job, package, subdir })
+            }
+            Err(error) => Err((job, error)),
+        }
+    }
+
+    async fn resolve_package(
+        &self,
+        job: &ModuleJob,
+        offline: OfflineVersions<'_>,
+    ) -> Result<(ModulePackage, Subdir), ModuleInstallError> {
+        let call = &job.call;
+        self.policy.rules.check_call(&call.source, None).map_err(ModuleInstallError::Call)?;
+        let dir = call.source.directory().map_err(ModuleFetchError::from)?;
+
+        match &call.source {
+            ModuleSource::Registry(RegistryModule { addr, .. }) => {
+                let version = self.version_for(job, addr, offline).await?;
+                Ok((ModulePackage::Release(addr.clone(), version), Subdir::Literal(dir)))
+            }
+            ModuleSource::Remote(module)
+                if module.is_local_path() && call.origin != Origin::FirstParty =>
+            {
+                Err(ModuleFetchError::local_path_in_download().into())
+            }
+            ModuleSource::Remote(module) => {
+                let specified_by = SpecifiedBy::from(call.origin);
+                let module = module.with_subdir("");
+                Ok((
+                    ModulePackage::Remote(SpecifiedModule { module, specified_by }),
+                    Subdir::Pattern(dir),
+                ))
+            }
+            ModuleSource::Local(path) => Err(ModuleFetchError::no_local(path.as_ref()).into()),
+        }
+    }
+
+    async fn version_for(
+        &self,
+        job: &ModuleJob,
+        addr: &ModuleAddr,
+        offline: OfflineVersions<'_>,
+    ) -> Result<ModuleVersion, ModuleInstallError> {
+        if let Some(version) = &job.version {
+            self.policy.rules.check_module(addr, version)?;
+            return Ok(version.clone());
+        }
+
+        if let Some(version) = &job.preferred
+            && self.available_versions(addr, offline).await?.contains(version)
+            && self.check_release(addr, version, None).await?.is_none()
+        {
+            return Ok(version.clone());
+        }
+
+        let constraints = job.call.constraints.as_ref();
+        if let Some(rejected) = &job.rejected
+            && let Some(version) =
+                self.select_in_major(addr, constraints, offline, rejected).await?
+        {
+            return Ok(version);
+        }
+
+        self.select_version(addr, constraints, offline, job.previous.as_ref()).await
+    }
+
+    /// The newest match with the major version of `old`; `None` if all are denied, or none exists.
+    /// Fails if they are too new, since waiting is better than another major version.
+    async fn select_in_major(
+        &self,
+        addr: &ModuleAddr,
+        constraints: Option<&ModuleConstraints>,
+        offline: OfflineVersions<'_>,
+        old: &ModuleVersion,
+    ) -> Result<Option<ModuleVersion>, ModuleInstallError> {
+        let mut available = Vec::clone(&*self.available_versions(addr, offline).await?);
+        available.retain(|version| {
+            version.numbers().first() == old.numbers().first()
+                && self.policy.rules.check_module(addr, version).is_ok()
+        });
+
+        let constraints = constraints.cloned().unwrap_or_default();
+        let rules = (LatestVersions::ONE, Prereleases::ExactOnly);
+        let selection = self.select_latest(addr, &constraints, rules, &available, None).await?;
+        Ok(selection.into_versions(self.policy.warnings())?.pop())
+    }
+
+    /// Marks the hosts of registries as named by the user, for the access rules (promise 6).
+    pub fn trust_hosts<'h>(&self, hosts: impl IntoIterator<Item = &'h Hostname>) {
+        if let Some(http) = &self.getter.http {
+            let urls = hosts.into_iter().map(|host| host.url("/"));
+            urls.for_each(|url| http.access_rules().add_user_origin(&url));
+        }
+    }
+
+    /// Marks the hosts of registries as named by third-party modules.
+    pub fn register_third_party_hosts(&self, hosts: &BTreeSet<Hostname>) {
+        if let Some(http) = &self.getter.http {
+            let urls = hosts.iter().map(|host| host.url("/"));
+            urls.for_each(|url| http.access_rules().add_third_party_registry(&url));
+        }
+    }
+
+    /// Records in the access rules whether the user or a third party named the host of a call.
+    pub fn register_call_host(&self, call: &UnresolvedCall) {
+        let url = match &call.source {
+            ModuleSource::Registry(module) => Some(module.addr.hostname().url("/")),
+            ModuleSource::Remote(module) => Url::parse(module.url()).ok(),
+            ModuleSource::Local(_) => None,
+        };
+        match (&self.getter.http, url) {
+            (Some(http), Some(url)) if call.origin == Origin::FirstParty => {
+                http.access_rules().add_user_origin(&url);
+            }
+            (Some(http), Some(url)) => http.access_rules().add_third_party_registry(&url),
+            (None, _) | (_, None) => {}
+        }
+    }
+
+    /// Selects the version that matches the constraints from those in the registry, or under
+    /// `--offline` from those in the cache or mirror.
+    pub async fn select_version(
+        &self,
+        addr: &ModuleAddr,
+        constraints: Option<&ModuleConstraints>,
+        offline: OfflineVersions<'_>,
+        locked: Option<&ModuleVersion>,
+    ) -> Result<ModuleVersion, ModuleInstallError> {
+        let constraints = constraints.cloned().unwrap_or_default();
+        let selection_rules = (LatestVersions::ONE, Prereleases::ExactOnly);
+        let available = self.available_versions(addr, offline).await?;
+        let selection =
+            self.select_latest(addr, &constraints, selection_rules, &available, locked).await?;
+        if let Some(version) = selection.into_versions(self.policy.warnings())?.pop() {
+            return Ok(version);
+        }
+
+        if self.is_offline() {
+            return Err(ModuleFetchError::Offline.into());
+        }
+
+        if let Some(mirror) = &self.mirror {
+            let versions = mirror.versions(addr).await?.into_iter();
+            let unlisted: BTreeMap<_, _> =
+                versions.filter_map(|(version, reason)| Some((version, reason?))).collect();
+            let syntax = prerelease_syntax(self.tool());
+            let newest =
+                constraints.matching(unlisted.keys().rev(), Prereleases::ExactOnly, syntax).next();
+            if let Some(version) = newest {
+                return Err(ModuleInstallError::Call(unlisted[version].clone()));
+            }
+        }
+
+        Err(no_matching_module_version(self, addr, &constraints, &available))
+    }
+
+    /// The versions in the registry, or under `--offline` those in the cache or mirror.
+    pub async fn available_versions(
+        &self,
+        addr: &ModuleAddr,
+        offline: OfflineVersions<'_>,
+    ) -> Result<Arc<Vec<ModuleVersion>>, ModuleInstallError> {
+        let load = async || {
+            let mut versions = match (&self.mirror, &self.registry) {
+                (Some(mirror), _) => {
+                    let versions = mirror.versions(addr).await?.into_iter();
+                    versions
+                        .filter_map(|(version, reason)| reason.is_none().then_some(version))
+                        .collect()
+                }
+                (None, Some(registry)) => registry.available_versions(addr).await?.versions.clone(),
+                (None, None) => offline.list(addr, self.tool()).await,
+            };
+
+            // The sort is stable, so the order of equal versions stays.
+            versions.sort_by(|a, b| b.total_cmp(a));
+            versions.dedup();
+            versions.truncate(MAX_VERSIONS);
+
+            let rules = &self.policy.rules;
+            let denied =
+                versions.iter().filter_map(|version| rules.check_module(addr, version).err());
+            self.policy.record_denied(denied);
+            Ok::<_, ModuleInstallError>(versions)
+        };
+
+        self.version_cache.get_or_try_init(addr.clone(), load).await
+    }
+
+    /// Why the mirror or the registry advises against versions, by their normal form.
+    pub async fn deprecations(
+        &self,
+        addr: &ModuleAddr,
+    ) -> Result<BTreeMap<ModuleVersion, String>, Diagnostic> {
+        match (&self.mirror, &self.registry) {
+            (Some(mirror), _) => mirror.deprecations(addr).await,
+            (None, Some(registry)) => {
+                Ok(registry.available_versions(addr).await?.deprecations.clone())
+            }
+            (None, None) => Ok(BTreeMap::new()),
+        }
+    }
+
+    /// The newest versions in `available` that constraints and rules allow. `locked` is the version
+    /// that a lock file has, to which the minimum age does not apply.
+    pub async fn select_latest(
+        &self,
+        addr: &ModuleAddr,
+        constraints: &ModuleConstraints,
+        (latest, prereleases): (LatestVersions, Prereleases),
+        available: &[ModuleVersion],
+        locked: Option<&ModuleVersion>,
+    ) -> Result<VersionSelection<ModuleVersion>, ModuleInstallError> {
+        let matching = constraints.matching(available, prereleases, prerelease_syntax(self.tool()));
+        let check = async |version| self.check_release(addr, version, locked).await;
+        select_latest(matching, latest, check).await
+    }
+
+    /// The rule that blocks a version, if any.
+    pub async fn check_release(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+        locked: Option<&ModuleVersion>,
+    ) -> Result<Option<Box<BlockedRelease>>, ModuleInstallError> {
+        let rules = &self.policy.rules;
+        if let Err(denied) = rules.check_module(addr, version) {
+            return Ok(Some(denied));
+        }
+
+        let Some(limit) = rules.module_age_limit(addr, version) else {
+            return Ok(None);
+        };
+        if locked == Some(version) {
+            return Ok(None);
+        }
+
+        let released = match &self.registry {
+            Some(registry) if self.mirror.is_none() => registry.published_at(addr, version).await,
+            Some(_) | None => Ok(None),
+        };
+        let released = released.map_err(|error| {
+            let message = format!("cannot find out when version {version} was released");
+            ModuleInstallError::Call(with_min_age_hint(error).context(message))
+        })?;
+
+        Ok(self.policy.check_age(ReleaseName::module(addr, version), limit, released))
+    }
+
+    /// The location of a version's package, and the module's directory in it.
+    pub async fn locate(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Result<(ModulePackageSource, PackageDir), ModuleInstallError> {
+        if let Some(mirror) = &self.mirror {
+            let (release, dir) = mirror.locate(addr, version).await?;
+            return Ok((ModulePackageSource::Mirrored(release), dir));
+        }
+
+        let registry = self.registry.as_ref().ok_or(ModuleFetchError::Offline)?;
+        let location = registry.location(addr, version, self.tool()).await?;
+        Ok(split_location(&location)?)
+    }
+
+    /// Turns `error` into "cannot VERB module `KEY`", with the location of the call.
+    pub fn call_error(
+        &self,
+        verb: &'static str,
+        call: &UnresolvedCall,
+        error: ModuleInstallError,
+    ) -> Diagnostic {
+        let mut error = Diagnostic::from(error);
+        if self.is_behind_mirror && self.mirror.is_none() && error.exit_code() == ExitCode::Remote {
+            error = error.hint_first("to take modules from a mirror, pass `--mirror MIRROR`");
+        }
+
+        let error = error.context(format!("cannot {verb} module `{}`", call.key));
+        error.citing(&call.location, Citation::Parentheses)
+    }
+
+    /// Like [`Self::fetch`], for the `origin` that [`Self::locate`] has returned for a version. If
+    /// its URL is refused, asks the registry once more, because the URL may have expired.
+    pub async fn fetch_release(
+        &self,
+        (addr, version): (&ModuleAddr, &ModuleVersion),
+        origin: &ModulePackageSource,
+        locked: Option<&LockedCommit>,
+        dir: &RootedPath,
+    ) -> Result<FetchedRelease, ModuleFetchError> {
+        let result = Box::pin(self.fetch(origin, locked, dir)).await;
+        let (Err(ModuleFetchError::UrlRefused(error)), Some(registry), None) =
+            (&result, &self.registry, &self.mirror)
+        else {
+            return Ok(FetchedRelease { module: result?, renewed: None });
+        };
+
+        tracing::info!("{error}; asking the registry for a new URL");
+        let location = Box::pin(registry.renew_location(addr, version, self.tool())).await?;
+        let (origin, subdir) = split_location(&location)?;
+
+        let module = Box::pin(self.fetch(&origin, locked, dir)).await?;
+        Ok(FetchedRelease { module, renewed: Some((origin, subdir)) })
+    }
+
+    /// Fetches a package into the empty directory `dir`. For a git branch, fetches the `locked`
+    /// commit.
+    pub async fn fetch(
+        &self,
+        origin: &ModulePackageSource,
+        locked: Option<&LockedCommit>,
+        dir: &RootedPath,
+    ) -> Result<FetchedModule, ModuleFetchError> {
+        match origin {
+            ModulePackageSource::Source(module) => match self.mirror_for(module) {
+                Some(mirror) => mirror
+                    .fetch_source(module, locked, &self.getter, dir)
+                    .await
+                    .map(FetchedModule::Files),
+                None => self.getter.fetch(module, locked, dir).await,
+            },
+            ModulePackageSource::Mirrored(release) => {
+                let mirror = self.mirror.as_ref().ok_or(ModuleFetchError::Offline)?;
+                mirror.fetch_release(release, &self.getter, dir).await.map(FetchedModule::Files)
+            }
+            ModulePackageSource::Direct(archive) => {
+                Ok(FetchedModule::Files(self.getter.fetch_direct(archive, dir).await?))
+            }
+            ModulePackageSource::Cached { .. } => Err(ModuleFetchError::Offline),
+        }
+    }
+}
+
+/// The package at a location, and the module's directory in it.
+fn split_location(
+    location: &ModuleLocation,
+) -> Result<(ModulePackageSource, PackageDir), ModuleFetchError> {
+    Ok(match location {
+        ModuleLocation::Source(remote) => {
+            (ModulePackageSource::Source(remote.without_subdir()), remote.module.subdir().parse()?)
+        }
+        ModuleLocation::Direct(archive) => {
+            (ModulePackageSource::Direct(archive.clone()), PackageDir::root())
+        }
+    })
+}
+
+/// How constraints have to name prereleases for `tool`.
+pub fn prerelease_syntax(tool: Tool) -> PrereleaseSyntax {
+    match tool {
+        Tool::Terraform => PrereleaseSyntax::Bare,
+        Tool::Tofu => PrereleaseSyntax::WithV,
+    }
+}
+
+/// The error for constraints that match none of `available`, which is sorted from newest to oldest.
+pub(crate) fn no_matching_module_version(
+    resolver: &ModuleResolver,
+    addr: &ModuleAddr,
+    constraints: &ModuleConstraints,
+    available: &[ModuleVersion],
+) -> ModuleInstallError {
+    let source = if resolver.mirror.is_some() { "mirror" } else { "registry" };
+    let location = if resolver.mirror.is_some() { " in the mirror" } else { "" };
+
+    let (message, hint) = match available.iter().find(|version| !version.is_prerelease()) {
+        None => (
+            format!("the {source} has no versions of module `{addr}`"),
+            hint!(
+                "check the address, because some registries list no versions for an unknown module"
+            )
+            .and(hint!("run ", ["versions", addr], " to list prereleases")),
+        ),
+        Some(newest) => (
+            format!(
+                "no version of module `{addr}`{location} matches `{constraints}`; the newest is {newest}"
+            ),
+            hint!("run ", ["versions", addr], " to list the available versions"),
+        ),
+    };
+
+    ModuleInstallError::Call(ExitCode::NotFound.error(message).hint(hint))
+}

@@ -1,0 +1,258 @@
+//! Obtains a package and verifies it: from the package cache, or downloaded into the cache or to a
+//! path that the caller chooses.
+
+use std::sync::Arc;
+
+use provender_foundation::address::PackageId;
+use provender_foundation::fs;
+use provender_foundation::fs::{RootedPath, TempFile};
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::task::run_blocking;
+
+use crate::cache::{CacheEntry, CacheError, PackageCache};
+use crate::provider::error::PackageError;
+use crate::provider::fetch::cache_access::{lock_entry, tolerate_cache_error, warn_cache_unusable};
+use crate::provider::fetch::fetcher::{ProviderFetcher, VerifiedDownload, open_download_file};
+use crate::provider::fetch::scheduler::WorkerSlot;
+use crate::provider::fetch::streaming_unpack::UnpackMode;
+use crate::provider::locked_hashes::LockedHashes;
+use crate::provider::source::{PackageLocation, PackageMeta, PackageSource, SourceTrust};
+use crate::provider::verify::{PublishedHashes, TrustSource, VerifiedPackage};
+
+/// Gets verified packages of one source, from the package cache if possible.
+#[derive(Clone, Copy)]
+pub struct CachedFetcher<'a> {
+    pub source: &'a dyn PackageSource,
+    pub fetcher: &'a ProviderFetcher<'a>,
+}
+
+/// A verified package and the location of its bytes.
+pub struct AcquiredPackage {
+    pub package: Arc<VerifiedPackage>,
+    pub published: PublishedHashes,
+    /// The download; `None` if the archive was already cached. Removed unless the cache takes it.
+    pub file: Option<TempFile>,
+    /// `None` if the cache is not used.
+    pub entry: Option<Arc<CacheEntry>>,
+    pub trust: SourceTrust,
+}
+
+impl AcquiredPackage {
+    fn from_download(
+        meta: &PackageMeta,
+        download: VerifiedDownload,
+        entry: Option<Arc<CacheEntry>>,
+    ) -> Self {
+        Self {
+            package: Arc::new(download.package),
+            published: meta.published_hashes(),
+            file: Some(download.file),
+            entry,
+            trust: meta.trust,
+        }
+    }
+
+    /// Gives the cache the archive, but not its files. Blocks.
+    pub fn keep_archive(mut self) -> Result<(), CacheError> {
+        let Some(entry) = &self.entry else { return Ok(()) };
+        entry.insert_archive(&self.package, &self.published, &mut self.file).map(drop)
+    }
+}
+
+/// A complete download is not kept for the next run, as a partial one would be.
+impl Drop for AcquiredPackage {
+    fn drop(&mut self) {
+        if let Some(file) = self.file.take() {
+            file.discard();
+        }
+    }
+}
+
+impl CachedFetcher<'_> {
+    /// Archives in the cache that may be the package. Empty if the package is not locked, or if the
+    /// cache is shared.
+    pub async fn cached_digests(
+        &self,
+        id: &PackageId,
+        locked_hashes: LockedHashes<'_>,
+    ) -> Result<Vec<Sha256Digest>, PackageError> {
+        let (Some(cache), Some(_)) = (self.fetcher.cache, locked_hashes.hashes()) else {
+            return Ok(Vec::new());
+        };
+        if cache.is_shared() {
+            return Ok(Vec::new());
+        }
+
+        let handle = cache.clone();
+        let id = id.clone();
+        let candidates = run_blocking(move || handle.archive_digests(&id)).await;
+        Ok(tolerate_cache_error(candidates)?.unwrap_or_default())
+    }
+
+    /// The package from the cache, if it matches a locked hash and the source accepts its cached
+    /// verdict.
+    pub async fn lookup(
+        &self,
+        id: &PackageId,
+        locked_hashes: LockedHashes<'_>,
+    ) -> Result<Option<AcquiredPackage>, PackageError> {
+        let (Some(cache), Some(locked)) = (self.fetcher.cache, locked_hashes.hashes()) else {
+            return Ok(None);
+        };
+
+        let candidates = self.cached_digests(id, locked_hashes).await?;
+        // A denied version is not taken from the cache, so that the source reports the reason.
+        let is_denied = !candidates.is_empty()
+            && matches!(self.source.denial_reason(&id.addr, &id.version).await, Ok(Some(_)));
+
+        if is_denied {
+            return Ok(None);
+        }
+
+        for digest in candidates {
+            let entry = lock_entry(cache, digest, id, self.fetcher.reporter).await?;
+            let Some(entry) = entry else { continue };
+
+            let id = id.clone();
+            let locked = locked.to_vec();
+            let handle = Arc::clone(&entry);
+            let cached = run_blocking(move || handle.lookup(&id, &locked)).await;
+            let cached = tolerate_cache_error(cached)?.flatten();
+
+            if let Some((package, published)) = cached
+                && self.accepts_cached(&package, &published.trust_source)
+            {
+                return Ok(Some(AcquiredPackage {
+                    package: Arc::new(package),
+                    published,
+                    file: None,
+                    entry: Some(entry),
+                    trust: SourceTrust::Trusted,
+                }));
+            }
+        }
+
+        Ok(None)
+    }
+
+    fn accepts_cached(&self, package: &VerifiedPackage, trust_source: &TrustSource) -> bool {
+        let verdict = package.verdict();
+        self.fetcher.accepts(verdict)
+            && self.source.accepts_cached_verdict(package.id(), verdict, trust_source)
+    }
+
+    /// Obtains the announced package from the cache or by download, and verifies it against the
+    /// source's checksums.
+    ///
+    /// The archive is in the cache if that is usable and trusted. Otherwise, and for packages from
+    /// the repository, it is a temporary file beside `target`.
+    pub async fn fetch(
+        &self,
+        meta: &PackageMeta,
+        target: &RootedPath,
+        slot: &WorkerSlot,
+        unpack_mode: UnpackMode,
+    ) -> Result<AcquiredPackage, PackageError> {
+        let cache = if meta.trust == SourceTrust::Trusted { self.fetcher.cache } else { None };
+        let (own, shared) = match cache {
+            Some(cache) if cache.is_shared() => (None, Some(cache)),
+            own => (own, None),
+        };
+
+        if let Some(cache) = own
+            && let Some(acquired) =
+                self.fetch_into_cache(meta, cache, slot, unpack_mode.clone()).await?
+        {
+            return Ok(acquired);
+        }
+
+        let file = open_download_file(meta, target)?;
+        let Some(shared) = shared.cloned() else {
+            let fetched = self.fetcher.fetch_into(meta, file, slot, unpack_mode).await?;
+            return Ok(AcquiredPackage::from_download(meta, fetched, None));
+        };
+
+        // A shared cache only saves downloads: its archives are copied out and hashed.
+        let fetched = self.fetcher.fetch(meta, target, file, slot, unpack_mode).await?;
+        let digest = fetched.package.digest();
+        let archive = fetched.package.path().to_owned();
+        tolerate_cache_error(run_blocking(move || shared.insert_shared(digest, &archive)).await)?;
+        Ok(AcquiredPackage::from_download(meta, fetched, None))
+    }
+
+    /// Finds the package in `cache`, or downloads it there. `None` if the cache's disk fails.
+    async fn fetch_into_cache(
+        &self,
+        meta: &PackageMeta,
+        cache: &PackageCache,
+        slot: &WorkerSlot,
+        unpack_mode: UnpackMode,
+    ) -> Result<Option<AcquiredPackage>, PackageError> {
+        let reporter = self.fetcher.reporter;
+
+        let mut entry = None;
+        if let Some(digest) = expected_digest(meta).await? {
+            entry = lock_entry(cache, digest, &meta.id, reporter).await?;
+            let Some(handle) = entry.clone() else { return Ok(None) };
+            let archive = tolerate_cache_error(run_blocking(move || handle.archive()).await)?;
+            let Some(archive) = archive else { return Ok(None) };
+
+            if let Some(archive) = archive {
+                let package = archive.authenticate(&meta.id, meta.expectation())?;
+                self.fetcher.enforce_signature_policy(&package)?;
+                let published = meta.published_hashes();
+                return Ok(Some(AcquiredPackage {
+                    package: Arc::new(package),
+                    published,
+                    file: None,
+                    entry,
+                    trust: meta.trust,
+                }));
+            }
+        }
+
+        let file = open_download_file(meta, &cache.new_archive_path()).map_err(CacheError::from);
+        let Some(file) = tolerate_cache_error(file)? else { return Ok(None) };
+
+        match self.fetcher.fetch_into(meta, file, slot, unpack_mode).await {
+            Ok(fetched) => {
+                let entry = self.lock_entry_for(cache, entry, &fetched.package).await?;
+                Ok(Some(AcquiredPackage::from_download(meta, fetched, entry)))
+            }
+            Err(failure) if failure.is_disk_error() => {
+                warn_cache_unusable("package cache", &failure);
+                reporter.on_download_restart(&meta.id);
+                Ok(None)
+            }
+            Err(failure) => Err(failure),
+        }
+    }
+
+    /// The cache entry for a downloaded package. Its digest may have been unknown, or differ from
+    /// the likely one: a mirror may list a wrong `zh:` beside a correct `h1:`.
+    async fn lock_entry_for(
+        &self,
+        cache: &PackageCache,
+        expected_entry: Option<Arc<CacheEntry>>,
+        package: &VerifiedPackage,
+    ) -> Result<Option<Arc<CacheEntry>>, PackageError> {
+        let digest = package.digest();
+        let id = package.id();
+
+        let expected_entry = expected_entry.filter(|entry| entry.digest() == digest);
+        match expected_entry {
+            Some(entry) => Ok(Some(entry)),
+            None => Ok(lock_entry(cache, digest, id, self.fetcher.reporter).await?),
+        }
+    }
+}
+
+/// The digest that the archive probably has, to find it in the cache. A local file is hashed; for
+/// other packages, this is the announced digest. It is only a lookup key.
+async fn expected_digest(meta: &PackageMeta) -> Result<Option<Sha256Digest>, PackageError> {
+    let PackageLocation::Archive(path) = meta.location.clone() else {
+        return Ok(meta.announced_digest());
+    };
+
+    Ok(Some(run_blocking(move || fs::sha256_file(&path)).await?))
+}

@@ -1,0 +1,224 @@
+//! The plugin cache of `terraform` and `tofu` (`plugin_cache_dir`): packages in the unpacked
+//! layout, to which install directories are linked (facts/providers 6.9, 9.7, 9.8).
+//!
+//! `terraform` and `tofu` also write to it, in place. Risks and mitigations:
+//! - an entry that is damaged, incomplete, planted, or of another package: the caller uses it only
+//!   if a lock file has the hash of its files, or if the user accepts any entry;
+//! - a tool unpacks over an entry, for any root module that lacks its hash: entries are never hard
+//!   links;
+//! - a provider runs from an entry that is being replaced: the new files are prepared next to it
+//!   and moved into place as a whole, and an entry with the right files stays;
+//! - several processes fill the same entry: each moves a complete package into place, and holds the
+//!   lock that `tofu` uses, if the cache belongs to `tofu`;
+//! - an install directory that is the plugin cache itself under another name: never linked to
+//!   itself.
+
+use std::path::Path;
+
+use provender_foundation::address::{PackageId, Tool};
+use provender_foundation::fs::{FcntlLock, RootedPath, TempDir, copy_tree};
+use provender_foundation::hash::PackageHash;
+
+use crate::cache::{CacheEntry, CacheError, LinkMode, PackageCache, fingerprint_new_dir};
+use crate::provider::fetch::streaming_unpack::UnpackMode;
+use crate::provider::install::providers_dir::{ProvidersDir, copy_verified};
+use crate::provider::verify::{VerifiedPackage, find_plugin};
+
+/// How to treat an entry if the lock file has no hash to check it with.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum UnlockedEntryPolicy {
+    /// Do not use it.
+    Reject,
+    /// Use it as it is (`plugin_cache_may_break_dependency_lock_file`).
+    Accept,
+}
+
+/// The directory in which `terraform` and `tofu` share packages. All operations block.
+#[derive(Debug, Clone)]
+pub struct PluginCache {
+    entries: ProvidersDir,
+    tool: Tool,
+    unlocked_policy: UnlockedEntryPolicy,
+}
+
+/// A package that is ready to become an entry. If it is dropped, nothing remains.
+#[derive(Debug)]
+pub struct StagedEntry {
+    id: PackageId,
+    h1: PackageHash,
+    /// `None` if the entry already has these files.
+    files: Option<TempDir>,
+}
+
+impl StagedEntry {
+    pub fn h1(&self) -> &PackageHash {
+        &self.h1
+    }
+}
+
+/// The lock of an entry.
+#[derive(Debug)]
+pub struct PluginCacheLock {
+    /// `None` for `terraform`, which does not lock entries, and if this user cannot write the lock
+    /// file.
+    _lock: Option<FcntlLock>,
+}
+
+impl PluginCache {
+    /// The plugin cache of `tool` in `dir`, an absolute path that need not exist.
+    pub(crate) fn new(dir: RootedPath, tool: Tool, unlocked_policy: UnlockedEntryPolicy) -> Self {
+        Self { entries: ProvidersDir::new(dir), tool, unlocked_policy }
+    }
+
+    /// How to treat an entry if the lock file has no hash for it.
+    pub fn unlocked_policy(&self) -> UnlockedEntryPolicy {
+        self.unlocked_policy
+    }
+
+    /// The `h1:` hash of the entry of package `id`; `None` if it is missing or cannot be read. Its
+    /// files are not read if `cache` remembers them.
+    pub fn hash(&self, id: &PackageId, cache: Option<&PackageCache>) -> Option<PackageHash> {
+        self.entries.hash(id, cache).unwrap_or_else(|error| {
+            tracing::info!("skipping an entry of the plugin cache: {error}");
+            None
+        })
+    }
+
+    /// Whether the entry of package `id` contains a plugin. `terraform` and `tofu` ignore entries
+    /// without one.
+    pub fn has_plugin(&self, id: &PackageId) -> bool {
+        find_plugin(self.entries.dir(id).unchecked(), id.addr.ty())
+            .is_ok_and(|plugin| plugin.is_some())
+    }
+
+    /// Locks the entry of package `id`, which need not exist, in the same way as the tool that owns
+    /// the plugin cache; `None` if another process holds the lock.
+    pub fn try_lock(&self, id: &PackageId) -> Result<Option<PluginCacheLock>, CacheError> {
+        if self.tool == Tool::Terraform {
+            return Ok(Some(PluginCacheLock { _lock: None }));
+        }
+
+        let path = self.lock_path(id);
+        let created =
+            path.parent_dir().map_or(Ok(()), |dir| provender_foundation::fs::create_dir_all(&dir));
+        match created.and_then(|()| FcntlLock::try_exclusive(&path)) {
+            Err(error) if error.is_access_denied() => Ok(Some(PluginCacheLock { _lock: None })),
+            lock => Ok(lock?.map(|lock| PluginCacheLock { _lock: Some(lock) })),
+        }
+    }
+
+    /// What to do with package `id` during its download. An existing entry is probably right.
+    pub fn unpack_mode(&self, id: &PackageId) -> UnpackMode {
+        if self.entries.contains(id) {
+            UnpackMode::HashesOnly
+        } else {
+            UnpackMode::FilesFor(self.entries.dir(id))
+        }
+    }
+
+    /// Writes the files of a package beside its entry, unless the entry already has them. They are
+    /// copied if the package `cache` has them, and unpacked otherwise.
+    pub fn stage(
+        &self,
+        package: &VerifiedPackage,
+        cache_entry: Option<&CacheEntry>,
+        cache: Option<&PackageCache>,
+    ) -> Result<StagedEntry, CacheError> {
+        let id = package.id().clone();
+        if let Some(h1) = self.hash(&id, cache)
+            && h1 == package.content_hashes_or_inspect()?.h1_directory
+        {
+            return Ok(StagedEntry { id, h1, files: None });
+        }
+
+        let files = self.entries.create_staging_dir(&id)?;
+        let h1 = match cache_entry.and_then(|entry| entry.unpacked_files(package)) {
+            Some((cached, h1)) => {
+                let method = copy_tree(&cached, files.path(), LinkMode::Copy.copy_options())?;
+                tracing::info!("installed the files of {id} by {method}");
+                h1
+            }
+            None => package.unpack(files.path())?.h1_directory,
+        };
+        Ok(StagedEntry { id, h1, files: Some(files) })
+    }
+
+    /// Makes staged files the entry, unless another process has been faster. The caller must hold
+    /// the lock of the entry. `cache` will remember the files.
+    ///
+    /// After a failure, the entry is unchanged.
+    pub fn insert(
+        &self,
+        staged: StagedEntry,
+        cache: Option<&PackageCache>,
+    ) -> Result<(), CacheError> {
+        let StagedEntry { id, h1, files: Some(files) } = staged else { return Ok(()) };
+        if self.hash(&id, cache).as_ref() == Some(&h1) {
+            return Ok(());
+        }
+
+        // Take the fingerprint first: other processes can change the entry once it is in place.
+        let dir_hashes = cache.and_then(PackageCache::dir_hashes);
+        let key = dir_hashes.and_then(|_| fingerprint_new_dir(files.path().unchecked()));
+
+        let entry = self.entries.dir(&id);
+        files.persist(&entry)?;
+        if let (Some(dir_hashes), Some(key)) = (dir_hashes, key) {
+            dir_hashes.insert(entry.unchecked(), key, &h1);
+        }
+
+        tracing::info!("added {id} to the plugin cache");
+        Ok(())
+    }
+
+    /// Creates a link to the entry of package `id` in `providers_dir`, or a copy if links are not
+    /// possible. Replaces the installed package, unless it already is such a link. `h1` is the hash
+    /// of the entry.
+    pub fn link(
+        &self,
+        id: &PackageId,
+        h1: &PackageHash,
+        providers_dir: &ProvidersDir,
+    ) -> Result<(), CacheError> {
+        let entry = self.entries.dir(id);
+        let target = providers_dir.dir(id);
+
+        // After a failure, `ProvidersDir::make_executable` replaces the link with a copy.
+        if let Some(plugin) = self.entries.non_executable_plugin(id)
+            && let Err(error) = provender_foundation::fs::make_executable(&plugin)
+        {
+            tracing::info!("{error}: {}", error.source);
+        }
+
+        if is_same_dir(entry.unchecked(), target.unchecked()) {
+            return Ok(());
+        }
+
+        if let Err(error) = provender_foundation::fs::link_dir(entry.unchecked(), &target) {
+            let cause = &error.source;
+            tracing::info!("{error} ({cause}): copying {id} instead");
+            let staged = providers_dir.create_staging_dir(id)?;
+            copy_verified(entry.unchecked(), h1, &staged)?;
+            staged.persist(&target)?;
+        }
+
+        Ok(())
+    }
+
+    /// The name that `tofu` gives the lock file of an entry (facts/providers 6.9).
+    fn lock_path(&self, id: &PackageId) -> RootedPath {
+        let name = format!("{}.lock", id.platform);
+        self.entries.dir(id).with_file_name(name)
+    }
+}
+
+/// Whether both paths lead to the same directory.
+fn is_same_dir(one: &Path, other: &Path) -> bool {
+    match (
+        provender_foundation::fs::canonicalize(one),
+        provender_foundation::fs::canonicalize(other),
+    ) {
+        (Ok(one), Ok(other)) => one == other,
+        _ => false,
+    }
+}

@@ -1,0 +1,44 @@
+//! The input of version resolution: a provider and which of its versions are needed.
+
+use provender_foundation::address::ProviderAddr;
+use provender_foundation::hash::PackageHash;
+use provender_foundation::version::{LatestVersions, Version, VersionConstraints};
+use provender_protocols::http::SpecifiedBy;
+
+use crate::provider::select::version_selection::VersionChoice;
+
+/// A provider, and which of its versions to resolve.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ProviderRequirement {
+    pub addr: ProviderAddr,
+    pub constraints: VersionConstraints,
+    pub choice: VersionChoice,
+    /// The version in a lock file, which may have any age.
+    pub previous: Option<Version>,
+    /// The hashes that a lock file has for an exactly chosen version. If a package matches none of
+    /// them, it will be rejected where that lock file is used.
+    pub locked: Vec<PackageHash>,
+    /// The root module, lock file or project file that requires the provider, as shown to users.
+    pub by: Option<String>,
+    /// Who chose the provider's registry.
+    pub host_by: SpecifiedBy,
+}
+
+/// How many of the matching versions to select.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum VersionLimit {
+    /// One version, which is the locked one if there is a lock.
+    Default,
+    /// `--latest N`, `--all-versions`, or the setting in the project file.
+    Latest(LatestVersions),
+}
+
+impl VersionLimit {
+    /// The versions to select if there is no lock.
+    pub fn choice(self) -> VersionChoice {
+        match self {
+            Self::Default => VersionChoice::Newest,
+            Self::Latest(latest) => VersionChoice::Latest(latest),
+        }
+    }
+}

@@ -1,0 +1,252 @@
+//! Resolves provider requirements to exact packages, before anything is downloaded.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use futures_util::{StreamExt, stream};
+use tracing::Instrument;
+
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
+use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, hint};
+use provender_foundation::version::{Prereleases, Version};
+use provender_protocols::registry::{AvailableVersion, AvailableVersions};
+use provender_settings::BlockedRelease;
+
+use crate::provider::select::requirement::ProviderRequirement;
+use crate::provider::select::version_selection::{
+    ChoiceError, ChosenVersions, VersionCandidates, VersionChoice, versions_error,
+};
+use crate::provider::select::versions::report_registry_warnings;
+use crate::provider::source::PackageSource;
+use crate::report::{NAME_PLATFORMS_HINT, Releases, deny_hint, provider_span};
+
+/// Versions by provider.
+pub type RetainedVersions = BTreeMap<ProviderAddr, BTreeSet<Version>>;
+
+/// The platforms for which to select packages.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum PlatformChoice {
+    Listed(BTreeSet<Platform>),
+    /// All platforms that the registry lists for a version.
+    All,
+}
+
+/// How to treat a version that is not published for a requested platform.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum MissingPlatformPolicy {
+    /// Reports a failure.
+    Error,
+    /// Skips the package and reports that.
+    Skip,
+}
+
+/// The selected packages, and the requirements that could not be resolved.
+#[derive(Debug, Default)]
+pub struct Resolution {
+    pub packages: BTreeSet<PackageId>,
+    /// All versions of the providers whose registry was queried.
+    pub offered: BTreeMap<ProviderAddr, BTreeSet<Version>>,
+    /// The selected versions, by the root module or file that requires them.
+    pub by: BTreeMap<String, RetainedVersions>,
+    /// Packages that do not exist according to the registry's own list.
+    pub unlisted: BTreeSet<PackageId>,
+    /// The releases that a selection of many versions has skipped, because neither tool can run them.
+    pub unsupported: Releases,
+    /// The releases that are selected only as older ones of many, so that the run can do without
+    /// them.
+    pub optional: Releases,
+    /// Addresses without a matching version, and registries that do not respond.
+    pub failures: Vec<Diagnostic>,
+}
+
+/// Selects the packages for `requirements`, for up to `jobs` providers at once. Exact versions for
+/// listed platforms need no request.
+pub async fn resolve(
+    source: &dyn PackageSource,
+    requirements: &[ProviderRequirement],
+    platforms: &PlatformChoice,
+    prereleases: Prereleases,
+    jobs: usize,
+) -> Resolution {
+    let mut by_addr: BTreeMap<&ProviderAddr, Vec<&ProviderRequirement>> = BTreeMap::new();
+    for requirement in requirements {
+        by_addr.entry(&requirement.addr).or_default().push(requirement);
+    }
+
+    let parts = stream::iter(by_addr)
+        .map(|(addr, requirements)| async move {
+            resolve_provider(source, addr, &requirements, platforms, prereleases)
+                .instrument(provider_span(addr))
+                .await
+        })
+        .buffered(jobs)
+        .collect::<Vec<_>>()
+        .await;
+
+    let mut resolution = Resolution::default();
+    for part in parts {
+        resolution.packages.extend(part.packages);
+        resolution.offered.extend(part.offered);
+        for (name, versions) in part.by {
+            resolution.by.entry(name).or_default().extend(versions);
+        }
+        resolution.unlisted.extend(part.unlisted);
+        resolution.unsupported.extend(part.unsupported);
+        resolution.optional.extend(part.optional);
+        resolution.failures.extend(part.failures);
+    }
+
+    resolution
+}
+
+async fn resolve_provider(
+    source: &dyn PackageSource,
+    addr: &ProviderAddr,
+    requirements: &[&ProviderRequirement],
+    platforms: &PlatformChoice,
+    prereleases: Prereleases,
+) -> Resolution {
+    let mut resolution = Resolution::default();
+    for requirement in requirements {
+        if let Some(version) = &requirement.previous {
+            source.policy().record_locked(addr, version, &requirement.locked);
+        }
+    }
+
+    let exact = |requirement: &&ProviderRequirement| {
+        matches!(requirement.choice, VersionChoice::Exactly(_))
+    };
+    // Exact versions for given platforms need no list, so a second run makes no requests.
+    let needs_list = *platforms == PlatformChoice::All || !requirements.iter().all(exact);
+    let response = if needs_list {
+        match source.available_versions(addr).await {
+            Ok(response) => {
+                report_registry_warnings(addr, &response);
+
+                let policy = source.policy();
+                let denied = response
+                    .versions
+                    .iter()
+                    .filter_map(|entry| policy.rules.check_provider(addr, &entry.version).err());
+                policy.record_denied(denied);
+
+                // Mirrors have only some versions, and name no protocols.
+                if response.versions.iter().any(|entry| !entry.protocols.is_empty()) {
+                    let versions = response.versions.iter().map(|entry| entry.version.clone());
+                    resolution.offered.insert(addr.clone(), versions.collect());
+                }
+                response
+            }
+            Err(source) => {
+                resolution.failures.push(versions_error(addr, source));
+                return resolution;
+            }
+        }
+    } else {
+        Arc::default()
+    };
+
+    let mut refusals = Vec::new();
+    let mut choices = Vec::new();
+    for requirement in requirements {
+        let candidates =
+            VersionCandidates::new(source, addr, &response, requirement.previous.as_ref());
+        match candidates.select(&requirement.constraints, &requirement.choice, prereleases).await {
+            Ok(chosen) => {
+                if let Some(name) = &requirement.by {
+                    let retained = resolution.by.entry(name.clone()).or_default();
+                    retained
+                        .entry(addr.clone())
+                        .or_default()
+                        .extend(chosen.versions.iter().cloned());
+                }
+                choices.push(chosen);
+            }
+            Err(ChoiceError::Refused(mut refused)) => {
+                refused.needed_by.extend(requirement.by.clone());
+                resolution.refuse(&mut refusals, *refused);
+            }
+            Err(ChoiceError::Other(error)) => resolution.failures.push(error),
+        }
+    }
+
+    resolution.add_choices(addr, &choices, platforms, &response);
+    resolution
+}
+
+impl Resolution {
+    /// Reports a refused version once, with every root module or file that needs it. `earlier` has
+    /// the refusals so far, each with the index of its failure.
+    fn refuse(&mut self, earlier: &mut Vec<(usize, BlockedRelease)>, mut refused: BlockedRelease) {
+        if let Some((index, known)) = earlier.iter_mut().find(|(_, known)| known.is_same(&refused))
+        {
+            known.needed_by.append(&mut refused.needed_by);
+            self.failures[*index] = known.to_diagnostic();
+        } else {
+            self.failures.push(refused.to_diagnostic());
+            earlier.push((self.failures.len() - 1, refused));
+        }
+    }
+
+    /// Adds the versions that the requirements of one provider have chosen.
+    fn add_choices(
+        &mut self,
+        addr: &ProviderAddr,
+        choices: &[ChosenVersions],
+        platforms: &PlatformChoice,
+        response: &AvailableVersions,
+    ) {
+        let newest: BTreeSet<_> =
+            choices.iter().filter_map(|chosen| chosen.versions.first()).collect();
+        let versions: BTreeSet<_> = choices.iter().flat_map(|chosen| &chosen.versions).collect();
+        let skipped: BTreeSet<_> = choices.iter().flat_map(|chosen| &chosen.unsupported).collect();
+
+        let release = |version: &&Version| (addr.clone(), Version::clone(version));
+        self.optional.extend(versions.difference(&newest).map(release));
+        self.unsupported.extend(skipped.difference(&versions).map(release));
+
+        for version in versions {
+            self.add_version(addr, version, platforms, response.get(version));
+        }
+    }
+
+    fn add_version(
+        &mut self,
+        addr: &ProviderAddr,
+        version: &Version,
+        platforms: &PlatformChoice,
+        entry: Option<&AvailableVersion>,
+    ) {
+        let listed = entry.map(|entry| entry.platforms.as_slice()).unwrap_or_default();
+        let selected: Vec<Platform> = match platforms {
+            PlatformChoice::Listed(platforms) => platforms.iter().cloned().collect(),
+            PlatformChoice::All => listed.to_vec(),
+        };
+        if selected.is_empty() {
+            let is_optional = self.optional.contains(&(addr.clone(), version.clone()));
+            let hint = is_optional.then(|| deny_hint(addr, version));
+            self.failures.push(no_platforms(addr, version, entry).with_hints(hint));
+        }
+
+        for platform in selected {
+            let unlisted = !listed.is_empty() && !listed.contains(&platform);
+            let id = PackageId { addr: addr.clone(), version: version.clone(), platform };
+            if unlisted {
+                self.unlisted.insert(id.clone());
+            }
+            self.packages.insert(id);
+        }
+    }
+}
+
+fn no_platforms(
+    addr: &ProviderAddr,
+    version: &Version,
+    entry: Option<&AvailableVersion>,
+) -> Diagnostic {
+    let hint = match entry {
+        Some(_) => NAME_PLATFORMS_HINT.into(),
+        None => hint!("run ", ["versions", addr], " to list the available versions"),
+    };
+    ExitCode::NotFound.error(format!("no platforms are listed for `{addr}` {version}")).hint(hint)
+}

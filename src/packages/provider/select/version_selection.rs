@@ -1,0 +1,462 @@
+//! Selects versions among those that a source has (facts/providers 11.9).
+
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::version::{
+    LatestVersions, MajorMinor, Prereleases, Version, VersionConstraints,
+};
+use provender_protocols::registry::AvailableVersions;
+use provender_settings::BlockedRelease;
+
+use crate::provider::select::release_policy::ReleasePolicy;
+use crate::provider::source::{PackageSource, SourceError};
+use crate::report::{Warnings, deny_hint};
+
+/// Which of the matching versions to take.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum VersionChoice {
+    /// The version that the tools select, even if they cannot run it.
+    Newest,
+    /// The newest versions that the tools can run.
+    Latest(LatestVersions),
+    /// This version, whatever else is available.
+    Exactly(Version),
+}
+
+/// The versions of a provider that a source has.
+pub struct VersionCandidates<'a> {
+    pub(crate) source: &'a dyn PackageSource,
+    pub(crate) policy: &'a ReleasePolicy,
+    pub(crate) addr: &'a ProviderAddr,
+    pub(crate) available: &'a AvailableVersions,
+    /// The version that a lock file has. It may have any age.
+    pub(crate) locked: Option<&'a Version>,
+}
+
+/// The chosen versions, newest first.
+#[derive(Debug)]
+pub struct VersionSelection<V> {
+    versions: Vec<V>,
+    /// Newer releases that the rules do not allow, newest first.
+    rejected: Vec<BlockedRelease>,
+    /// The releases that were passed over because neither tool can run them, newest first.
+    unsupported: Vec<V>,
+}
+
+/// Whether a release may be chosen.
+#[derive(Debug)]
+pub enum Eligibility {
+    Eligible,
+    /// The rules do not allow it.
+    Blocked(Box<BlockedRelease>),
+    /// Neither tool supports its plugin protocol.
+    Unsupported,
+}
+
+impl From<Option<Box<BlockedRelease>>> for Eligibility {
+    fn from(blocked: Option<Box<BlockedRelease>>) -> Self {
+        blocked.map_or(Self::Eligible, Self::Blocked)
+    }
+}
+
+/// The result of a [`VersionChoice`].
+#[derive(Debug)]
+pub(crate) struct ChosenVersions {
+    /// Newest first, and never empty.
+    pub(crate) versions: Vec<Version>,
+    /// The releases that were passed over because neither tool can run them.
+    pub(crate) unsupported: Vec<Version>,
+}
+
+/// Why no version can be chosen.
+#[derive(Debug)]
+pub(crate) enum ChoiceError {
+    /// The rules do not allow the versions that match.
+    Refused(Box<BlockedRelease>),
+    Other(Diagnostic),
+}
+
+impl From<Box<BlockedRelease>> for ChoiceError {
+    fn from(rejected: Box<BlockedRelease>) -> Self {
+        Self::Refused(rejected)
+    }
+}
+
+impl From<Diagnostic> for ChoiceError {
+    fn from(error: Diagnostic) -> Self {
+        Self::Other(error)
+    }
+}
+
+impl From<ChoiceError> for Diagnostic {
+    fn from(error: ChoiceError) -> Self {
+        match error {
+            ChoiceError::Refused(rejected) => rejected.into(),
+            ChoiceError::Other(error) => error,
+        }
+    }
+}
+
+/// How many releases may be refused before one is chosen.
+const MAX_REJECTED: usize = 1000;
+
+/// How many releases may be refused for being too new. Each needs a request for its date.
+const MAX_HELD_BACK: usize = 100;
+
+/// Chooses among `candidates`, which are sorted from newest to oldest. `check_release` says whether a
+/// release may be chosen. It is only called as long as more versions are needed, because it may
+/// have to request a date.
+pub async fn select_latest<'v, V, R, E>(
+    candidates: impl IntoIterator<Item = &'v V>,
+    latest: LatestVersions,
+    check_release: impl AsyncFn(&'v V) -> Result<R, E>,
+) -> Result<VersionSelection<V>, E>
+where
+    V: Clone + 'v,
+    R: Into<Eligibility>,
+    MajorMinor: From<&'v V>,
+{
+    let mut quota = latest.quota();
+    let mut selection =
+        VersionSelection { versions: Vec::new(), rejected: Vec::new(), unsupported: Vec::new() };
+    let mut held_back = 0;
+
+    for version in candidates {
+        if !quota.has_room_for(version) {
+            continue;
+        }
+
+        match check_release(version).await?.into() {
+            Eligibility::Eligible => {
+                quota.try_take(version);
+                selection.versions.push(version.clone());
+            }
+            Eligibility::Unsupported => selection.unsupported.push(version.clone()),
+            Eligibility::Blocked(rejected) => {
+                held_back += usize::from(!rejected.is_denied());
+                if selection.versions.is_empty() {
+                    selection.rejected.push(*rejected);
+                }
+            }
+        }
+
+        let has_enough = quota.is_full() || selection.rejected.len() >= MAX_REJECTED;
+        if has_enough || held_back >= MAX_HELD_BACK {
+            break;
+        }
+    }
+
+    Ok(selection)
+}
+
+impl<V> VersionSelection<V> {
+    pub fn newest(&self) -> Option<&V> {
+        self.versions.first()
+    }
+
+    /// The versions, which may be none. Warns of newer releases that are refused, and fails if that
+    /// leaves nothing.
+    pub fn into_versions(self, warnings: Warnings) -> Result<Vec<V>, Box<BlockedRelease>> {
+        let (denied, mut held_back): (Vec<_>, Vec<_>) =
+            self.rejected.into_iter().partition(BlockedRelease::is_denied);
+        if self.versions.is_empty() {
+            // Report the oldest held-back release, which is usually the first to become usable.
+            let rejected = held_back.pop().or(denied.into_iter().next());
+            return rejected.map_or(Ok(self.versions), |rejected| Err(Box::new(rejected)));
+        }
+
+        for newest in [denied.first(), held_back.first()].into_iter().flatten() {
+            warnings.log(&newest.to_string());
+        }
+        Ok(self.versions)
+    }
+}
+
+impl<'a> VersionCandidates<'a> {
+    /// The `available` versions, under the release policy of `source`.
+    pub fn new(
+        source: &'a dyn PackageSource,
+        addr: &'a ProviderAddr,
+        available: &'a AvailableVersions,
+        locked: Option<&'a Version>,
+    ) -> Self {
+        Self { source, policy: source.policy(), addr, available, locked }
+    }
+
+    /// The versions that match `choice`. Fails if no version matches.
+    pub(crate) async fn select(
+        &self,
+        constraints: &VersionConstraints,
+        choice: &VersionChoice,
+        prereleases: Prereleases,
+    ) -> Result<ChosenVersions, ChoiceError> {
+        let newest_first = self.available.versions.iter().rev().map(|entry| &entry.version);
+        let matching = constraints.matching(newest_first, prereleases);
+
+        let mut selection = match choice {
+            VersionChoice::Newest => {
+                let check = async |version| self.check_release(version).await;
+                select_latest(matching, LatestVersions::ONE, check).await?
+            }
+            VersionChoice::Latest(latest) => {
+                let check = async |version| self.check_one_of_many(version).await;
+                select_latest(matching, *latest, check).await?
+            }
+            VersionChoice::Exactly(version) => return self.select_exactly(version).await,
+        };
+
+        let unsupported = std::mem::take(&mut selection.unsupported);
+        let versions = selection.into_versions(self.policy.warnings())?;
+        if !versions.is_empty() {
+            return Ok(ChosenVersions { versions, unsupported });
+        }
+
+        Err(ChoiceError::Other(match unsupported.first() {
+            Some(newest) => only_unsupported_versions(self.addr, newest),
+            None => no_matching_version(self.addr, constraints, self.available),
+        }))
+    }
+
+    async fn select_exactly(&self, version: &Version) -> Result<ChosenVersions, ChoiceError> {
+        self.policy.rules.check_provider(self.addr, version)?;
+        let denial = self.source.denial_reason(self.addr, version).await;
+
+        match denial.map_err(|error| versions_error(self.addr, error))? {
+            Some(denied) => Err(denied.into()),
+            None => Ok(ChosenVersions { versions: vec![version.clone()], unsupported: Vec::new() }),
+        }
+    }
+
+    /// The newest version that constraints and rules allow, by the tools' rule for prereleases.
+    pub async fn select_newest(
+        &self,
+        constraints: &VersionConstraints,
+    ) -> Result<Version, Diagnostic> {
+        let choice = VersionChoice::Newest;
+        let mut chosen = self.select(constraints, &choice, Prereleases::ExactOnly).await?;
+        Ok(chosen.versions.remove(0))
+    }
+
+    /// The protocol is checked before the age, because an unsupported release has no date.
+    async fn check_one_of_many(&self, version: &Version) -> Result<Eligibility, Diagnostic> {
+        if let Err(denied) = self.policy.rules.check_provider(self.addr, version) {
+            return Ok(Eligibility::Blocked(denied));
+        }
+        if self.is_unsupported(version).await {
+            return Ok(Eligibility::Unsupported);
+        }
+
+        match self.check_release(version).await {
+            Ok(blocked) => Ok(blocked.into()),
+            Err(error) if error.is_permanent() && self.locked != Some(version) => {
+                Err(error.hint(deny_hint(self.addr, version)))
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Whether neither tool can run a version. A registry may leave the plugin protocols out of its
+    /// list, and name them only for each package. Mirrors do not name them at all.
+    async fn is_unsupported(&self, version: &Version) -> bool {
+        let Some(entry) = self.available.get(version) else { return false };
+        if !entry.protocols.is_empty() || self.available.mirror.is_some() {
+            return entry.is_unsupported();
+        }
+
+        let platform = entry.platforms.first().cloned().unwrap_or_else(Platform::current);
+        let id = PackageId { addr: self.addr.clone(), version: version.clone(), platform };
+        // Other errors are reported for the packages that have them.
+        matches!(self.source.package_meta(&id).await, Err(SourceError::Unsupported(_)))
+    }
+
+    /// Why the rules do not allow a version.
+    pub async fn check_release(
+        &self,
+        version: &Version,
+    ) -> Result<Option<Box<BlockedRelease>>, Diagnostic> {
+        if self.locked == Some(version) {
+            return Ok(self.policy.rules.check_provider(self.addr, version).err());
+        }
+        check_provider_release(self.source, self.policy, self.addr, version).await
+    }
+}
+
+/// Why `policy` does not allow a version that no lock file has.
+pub async fn check_provider_release(
+    source: &dyn PackageSource,
+    policy: &ReleasePolicy,
+    addr: &ProviderAddr,
+    version: &Version,
+) -> Result<Option<Box<BlockedRelease>>, Diagnostic> {
+    if let Err(denied) = policy.rules.check_provider(addr, version) {
+        return Ok(Some(denied));
+    }
+    let Some(limit) = policy.rules.provider_age_limit(addr, version) else {
+        return Ok(None);
+    };
+
+    let released = source.release_date(addr, version).await.map_err(|error| {
+        with_min_age_hint(error)
+            .context(format!("cannot find out when `{addr}` {version} was released"))
+    })?;
+    Ok(policy.check_provider_age(addr, version, limit, released))
+}
+
+/// The error for a source that cannot list the versions of a provider.
+pub fn versions_error(addr: &ProviderAddr, cause: SourceError) -> Diagnostic {
+    Diagnostic::from(cause).context(format!("cannot find the versions of `{addr}`"))
+}
+
+/// Adds the hint for a release whose date is needed for the minimum age, but cannot be found.
+pub(crate) fn with_min_age_hint(error: impl Into<Diagnostic>) -> Diagnostic {
+    let error = error.into();
+    if error.exit_code() == ExitCode::Verification {
+        return error;
+    }
+
+    error.hint("to select releases of any age, pass `--min-age 0d`")
+}
+
+/// The error for constraints whose matches all have an unsupported plugin protocol.
+fn only_unsupported_versions(addr: &ProviderAddr, newest: &Version) -> Diagnostic {
+    let message = format!(
+        "`{addr}` {newest} is the newest match, but neither `terraform` nor `tofu` supports its plugin protocol"
+    );
+    let hint = hint!("allow another version; run ", ["versions", addr], " to list them");
+    ExitCode::NotFound.error(message).hint(hint)
+}
+
+/// The error for constraints that match no available version, with hints for the likely cause.
+pub(crate) fn no_matching_version(
+    addr: &ProviderAddr,
+    constraints: &VersionConstraints,
+    available: &AvailableVersions,
+) -> Diagnostic {
+    let error = |message: String| ExitCode::NotFound.error(message);
+    if available.versions.iter().any(|entry| constraints.rejects_only_as_zero(&entry.version)) {
+        let message = format!(
+            "only version 0.0.0 of `{addr}` matches, which `terraform` and `tofu` never select"
+        );
+        return error(message).hint("give the package another version, e.g. 0.0.1");
+    }
+
+    let unlisted =
+        constraints.matching(available.unlisted.keys().rev(), Prereleases::ExactOnly).next();
+    if let Some(version) = unlisted {
+        let hint = "allow another version, or ask the mirror's operator for this one";
+        return error(format!("`{addr}` {version} is {}", available.unlisted[version])).hint(hint);
+    }
+
+    let stable = available.versions.iter().rfind(|entry| !entry.version.is_prerelease());
+    let Some(newest) = stable.or(available.versions.last()).map(|entry| &entry.version) else {
+        return error(format!("`{addr}` has no versions"));
+    };
+
+    if !available.shadowed_by.is_empty() {
+        let dirs = available.shadowed_by.join(" or ");
+        let hint = "an implied local mirror hides the registry's versions; delete the provider from that directory to use the registry";
+        return error(format!("no version of `{addr}` in {dirs} matches `{constraints}`"))
+            .hint(hint);
+    }
+
+    let location = available.mirror.as_ref().map(|name| format!(" in {name}")).unwrap_or_default();
+    let message = if constraints.is_empty() {
+        format!("all versions of `{addr}`{location} are prereleases")
+    } else {
+        format!("no version of `{addr}`{location} matches `{constraints}`")
+    };
+
+    let list = hint!("run ", ["versions", addr], " to list all versions");
+    let all_versions = available.versions.iter().map(|entry| &entry.version);
+    let prerelease = constraints.matching(all_versions, Prereleases::Included).next();
+    let exact = "a prerelease is only selected by its exact version, e.g. `@1.0.0-beta1`";
+    error(message)
+        .hint(hint!("the newest version is {newest}").and(list))
+        .with_hints(prerelease.map(|_| exact))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+    use std::num::NonZeroUsize;
+
+    use futures_util::FutureExt;
+    use jiff::Timestamp;
+
+    use provender_settings::BlockReason;
+
+    use super::*;
+    use crate::provider::source::OfflineSource;
+
+    fn available_versions(versions: &[&str]) -> AvailableVersions {
+        let entries: Vec<String> =
+            versions.iter().map(|v| format!(r#"{{"version":"{v}"}}"#)).collect();
+        AvailableVersions::parse(format!(r#"{{"versions":[{}]}}"#, entries.join(",")).as_bytes())
+            .unwrap()
+    }
+
+    fn select(constraints: &str, choice: &VersionChoice, prereleases: Prereleases) -> Vec<String> {
+        let addr = ProviderAddr::parse_canonical("example.com/acme/net").unwrap();
+        let available = available_versions(&["1.0.0", "1.2.0", "2.0.0-rc1", "1.1.0"]);
+        let source = OfflineSource::for_network_mirror();
+        let candidates = VersionCandidates::new(&source, &addr, &available, None);
+        let constraints = constraints.parse().unwrap();
+
+        let selection =
+            candidates.select(&constraints, choice, prereleases).now_or_never().unwrap();
+        let selection = selection.map_err(Diagnostic::from);
+        selection
+            .map(|chosen| chosen.versions.iter().map(ToString::to_string).collect())
+            .unwrap_or_default()
+    }
+
+    #[test]
+    fn select_returns_newest_all_or_exact_versions() {
+        let newest =
+            |count| VersionChoice::Latest(LatestVersions::new(NonZeroUsize::new(count).unwrap()));
+        let all = VersionChoice::Latest(LatestVersions::ALL);
+
+        assert_eq!(select("", &newest(1), Prereleases::ExactOnly), ["1.2.0"]);
+        assert_eq!(select("< 1.2", &newest(2), Prereleases::ExactOnly), ["1.1.0", "1.0.0"]);
+        assert_eq!(select("", &newest(1), Prereleases::Included), ["2.0.0-rc1"]);
+        assert_eq!(select("", &all, Prereleases::ExactOnly), ["1.2.0", "1.1.0", "1.0.0"]);
+        assert_eq!(select("> 2", &all, Prereleases::ExactOnly), [""; 0]);
+
+        let exact = VersionChoice::Exactly("9.0.0".parse().unwrap());
+        assert_eq!(select("", &exact, Prereleases::ExactOnly), ["9.0.0"]);
+    }
+
+    #[test]
+    fn selection_stops_at_quota_or_rejection_limit() {
+        let all_versions: Vec<Version> = (0..5000).map(|minor| Version::new(1, minor, 0)).collect();
+        let denied = BlockReason::Denied { reason: None, file: String::new() };
+        let day = Timestamp::UNIX_EPOCH;
+        let after = BlockReason::AfterCutoff { released: day, not_after: day };
+
+        for (refusal, rejected, expected_checks) in [
+            (&denied, 0, 1),
+            (&denied, 10, 11),
+            (&denied, 5000, MAX_REJECTED),
+            (&after, 10, 11),
+            (&after, 5000, MAX_HELD_BACK),
+        ] {
+            let seen = Cell::new(0);
+            let checked = Cell::new(0);
+            let newest_first = all_versions.iter().rev().inspect(|_| seen.set(seen.get() + 1));
+            let refusal = async |version: &Version| {
+                checked.set(checked.get() + 1);
+                let addr = ProviderAddr::parse_canonical("a.example/acme/net").unwrap();
+                let name = provender_settings::ReleaseName::provider(&addr, version);
+                let refusal = || BlockedRelease::new(name, refusal.clone());
+                Ok::<_, Diagnostic>((checked.get() <= rejected).then(refusal))
+            };
+
+            let selection =
+                select_latest(newest_first, LatestVersions::ONE, refusal).now_or_never();
+            let selection = selection.unwrap().unwrap();
+
+            assert_eq!(selection.newest().is_some(), rejected < 5000);
+            assert_eq!((seen.get(), checked.get()), (expected_checks, expected_checks));
+        }
+    }
+}

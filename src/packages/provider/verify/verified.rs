@@ -1,0 +1,182 @@
+//! Packages before and after verification, as two types.
+
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
+
+use provender_foundation::address::PackageId;
+use provender_foundation::archive::{
+    ArchiveError, PackageContents, StreamedContents, hash_zip, inspect, unpack,
+};
+use provender_foundation::fs::RootedPath;
+use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
+use provender_protocols::signature::Verdict;
+
+use crate::provider::verify::content_hashes::ContentHashes;
+
+/// An unchecked archive on disk. Its digest was computed during the download.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FetchedPackage {
+    /// The package that the archive claims to be.
+    pub id: PackageId,
+    /// The zip file, which must not change after it was hashed.
+    pub path: PathBuf,
+    /// Of the whole zip file.
+    pub digest: Sha256Digest,
+    /// In bytes.
+    pub size: u64,
+}
+
+/// An archive that passed every check that its source allows.
+///
+/// Only `authenticate` creates one, and `IntactArchive` for bytes that were authenticated earlier.
+/// A store that takes this type therefore never gets unchecked bytes.
+#[derive(Debug, Clone)]
+pub struct VerifiedPackage {
+    package: FetchedPackage,
+    verdict: Verdict,
+    h1_zip: OnceLock<PackageHash>,
+    /// Known from the cache, or once the archive has been read.
+    content_hashes: OnceLock<ContentHashes>,
+    streamed: Option<Arc<StreamedContents>>,
+}
+
+/// How a package compares with the hashes that a lock file has for it (facts/providers 3.12).
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum LockMatch {
+    /// At least one hash matches.
+    Matches,
+    /// The lock file has no hash of a known scheme.
+    NothingToCompare,
+    /// The lock file has hashes of known schemes, but none matches.
+    Mismatch {
+        /// The `zh:` and `h1:` hashes of the archive.
+        got: Vec<PackageHash>,
+    },
+}
+
+impl VerifiedPackage {
+    /// Only for `authenticate` and `IntactArchive`.
+    pub(super) fn new(
+        package: FetchedPackage,
+        verdict: Verdict,
+        h1_zip: OnceLock<PackageHash>,
+    ) -> Self {
+        Self { package, verdict, h1_zip, content_hashes: OnceLock::new(), streamed: None }
+    }
+
+    /// Attaches the cached hashes of the same bytes for the same provider type.
+    pub(crate) fn with_content_hashes(self, hashes: Option<ContentHashes>) -> Self {
+        Self { content_hashes: hashes.map(OnceLock::from).unwrap_or_default(), ..self }
+    }
+
+    /// Attaches the contents that were read during the download.
+    #[must_use]
+    pub(crate) fn with_streamed(self, streamed: Option<StreamedContents>) -> Self {
+        Self { streamed: streamed.map(Arc::new), ..self }
+    }
+
+    /// The hashes of an archive that [`unpack`] would accept. [`inspect`]s the archive unless they
+    /// are cached.
+    pub fn content_hashes_or_inspect(&self) -> Result<ContentHashes, ArchiveError> {
+        match self.content_hashes.get() {
+            Some(hashes) => Ok(hashes.clone()),
+            None => Ok(ContentHashes::new(self.id().addr.ty(), &self.inspect()?)),
+        }
+    }
+
+    pub fn id(&self) -> &PackageId {
+        &self.package.id
+    }
+
+    pub(crate) fn path(&self) -> &Path {
+        &self.package.path
+    }
+
+    /// The SHA-256 digest of the whole zip file.
+    pub fn digest(&self) -> Sha256Digest {
+        self.package.digest
+    }
+
+    /// In bytes.
+    pub fn size(&self) -> u64 {
+        self.package.size
+    }
+
+    pub fn verdict(&self) -> &Verdict {
+        &self.verdict
+    }
+
+    /// The known hashes of the archive: always `zh:`, and `h1:` once it has been computed.
+    pub fn hashes(&self) -> Vec<PackageHash> {
+        let zh = PackageHash::zh(self.digest());
+        std::iter::once(zh).chain(self.h1_zip.get().cloned()).collect()
+    }
+
+    /// The `h1:` hash of the archive, computed on first use.
+    pub(crate) fn h1_zip(&self) -> Result<&PackageHash, ArchiveError> {
+        get_or_compute_h1(&self.h1_zip, self.path())
+    }
+
+    /// [`inspect`]s the archive, unless that was done during the download, and keeps its hashes.
+    pub fn inspect(&self) -> Result<PackageContents, ArchiveError> {
+        let contents = match &self.streamed {
+            Some(streamed) => streamed.contents().clone(),
+            None => inspect(self.path(), self.id().addr.ty())?,
+        };
+
+        self.remember_hashes(&contents);
+        Ok(contents)
+    }
+
+    /// [`unpack`]s the archive into an empty or missing directory, unless that was done during the
+    /// download, and keeps its hashes.
+    pub(crate) fn unpack(&self, dest: &RootedPath) -> Result<PackageContents, ArchiveError> {
+        let streamed = match &self.streamed {
+            Some(streamed) => streamed.move_to(dest)?,
+            None => None,
+        };
+        let contents = match streamed {
+            Some(contents) => contents.clone(),
+            None => unpack(self.path(), dest, self.id().addr.ty())?,
+        };
+
+        self.remember_hashes(&contents);
+        Ok(contents)
+    }
+
+    /// Compares the archive with the hashes that a lock file has for this version.
+    pub fn matches_any(&self, locked: &[PackageHash]) -> Result<LockMatch, ArchiveError> {
+        let zh = PackageHash::zh(self.digest());
+        if locked.contains(&zh) {
+            return Ok(LockMatch::Matches);
+        }
+        if locked.iter().all(|hash| hash.scheme() == HashScheme::Other) {
+            return Ok(LockMatch::NothingToCompare);
+        }
+
+        let h1 = self.h1_zip()?;
+        if locked.contains(h1) {
+            return Ok(LockMatch::Matches);
+        }
+
+        Ok(LockMatch::Mismatch { got: vec![zh, h1.clone()] })
+    }
+
+    fn remember_hashes(&self, contents: &PackageContents) {
+        self.h1_zip.get_or_init(|| contents.h1_zip.clone());
+        self.content_hashes.get_or_init(|| ContentHashes::new(self.id().addr.ty(), contents));
+    }
+}
+
+/// The hash in a cell, computed if the cell is empty.
+pub(crate) fn get_or_compute_h1<'c>(
+    cell: &'c OnceLock<PackageHash>,
+    path: &Path,
+) -> Result<&'c PackageHash, ArchiveError> {
+    if let Some(hash) = cell.get() {
+        return Ok(hash);
+    }
+
+    let computed = hash_zip(path)?;
+    Ok(cell.get_or_init(|| computed))
+}
