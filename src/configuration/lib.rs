@@ -1,6 +1,6 @@
 //! Reads Terraform configurations to find the providers and modules that they require.
 //!
-//! - `root_modules` finds the root modules below a directory (`--recursive`).
+//! - `discovery` finds the root modules below a directory (`--recursive`).
 //! - `root_module` describes one of them: its repository, data directory and workspace. `tfvars`
 //!   and `init_args` supply the values of its variables.
 //! - `root_kind` tells Terragrunt units from plain root modules.
@@ -14,6 +14,7 @@
 //! - [`lockfile`] has the formats of `.terraform.lock.hcl` and of the module lock.
 
 mod backend_host;
+mod discovery;
 mod eval;
 mod init_args;
 pub mod lockfile;
@@ -21,7 +22,6 @@ mod module_call_error;
 mod module_walk;
 mod root_kind;
 mod root_module;
-mod root_modules;
 mod scan;
 mod state;
 mod state_address_mode;
@@ -32,6 +32,10 @@ mod unread_part;
 mod working_copy;
 
 pub use backend_host::find_backend_host;
+pub use discovery::{
+    ClassifiedDirectory, DirectoryRole, DiscoveredRootModule, DiscoveredRootModules,
+    RootModuleSearch, RootModulesError, find_root_modules,
+};
 pub use eval::{EvalError, ModuleInputs, ValueRestriction};
 pub use init_args::{Flag, ParsedFlags, VariableArg, parse_flags, plugin_dirs, split_words};
 pub use module_call_error::{ModuleCallError, ModuleCallErrorKind};
@@ -41,10 +45,6 @@ pub use module_walk::{
 };
 pub use root_kind::{has_configuration, has_unit_file, is_working_copy};
 pub use root_module::{RootKind, RootModule, data_dir};
-pub use root_modules::{
-    ClassifiedDirectory, DirectoryRole, DiscoveredRootModule, DiscoveredRootModules,
-    RootModuleSearch, RootModulesError, find_root_modules,
-};
 pub use scan::{
     CallSource, Declarations, DeclaredProvider, DeclaredValue, ModuleCall, ModuleInterface,
     ModuleKind, ModuleScan, Requirements, ScanError, ServiceBackend, StateLocation,

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::fs;
 
-use crate::root_modules::classification::RootReason;
+use crate::discovery::classification::RootReason;
 use crate::scan::LocalCalls;
 use crate::terragrunt::{Unit, unit_file};
 use crate::tool_choice::ToolChoice;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use crate::root_modules::candidate::{Candidate, config_files};
+use crate::discovery::candidate::{Candidate, config_files};
 
 /// The directories whose configuration files are all snippets, each with a unit that uses one.
 pub(super) fn snippet_dirs<'c>(candidates: &[&'c Candidate]) -> BTreeMap<&'c Path, &'c str> {

@@ -1,6 +1,6 @@
 //! Directory trees and the root modules in them.
 
-use crate::root_modules::*;
+use crate::discovery::*;
 
 const DEFAULT_CHOICE: ToolChoice =
     ToolChoice { tool: Tool::Terraform, chosen_by: ChosenBy::Default };

@@ -44,15 +44,15 @@ use provender_settings::{
     Environment, ProjectFiles, find_repository_root, home_dir, is_linked_worktree,
 };
 
-use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
-use crate::root_module::RootModule;
-use crate::root_modules::call_graph::CallGraph;
-use crate::root_modules::candidate::{Candidate, Link, UnitReferences, is_config_file};
-use crate::root_modules::classification::RootReason;
-use crate::root_modules::error::{
+use crate::discovery::call_graph::CallGraph;
+use crate::discovery::candidate::{Candidate, Link, UnitReferences, is_config_file};
+use crate::discovery::classification::RootReason;
+use crate::discovery::error::{
     GENERATE_HINT, SkippedDirectory, TEMPLATE_HINT, UngeneratedStack, describe_ungenerated,
     ungenerated_error,
 };
+use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
+use crate::root_module::RootModule;
 use crate::scan::{LocalCalls, is_stack_file};
 use crate::terragrunt::{
     GENERATED_UNITS_DIR, Generation, STACK_FILE, STACK_LOCKS_DIR, Unit, UnitEnvironment,

@@ -11,9 +11,9 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::address::clean_path;
 
-use crate::root_modules::candidate::Candidate;
-use crate::root_modules::classification::{DirectoryRole, RootReason};
-use crate::root_modules::snippets::snippet_dirs;
+use crate::discovery::candidate::Candidate;
+use crate::discovery::classification::{DirectoryRole, RootReason};
+use crate::discovery::snippets::snippet_dirs;
 use crate::scan::LocalCalls;
 use crate::terragrunt::GENERATED_UNITS_DIR;
 
