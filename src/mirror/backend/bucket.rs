@@ -37,7 +37,7 @@ use crate::backend::{
 use crate::catalog::MAX_CATALOG_LEN;
 use crate::index::IndexFile;
 use crate::layout::{CATALOGS_DIR, MirrorPath};
-use crate::overwrite::Overwrite;
+use crate::store::overwrite::Overwrite;
 
 /// The empty object that tests conditional puts. It stays, so later runs need only one request.
 const PROBE_FILE: &str = ".probe";

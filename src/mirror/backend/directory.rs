@@ -24,8 +24,8 @@ use crate::backend::{ByteStream, DirListing, LocalCopy, Revision};
 use crate::catalog::{CatalogId, MAX_CATALOG_LEN};
 use crate::index::IndexFile;
 use crate::layout::{CATALOGS_DIR, MirrorPath};
-use crate::overwrite::Overwrite;
-use crate::store::Mirror;
+use crate::store::mirror::Mirror;
+use crate::store::overwrite::Overwrite;
 
 /// Locked while a catalog is compared and replaced.
 const LOCK_FILE: &str = ".lock";

@@ -22,8 +22,8 @@ use crate::backend::{
 use crate::catalog::{Catalog, CatalogId, Entry};
 use crate::index::{IndexFile, entry_files, list_files, list_paths};
 use crate::layout::{CATALOGS_DIR, MirrorPath, PackageFile};
-use crate::overwrite::Overwrite;
 use crate::plan::{IndexCheck, MirrorPlan, Observation, ObservedFile};
+use crate::store::overwrite::Overwrite;
 
 /// How many index files are in memory, and open, at once.
 const WRITE_BATCH_LEN: usize = 64;

@@ -15,7 +15,7 @@ use provender_packages::provider::StoredArchive;
 use crate::backend::PullTarget;
 use crate::catalog::{Catalog, CatalogId, Status};
 use crate::layout::PackageFile;
-use crate::read_only::ReadOnlyMirror;
+use crate::store::read_only::ReadOnlyMirror;
 
 /// A mirror that is opened on first use, and whose catalogs are read once per run.
 #[derive(Debug)]

@@ -21,7 +21,7 @@ use crate::catalog::{Catalog, CatalogId, EntryId, ProviderRelease};
 use crate::layout::{MirrorPath, PackageFile};
 use crate::plan::IndexCheck;
 use crate::source::reader::{MirrorReader, MirroredArchive};
-use crate::store::Mirror;
+use crate::store::mirror::Mirror;
 
 /// How to find packages without a catalog.
 #[derive(Debug)]

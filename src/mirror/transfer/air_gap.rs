@@ -14,13 +14,13 @@ use provender_foundation::task::run_blocking;
 use provender_packages::context::{MirrorAccess, RunContext};
 use provender_packages::provider::SignaturePolicy;
 
+use crate::add::update::Update;
 use crate::policy::PolicyRun;
 use crate::transfer::Receipt;
 use crate::transfer::export::{Export, write_export};
 use crate::transfer::export_file::ExportFile;
 use crate::transfer::import::Importer;
 use crate::trust::{NewKeyPolicy, TrustPolicy};
-use crate::update::Update;
 use crate::{MirrorContext, Overwrite, UpdateMode, UpdateReport, existing_mirror, open_mirror};
 
 const DIGEST_HINT: &str = "pass the digest that `mirror export` printed with `--digest sha256:…`; carry it separately from the file";

@@ -5,11 +5,11 @@ use provender_foundation::version::Prereleases;
 use provender_packages::context::{MirrorLocation, RunContext};
 use provender_packages::provider::{MissingPlatformPolicy, PlatformChoice};
 
-use crate::destination::{PackageSelection, ProviderWriter};
+use crate::add::destination::{PackageSelection, ProviderWriter};
+use crate::add::update::Update;
 use crate::policy::PolicyRun;
 use crate::providers::requirements_without_catalog;
 use crate::transfer::import::{CopyFilter, Importer};
-use crate::update::Update;
 use crate::{Destination, MirrorContext, UpdateReport, existing_mirror};
 
 /// Where to copy the source mirror of the run.

@@ -26,8 +26,8 @@ use crate::layout::{MirrorPath, PackageFile};
 use crate::plan::MirrorPlan;
 use crate::trust::{TrustError, TrustPolicy, verify_release};
 use crate::verify::hashes::ArchiveHashes;
-use crate::verify::input::VerifyMirrorRequest;
 use crate::verify::repairs::Repair;
+use crate::verify::request::VerifyMirrorRequest;
 use crate::verify::uncataloged::is_leftover;
 
 /// How often a catalog with problems is verified while a writer keeps changing it.

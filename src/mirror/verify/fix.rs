@@ -18,7 +18,7 @@ use crate::layout::PackageFile;
 use crate::modules::repair_module;
 use crate::plan::IndexCheck;
 use crate::providers::ProviderMirror;
-use crate::store::Mirror;
+use crate::store::mirror::Mirror;
 use crate::trust::TrustPolicy;
 use crate::verify::catalog::signers;
 use crate::verify::repairs::{Repair, Repairs};

@@ -11,7 +11,7 @@ use provender_packages::report::{Finding, FindingKind, FindingSubject};
 use provender_project::{LockFileSet, comparable_hashes};
 
 use crate::catalog::{Catalog, CatalogId, Contents, EntryId};
-use crate::store::Mirror;
+use crate::store::mirror::Mirror;
 use crate::trust::{TrustPolicy, verify_release};
 
 /// Returns the locked hashes that are not published.

@@ -1,6 +1,6 @@
 //! `verify` for mirrors.
 //!
-//! - `request` is the command.
+//! - `command` is `mirror verify`.
 //! - `run` verifies a mirror by itself, offline. For each `catalog`, that is the plan, the `hashes`
 //!   of the packages and the signatures. `uncataloged` covers the rest of a directory.
 //! - `fix` applies the `repairs` that `run` has collected.
@@ -9,18 +9,18 @@
 //!   catalogs.
 
 mod catalog;
+pub(super) mod command;
 mod fix;
 mod hashes;
-mod input;
 mod lock_catalogs;
 mod lock_files;
 mod repairs;
-pub(super) mod request;
+mod request;
 mod roots;
 mod run;
 mod uncataloged;
 
 pub(crate) use hashes::ArchiveHashes;
 
-pub use input::VerifyMirrorRequest;
+pub use request::VerifyMirrorRequest;
 pub use run::verify_mirror;

@@ -20,8 +20,8 @@ use provender_project::{
 };
 
 use crate::MirrorContext;
+use crate::add::roots::{unknown_provider_errors, warn_if_stale};
 use crate::modules::warn_of_local_disk;
-use crate::roots::{unknown_provider_errors, warn_if_stale};
 use crate::targets::{TargetGroup, TargetGroups};
 
 const VERB: &str = "verify";

@@ -13,10 +13,10 @@ use provender_project::VerifyResults;
 use provender_protocols::signature::Verdict;
 
 use crate::layout::CATALOGS_DIR;
-use crate::store::Mirror;
+use crate::store::mirror::Mirror;
 use crate::verify::catalog::verify_catalog;
-use crate::verify::input::VerifyMirrorRequest;
 use crate::verify::repairs::Repairs;
+use crate::verify::request::VerifyMirrorRequest;
 use crate::verify::uncataloged::{unverified_providers, verify_uncataloged};
 
 /// Verifies everything in a mirror, and says what `--fix` would do. Changes nothing, and asks no

@@ -23,8 +23,8 @@ use crate::adopt::archive_path;
 use crate::catalog::{CatalogId, MAX_CATALOG_LEN};
 use crate::layout::CATALOGS_DIR;
 use crate::verify::hashes::ArchiveHashes;
-use crate::verify::input::VerifyMirrorRequest;
 use crate::verify::repairs::Repairs;
+use crate::verify::request::VerifyMirrorRequest;
 
 /// The files without a catalog.
 #[derive(Default)]

@@ -12,9 +12,9 @@ use provender_packages::provider::{
 use provender_packages::report::{Reporter, Summary};
 use provender_protocols::signature::{KnownSigners, KnownSignersFile};
 
+use crate::add::update::Update;
 use crate::providers::{PresentCheck, ProviderMirror, ProviderOptions};
 use crate::trust::{NewKeyPolicy, TrustPolicy};
-use crate::update::Update;
 use crate::{Mirror, MirrorContext, Overwrite, UpdateMode, UpdateReport, open_mirror};
 
 /// The mirror to add to, and what it accepts.
@@ -32,14 +32,14 @@ pub struct Destination<'a> {
 
 /// Which packages to take of the providers that are required.
 #[derive(Clone)]
-pub(super) struct PackageSelection {
+pub(crate) struct PackageSelection {
     pub(crate) platforms: PlatformChoice,
     pub(crate) missing_platform: MissingPlatformPolicy,
     pub(crate) prereleases: Prereleases,
 }
 
 /// Adds providers to a destination, with the sources and the keys of one tool.
-pub(super) struct ProviderWriter<'a> {
+pub(crate) struct ProviderWriter<'a> {
     context: &'a RunContext<'a>,
     destination: Destination<'a>,
     mirror: &'a Mirror,
@@ -49,7 +49,7 @@ pub(super) struct ProviderWriter<'a> {
 
 impl Destination<'_> {
     /// Opens the mirror, which may be new. Fails if it is also the source of the run.
-    pub(super) async fn open(&self, context: &MirrorContext<'_>) -> Result<Mirror, Diagnostic> {
+    pub(crate) async fn open(&self, context: &MirrorContext<'_>) -> Result<Mirror, Diagnostic> {
         // Only registries add keys, so with another source a missing file is a mistake.
         if !reads_registries(context)
             && let Some(file) = context.signer_files(self.keys_file).named
@@ -64,7 +64,7 @@ impl Destination<'_> {
 
     /// Adopts what another program has listed, and adds nothing. `None` if there is no such mirror, or
     /// if no other program has ever added to it.
-    pub(super) async fn only_adopt(&self, context: &MirrorContext<'_>) -> Option<UpdateReport> {
+    pub(crate) async fn only_adopt(&self, context: &MirrorContext<'_>) -> Option<UpdateReport> {
         if !reads_registries(context) {
             return None;
         }
@@ -93,7 +93,7 @@ impl Destination<'_> {
         }
     }
 
-    pub(super) fn trust(&self, context: &RunContext<'_>) -> Result<TrustPolicy, Diagnostic> {
+    pub(crate) fn trust(&self, context: &RunContext<'_>) -> Result<TrustPolicy, Diagnostic> {
         let files = context.signer_files(self.keys_file);
 
         Ok(TrustPolicy {
@@ -105,7 +105,7 @@ impl Destination<'_> {
 }
 
 impl<'a> ProviderWriter<'a> {
-    pub(super) fn new(
+    pub(crate) fn new(
         context: &'a RunContext<'a>,
         destination: Destination<'a>,
         mirror: &'a Mirror,
@@ -117,7 +117,7 @@ impl<'a> ProviderWriter<'a> {
     }
 
     /// Adds the packages that the mirror lacks, and saves the keys that have signed them.
-    pub(super) async fn add(
+    pub(crate) async fn add(
         &self,
         requirements: &[ProviderRequirement],
         selection: &PackageSelection,
@@ -178,6 +178,6 @@ impl<'a> ProviderWriter<'a> {
 }
 
 /// Whether packages come from their origins, and not from the mirror of `--from`.
-pub(super) fn reads_registries(context: &RunContext<'_>) -> bool {
+pub(crate) fn reads_registries(context: &RunContext<'_>) -> bool {
     context.settings.source_mirror().is_none()
 }

@@ -31,7 +31,7 @@ pub struct ReadOnlyMirror {
 }
 
 impl ReadOnlyMirror {
-    pub(super) fn new(storage: Arc<dyn MirrorWrite>) -> Self {
+    pub(crate) fn new(storage: Arc<dyn MirrorWrite>) -> Self {
         Self { storage: Some(Arc::clone(&storage)), backend: storage, server: None }
     }
 
@@ -157,7 +157,7 @@ impl ReadOnlyMirror {
     }
 
     /// The hint for a package that is damaged or missing.
-    pub(super) fn repair_hint(&self) -> Hint {
+    pub(crate) fn repair_hint(&self) -> Hint {
         let location = self.backend.location();
         hint!("after finding the cause, run ", ["mirror", "verify", "--mirror", location, "--fix"])
     }

@@ -17,7 +17,7 @@ pub trait Quota: fmt::Debug + Send + Sync {
 
 /// Sets [`EntryOrigin::Pulled`] after a pull has changed the `earlier` catalog. Marks the entries that got
 /// their first package, are listed again, or were already marked in `earlier`.
-pub(super) fn mark_pulled(catalog: &mut Catalog, earlier: &Catalog, now: Timestamp) {
+pub(crate) fn mark_pulled(catalog: &mut Catalog, earlier: &Catalog, now: Timestamp) {
     let has_packages = |entry: &Entry| !entry.files(&earlier.id).is_empty();
     let unmarked = catalog.entries().filter(|entry| {
         matches!(entry.origin, EntryOrigin::Added | EntryOrigin::Adopted)

@@ -12,7 +12,7 @@ use provender_settings::display_path_in_repository;
 use crate::modules::ModuleMirrorRequirement;
 use crate::targets::Requirements;
 
-pub(super) const VERB: &str = "mirror";
+pub(crate) const VERB: &str = "mirror";
 
 /// What the lock files of root modules mean to a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,18 +27,18 @@ pub enum LockFileRule {
 
 /// What `mirror` adds to the needs of root modules, and what it leaves out.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct RootOptions {
-    pub(super) limit: VersionLimit,
-    pub(super) prereleases: Prereleases,
-    pub(super) lock_files: LockFileRule,
+pub(crate) struct RootOptions {
+    pub(crate) limit: VersionLimit,
+    pub(crate) prereleases: Prereleases,
+    pub(crate) lock_files: LockFileRule,
     /// Otherwise modules are only read for the providers that they require.
-    pub(super) stores_modules: bool,
+    pub(crate) stores_modules: bool,
 }
 
 impl RootOptions {
     /// Adds the providers of a root module, and further versions that options ask for, to
     /// `required`. Adds what is unknown or has failed to `summary`.
-    pub(super) fn add_needs(
+    pub(crate) fn add_needs(
         self,
         root: &NamedRoot,
         needs: &Needs,
@@ -116,7 +116,7 @@ impl RootOptions {
 }
 
 /// The errors for the modules that were not available, if no lock file lists their providers.
-pub(super) fn unknown_provider_errors(
+pub(crate) fn unknown_provider_errors(
     root: &NamedRoot,
     needs: &Needs,
     verb: &'static str,
@@ -146,7 +146,7 @@ fn warn_about_unread_modules(root: &NamedRoot, needs: &Needs) {
     }
 }
 
-pub(super) fn warn_if_stale(root: &NamedRoot, needs: &Needs) {
+pub(crate) fn warn_if_stale(root: &NamedRoot, needs: &Needs) {
     let stale = [&needs.stale_providers[..], &needs.stale_modules].concat();
 
     if !stale.is_empty() {

@@ -96,7 +96,7 @@ pub(crate) struct OpenMirrors {
 
 impl OpenMirrors {
     /// Opens any mirror for reading. Only a web server gets a token from `credentials`.
-    pub(super) async fn open_read_only(
+    pub(crate) async fn open_read_only(
         &self,
         location: &MirrorLocation,
         remote: &RemoteAccess,
@@ -128,7 +128,7 @@ impl OpenMirrors {
     }
 
     /// Opens a directory, bucket or OCI mirror. Fails if it cannot be accessed, or is a web server.
-    pub(super) async fn open(
+    pub(crate) async fn open(
         &self,
         location: &MirrorLocation,
         remote: &RemoteAccess,

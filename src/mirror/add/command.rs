@@ -14,13 +14,13 @@ use provender_project::{CachedSupplier, ModuleFiles, ModuleReading, Needs, find_
 use provender_protocols::http::SpecifiedBy;
 use provender_settings::PROJECT_FILE_NAME;
 
-use crate::destination::{PackageSelection, ProviderWriter, reads_registries};
+use crate::add::destination::{PackageSelection, ProviderWriter, reads_registries};
+use crate::add::roots::{LockFileRule, RootOptions, VERB};
+use crate::add::update::Update;
 use crate::modules::{MirroredModules, ModuleOptions, ModuleRun, OfferedVersions};
 use crate::policy::PolicyRun;
 use crate::providers::mirrored_platforms;
-use crate::roots::{LockFileRule, RootOptions, VERB};
 use crate::targets::{Requirements, TargetGroup, TargetGroups};
-use crate::update::Update;
 use crate::{
     CatalogId, Destination, EntryId, Mirror, MirrorContext, Targets, UpdateMode, UpdateReport,
 };

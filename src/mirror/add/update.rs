@@ -22,7 +22,7 @@ pub enum UpdateMode {
 }
 
 impl UpdateMode {
-    pub(super) fn write_mode(self) -> WriteMode {
+    pub(crate) fn write_mode(self) -> WriteMode {
         match self {
             Self::Apply => WriteMode::Write,
             Self::DryRun | Self::Check => WriteMode::DryRun,
@@ -46,7 +46,7 @@ pub struct UpdateReport {
 
 /// The results of a run so far.
 #[derive(Default)]
-pub(super) struct Update {
+pub(crate) struct Update {
     pub(crate) summary: Summary,
     adopted: Vec<AdoptedProvider>,
     /// The entries that the requested modules need.
@@ -56,18 +56,18 @@ pub(super) struct Update {
 }
 
 impl Update {
-    pub(super) fn from_adoption(adoption: Adoption) -> Self {
+    pub(crate) fn from_adoption(adoption: Adoption) -> Self {
         let summary = Summary { failures: adoption.failures, ..Summary::default() };
         Self { summary, adopted: adoption.providers, ..Self::default() }
     }
 
     /// The results of an importer, which reports only the statuses that it changes.
-    pub(super) fn from_transfer(summary: Summary) -> Self {
+    pub(crate) fn from_transfer(summary: Summary) -> Self {
         Self { changes_status: !summary.policy.is_empty(), summary, ..Self::default() }
     }
 
     /// Adds the error of `--check` if the run would change what clients get.
-    pub(super) async fn into_report(self, mirror: &Mirror, mode: UpdateMode) -> UpdateReport {
+    pub(crate) async fn into_report(self, mirror: &Mirror, mode: UpdateMode) -> UpdateReport {
         let difference = match mode {
             UpdateMode::Check => self.check(mirror).await.err(),
             UpdateMode::Apply | UpdateMode::DryRun => None,

@@ -16,10 +16,10 @@ use provender_foundation::fs::{FileLock, TempFile};
 use crate::backend::MirrorWrite;
 use crate::catalog::{Catalog, CatalogId, EntryId};
 use crate::layout::PackageFile;
-use crate::overwrite::Overwrite;
 use crate::plan::{IndexCheck, MirrorPlan};
-use crate::pulled::{Quota, mark_pulled};
-use crate::read_only::{ReadOnlyMirror, Snapshot};
+use crate::store::overwrite::Overwrite;
+use crate::store::pulled::{Quota, mark_pulled};
+use crate::store::read_only::{ReadOnlyMirror, Snapshot};
 
 /// How often a change is tried while other writers come first.
 const MAX_ATTEMPTS: u32 = 200;

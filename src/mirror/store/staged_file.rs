@@ -10,7 +10,7 @@ use crate::{CatalogId, Entry, Mirror, Overwrite};
 
 /// A temporary file that a backend can store.
 pub(crate) struct StagedFile {
-    pub(super) content: TempFile,
+    pub(crate) content: TempFile,
     pub(crate) sha256: Sha256Digest,
     /// In bytes.
     pub(crate) size: u64,

@@ -1,0 +1,13 @@
+//! An open mirror, and the operations that commands and the server are made of.
+//!
+//! `open` returns a `mirror`, or a `read_only` one behind a web server. `pulled`, `evict` and
+//! `health` are for the server.
+
+mod evict;
+mod health;
+pub(super) mod mirror;
+pub(super) mod open;
+pub(super) mod overwrite;
+pub(super) mod pulled;
+pub(super) mod read_only;
+pub(super) mod staged_file;
