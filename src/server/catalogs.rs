@@ -13,10 +13,10 @@ use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::version::Version;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Mirror, Snapshot};
 
-use crate::attention::Attention;
 use crate::error::RequestError;
+use crate::monitoring::attention::Attention;
 use crate::policy::{LivePolicy, PolicyView};
-use crate::routes::ProviderList;
+use crate::routing::routes::ProviderList;
 use crate::settings::BaseUrl;
 
 /// How many rendered documents are kept for each catalog.

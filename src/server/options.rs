@@ -8,9 +8,9 @@ use rustls::ServerConfig;
 use provender_protocols::git::GitClient;
 
 use crate::access::LiveAccess;
-use crate::access_log::LogFormat;
+use crate::access::host_check::HostCheck;
 use crate::activity::Activity;
-use crate::host_check::HostCheck;
+use crate::monitoring::access_log::LogFormat;
 use crate::policy::LivePolicy;
 use crate::pull_through::PullThroughOptions;
 use crate::reload::Reloadable;

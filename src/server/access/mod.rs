@@ -6,6 +6,7 @@
 //! For a signed-in user, the key belongs to their name and the signing secret.
 
 mod grant;
+pub(super) mod host_check;
 mod identity;
 mod live;
 mod scope;
@@ -24,9 +25,9 @@ pub(crate) use token::{Token, TokenFile, TokenLine};
 use provender_foundation::address::Hostname;
 
 use crate::access::signed_url::Signature;
-use crate::access_log::{record_token, record_user};
 use crate::error::RequestError;
-use crate::routes::Route;
+use crate::monitoring::access_log::{record_token, record_user};
+use crate::routing::routes::Route;
 use crate::settings::is_public_registry;
 use crate::sign_in::{JwtError, Purpose, SignIn, User};
 

@@ -11,7 +11,7 @@ use ring::hmac;
 use provender_mirror::MirrorPath;
 
 use crate::access::Identity;
-use crate::request::{decode_path, form_field};
+use crate::routing::request::{decode_path, form_field};
 
 /// The tools ask for a URL right before they download it.
 const LIFETIME_SECS: i64 = 15 * 60;

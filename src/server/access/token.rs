@@ -10,7 +10,7 @@ use subtle::ConstantTimeEq as _;
 use provender_foundation::secret::Secret;
 
 use crate::access::grant::parse_grant;
-use crate::request::header_text;
+use crate::routing::request::header_text;
 
 /// Tokens must be long, because a signed URL lets an attacker guess its token offline.
 const MIN_TOKEN_LEN: usize = 16;

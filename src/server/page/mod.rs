@@ -33,8 +33,8 @@ pub(super) use module::DocumentationCache;
 pub(super) use signed_out::signed_out;
 
 use crate::error::RequestError;
-use crate::request::{accepts_html, base_url};
-use crate::routes::PageRoute;
+use crate::routing::request::{accepts_html, base_url};
+use crate::routing::routes::PageRoute;
 use crate::settings::ClientSetup;
 use crate::state::ServerState;
 

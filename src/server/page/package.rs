@@ -15,13 +15,13 @@ use provender_mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
 use provender_packages::report::format_bytes;
 use provender_settings::{Rule, RuleAction, format_utc_minute};
 
-use crate::discovery::find_catalog;
 use crate::error::RequestError;
 use crate::page::directory::Kind;
 use crate::page::query::{parameter, query_link};
 use crate::page::widgets::{self, Pagination, Title};
 use crate::page::{layout, module, status, usage};
 use crate::policy::LivePolicy;
+use crate::protocol::discovery::find_catalog;
 use crate::state::ServerState;
 
 /// A catalog, and the entry that the request selects.

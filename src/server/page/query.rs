@@ -3,7 +3,7 @@
 use axum::http::request::Parts;
 use url::form_urlencoded;
 
-use crate::request::query_parameter;
+use crate::routing::request::query_parameter;
 
 /// In characters. The rest of a query parameter is ignored.
 const MAX_PARAMETER_LEN: usize = 200;

@@ -11,8 +11,8 @@ use provender_mirror::Catalog;
 use provender_packages::report::format_bytes;
 use provender_settings::format_utc_minute;
 
-use crate::attention::Notice;
 use crate::capacity::{Shortage, Usage};
+use crate::monitoring::attention::Notice;
 use crate::page::directory::Named;
 use crate::page::widgets::prose;
 use crate::pull_through::UpstreamState;

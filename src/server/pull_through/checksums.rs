@@ -14,9 +14,9 @@ use provender_mirror::providers::find_package;
 use provender_protocols::registry::PackageResponse;
 
 use crate::error::RequestError;
-use crate::providers::package_response;
+use crate::protocol::providers::package_response;
+use crate::protocol::urls::Urls;
 use crate::pull_through::cache::ResponseCache;
-use crate::urls::Urls;
 
 /// The checksums that recent responses have named.
 #[derive(Debug)]

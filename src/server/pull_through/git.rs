@@ -18,7 +18,7 @@ use provender_protocols::http::SpecifiedBy;
 
 use crate::capacity::Pull;
 use crate::error::RequestError;
-use crate::git::parse_repository;
+use crate::protocol::git::parse_repository;
 use crate::pull_through::health::RequestKind;
 use crate::pull_through::monitor::Monitor;
 use crate::pull_through::tasks::{SharedTasks, Wait, wait_for};

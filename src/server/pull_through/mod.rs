@@ -21,6 +21,7 @@ mod health;
 mod lost;
 pub(super) mod modules;
 mod monitor;
+pub(super) mod origin_factory;
 mod origins;
 mod packages;
 mod provider_lists;
@@ -48,7 +49,7 @@ use provender_mirror::{Catalog, CatalogId};
 use provender_packages::module::ModuleResolver;
 
 use crate::error::RequestError;
-use crate::metrics::Metrics;
+use crate::monitoring::metrics::Metrics;
 use crate::pull_through::adoptions::Adoptions;
 use crate::pull_through::checksums::IssuedChecksums;
 use crate::pull_through::git::GitUpstream;

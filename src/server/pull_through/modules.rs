@@ -24,17 +24,17 @@ use provender_packages::module::{ModuleFetchError, ModuleResolver};
 
 use crate::capacity::Pull;
 use crate::error::RequestError;
-use crate::metrics::mark_miss;
-use crate::modules::{module_versions, send_version, stored_versions};
+use crate::monitoring::metrics::mark_miss;
+use crate::protocol::modules::{module_versions, send_version, stored_versions};
+use crate::protocol::reply::Reply;
+use crate::protocol::urls::Urls;
 use crate::pull_through::cache::ResponseCache;
 use crate::pull_through::monitor::Monitor;
 use crate::pull_through::tasks::SharedTasks;
 use crate::pull_through::version_lists::{OUTAGE_WARNING, VersionLists};
 use crate::pull_through::{PullThrough, packages};
-use crate::reply::Reply;
-use crate::routes::ModuleRoute;
+use crate::routing::routes::ModuleRoute;
 use crate::state::ServerState;
-use crate::urls::Urls;
 
 const MAX_DOWNLOADS: usize = 8;
 /// How long a list may take, with the dates of its versions.

@@ -11,8 +11,8 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
 use provender_mirror::catalog::UpstreamChanges;
 use provender_mirror::{Catalog, CatalogId, EntryId};
 
-use crate::attention::{Notice, replace_remedy, subject};
 use crate::error::RequestError;
+use crate::monitoring::attention::{Notice, replace_remedy, subject};
 use crate::pull_through::health::{Health, HostFailure, RequestKind};
 use crate::pull_through::modules::UpstreamModule;
 use crate::pull_through::providers::Provider;

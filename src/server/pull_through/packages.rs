@@ -30,8 +30,8 @@ use provender_protocols::http::MAX_BUFFERED_BYTES;
 
 use crate::capacity::Pull;
 use crate::error::RequestError;
-use crate::files::send_listed;
-use crate::metrics::mark_miss;
+use crate::monitoring::metrics::mark_miss;
+use crate::protocol::files::send_listed;
 use crate::pull_through::providers::Provider;
 use crate::pull_through::tasks::wait_for;
 use crate::state::ServerState;

@@ -20,7 +20,7 @@ use crate::error::RequestError;
 use crate::policy::Rules;
 use crate::pull_through::providers::Provider;
 use crate::pull_through::version_lists::{OUTAGE_WARNING, has_packages};
-use crate::routes::ProviderList;
+use crate::routing::routes::ProviderList;
 
 /// How long a request may take until it has the dates for the minimum age.
 const DATES_TIMEOUT: Duration = Duration::from_secs(7);

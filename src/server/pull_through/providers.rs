@@ -23,7 +23,9 @@ use provender_protocols::registry::{
 };
 
 use crate::error::RequestError;
-use crate::providers::checksums;
+use crate::protocol::providers::checksums;
+use crate::protocol::reply::{Reply, to_json};
+use crate::protocol::urls::Urls;
 use crate::pull_through::cache::ResponseCache;
 use crate::pull_through::checksums::{find_checksums, has_digest};
 use crate::pull_through::health::RequestKind;
@@ -33,10 +35,8 @@ use crate::pull_through::provider_lists::RecentLists;
 use crate::pull_through::tasks::SharedTasks;
 use crate::pull_through::version_lists::VersionLists;
 use crate::pull_through::{PullThrough, upstream_error, upstream_timeout};
-use crate::reply::{Reply, to_json};
-use crate::routes::{ChecksumsRoute, ProviderRoute};
+use crate::routing::routes::{ChecksumsRoute, ProviderRoute};
 use crate::state::ServerState;
-use crate::urls::Urls;
 
 /// How many downloads run at once. Further downloads wait.
 const MAX_DOWNLOADS: usize = 16;

@@ -9,7 +9,7 @@ use axum::response::{IntoResponse, Response};
 use provender_mirror::backend::PullTarget;
 
 use crate::error::RequestError;
-use crate::metrics::mark_miss;
+use crate::monitoring::metrics::mark_miss;
 use crate::pull_through::{git, modules, providers};
 use crate::state::ServerState;
 

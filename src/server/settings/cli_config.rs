@@ -3,7 +3,7 @@
 use provender_foundation::address::Hostname;
 use provender_settings::CliConfig;
 
-use crate::routes::Service;
+use crate::routing::routes::Service;
 use crate::settings::{BaseUrl, ClientSettings, HostKind};
 
 impl ClientSettings {

@@ -13,7 +13,7 @@ use provender_protocols::registry::{ServiceId, Services, mirror_host};
 
 use crate::access::Identity;
 use crate::error::RequestError;
-use crate::routes::parse_host;
+use crate::routing::routes::parse_host;
 use crate::settings::{BaseUrl, ClientSettings, HostKind, is_public_registry};
 use crate::state::ServerState;
 

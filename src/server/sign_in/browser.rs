@@ -15,8 +15,8 @@ use provender_protocols::login::oauth::random_bytes;
 
 use crate::error::RequestError;
 use crate::page;
-use crate::request::{accepts_html, base_url, header_text, query_parameter};
-use crate::routes::{Route, SignInRoute};
+use crate::routing::request::{accepts_html, base_url, header_text, query_parameter};
+use crate::routing::routes::{Route, SignInRoute};
 use crate::settings::BaseUrl;
 use crate::sign_in::issuer::Grant;
 use crate::sign_in::{

@@ -39,11 +39,11 @@ use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::secret::Secret;
 use provender_protocols::login::oauth::OAuthErrorResponse;
 
-use crate::access_log::record_user;
 use crate::error::RequestError;
+use crate::monitoring::access_log::record_user;
 use crate::page;
-use crate::request::{base_url, query_parameter};
-use crate::routes::SignInRoute;
+use crate::routing::request::{base_url, query_parameter};
+use crate::routing::routes::SignInRoute;
 use crate::settings::BaseUrl;
 use crate::sign_in::issuer::Grant;
 use crate::state::ServerState;

@@ -13,9 +13,9 @@ use url::{Url, form_urlencoded};
 use provender_protocols::login::{PkceVerifier, redirect_uri};
 
 use crate::error::RequestError;
-use crate::reply::{Reply, to_json};
-use crate::request::{form_field, query_parameter};
-use crate::routes::SignInRoute;
+use crate::protocol::reply::{Reply, to_json};
+use crate::routing::request::{form_field, query_parameter};
+use crate::routing::routes::SignInRoute;
 use crate::settings::BaseUrl;
 use crate::sign_in::issuer::Grant;
 use crate::sign_in::jwt::{Purpose, expiry};

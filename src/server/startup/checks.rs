@@ -10,7 +10,7 @@ use provender_packages::context::RunContext;
 use provender_protocols::git::GitClient;
 use provender_settings::Environment;
 
-use crate::routes::parse_host;
+use crate::routing::routes::parse_host;
 use crate::settings::BaseUrl;
 use crate::startup::request::PullThroughRequest;
 

@@ -6,7 +6,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::context::RunContext;
 use provender_protocols::http::{is_https_or_loopback, is_loopback, is_private_ip, resolve_host};
 
-use crate::host_check::HostCheck;
+use crate::access::host_check::HostCheck;
 use crate::pull_through::Upstreams;
 use crate::settings::BaseUrl;
 use crate::startup::request::ServeRequest;

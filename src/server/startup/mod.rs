@@ -15,7 +15,7 @@ pub use request::{PullThroughRequest, ServeRequest};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::MirrorContext;
 
-use crate::listener::Server;
+use crate::connection::listener::Server;
 use crate::settings::{BaseUrl, ClientSetup};
 use crate::startup::checks::{check_own_hosts, check_pulling, check_serving};
 use crate::startup::options::resolve_options;

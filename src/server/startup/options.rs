@@ -12,15 +12,15 @@ use provender_protocols::signature::SignerFiles;
 use provender_settings::{PROJECT_FILE_NAME, home_dir, user_data_dir};
 
 use crate::activity::{Activity, ActivityMode};
+use crate::connection::tls::TlsFiles;
 use crate::options::ServerOptions;
-use crate::origin_factory::{open_origin_factory, origin_factory};
 use crate::policy::{LivePolicy, PolicyFiles};
+use crate::pull_through::origin_factory::{open_origin_factory, origin_factory};
 use crate::pull_through::{PullThroughOptions, Upstreams};
 use crate::startup::access::load_access;
 use crate::startup::checks::warn_about_unused_options;
 use crate::startup::exposure::check_exposure;
 use crate::startup::request::ServeRequest;
-use crate::tls::TlsFiles;
 use crate::upload::PublishingOptions;
 
 const DEFAULT_LIST_TTL: Duration = Duration::from_secs(5 * 60);

@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use provender_foundation::address::Hostname;
 
-use crate::access_log::LogFormat;
+use crate::connection::tls::TlsFiles;
+use crate::monitoring::access_log::LogFormat;
 use crate::settings::BaseUrl;
 use crate::startup::access::AccessRequest;
-use crate::tls::TlsFiles;
 
 /// The arguments of `serve`.
 pub struct ServeRequest {

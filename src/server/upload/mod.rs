@@ -21,10 +21,10 @@ use provender_mirror::publish::{CheckedRelease, PublishAction, ReleaseId, StoreE
 use provender_protocols::http::is_loopback;
 
 use crate::access::Token;
-use crate::discovery::is_publishing;
 use crate::error::RequestError;
-use crate::reply::{Reply, to_json};
-use crate::routes::parse_host;
+use crate::protocol::discovery::is_publishing;
+use crate::protocol::reply::{Reply, to_json};
+use crate::routing::routes::parse_host;
 use crate::state::ServerState;
 use crate::upload::receive::receive;
 

@@ -12,19 +12,20 @@ use axum::{Router, middleware};
 use tower_http::catch_panic::CatchPanicLayer;
 use tower_http::timeout::RequestBodyTimeoutLayer;
 
-use crate::access::Identity;
+use crate::access::{Identity, host_check};
 use crate::error::RequestError;
-use crate::middleware::around_request;
+use crate::monitoring::middleware::around_request;
+use crate::protocol::urls::Urls;
+use crate::protocol::{archives, discovery, files, git, modules, providers};
 use crate::pull_through::pull;
-use crate::request::base_url;
-use crate::routes::Route;
+use crate::routing::request::base_url;
+use crate::routing::routes::Route;
 use crate::settings::{self, BaseUrl};
 use crate::sign_in::{self, browser};
 use crate::state::ServerState;
-use crate::urls::Urls;
-use crate::{archives, discovery, files, git, host_check, modules, page, providers, upload};
+use crate::{page, upload};
 
-pub(super) fn router(state: Arc<ServerState>, timeout: Duration) -> Router {
+pub(crate) fn router(state: Arc<ServerState>, timeout: Duration) -> Router {
     Router::new()
         .fallback(respond)
         .layer(RequestBodyTimeoutLayer::new(timeout))

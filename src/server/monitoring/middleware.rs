@@ -14,11 +14,11 @@ use bytes::Bytes;
 use futures_util::stream;
 use http_body_util::BodyExt as _;
 
-use crate::access_log::LogEntry;
-use crate::metrics::{CacheResult, Metrics};
+use crate::monitoring::access_log::LogEntry;
+use crate::monitoring::metrics::{CacheResult, Metrics};
 use crate::state::ServerState;
 
-pub(super) async fn around_request(
+pub(crate) async fn around_request(
     State(state): State<Arc<ServerState>>,
     mut request: Request,
     next: Next,

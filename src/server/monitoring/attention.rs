@@ -22,20 +22,20 @@ const LOG_INTERVAL: Duration = Duration::from_secs(3600);
 
 /// A problem with a package. Clients may read notices, so they contain no upstream or storage URL.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Notice {
+pub(crate) struct Notice {
     /// The affected catalog, which may not exist in the mirror.
-    pub(super) catalog: CatalogId,
+    pub(crate) catalog: CatalogId,
     /// An address and a version, or a repository.
-    pub(super) subject: String,
-    pub(super) problem: String,
+    pub(crate) subject: String,
+    pub(crate) problem: String,
     /// Advice for the operator, with commands in backticks.
-    pub(super) remedy: String,
-    pub(super) since: Timestamp,
+    pub(crate) remedy: String,
+    pub(crate) since: Timestamp,
 }
 
 /// The notices of a server. Clones share them.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Attention(Arc<Shared>);
+pub(crate) struct Attention(Arc<Shared>);
 
 #[derive(Debug, Default)]
 struct Shared {
@@ -55,20 +55,20 @@ struct Failure {
 }
 
 impl Notice {
-    pub(super) fn new(catalog: &Catalog, entry: &EntryId, problem: String, remedy: String) -> Self {
+    pub(crate) fn new(catalog: &Catalog, entry: &EntryId, problem: String, remedy: String) -> Self {
         let subject = subject(catalog, entry);
 
         Self { catalog: catalog.id.clone(), subject, problem, remedy, since: Timestamp::now() }
     }
 
-    pub(super) fn log_line(&self) -> String {
+    pub(crate) fn log_line(&self) -> String {
         format!("{}: {}; {}", self.subject, self.problem, self.remedy)
     }
 }
 
 impl Attention {
     /// The failed pulls, then the changes at origins; the newest first.
-    pub(super) fn all(&self) -> Vec<Notice> {
+    pub(crate) fn all(&self) -> Vec<Notice> {
         let mut changes: Vec<_> = self.0.changes.lock().values().flatten().cloned().collect();
         changes.sort_by_key(|notice| Reverse(notice.since));
 
@@ -79,7 +79,7 @@ impl Attention {
     }
 
     /// Like [`Self::all`], for one package.
-    pub(super) fn for_catalog(&self, catalog: &Catalog) -> Vec<Notice> {
+    pub(crate) fn for_catalog(&self, catalog: &Catalog) -> Vec<Notice> {
         let mut notices = self.failures();
         notices.retain(|notice| notice.catalog == catalog.id);
 
@@ -97,7 +97,7 @@ impl Attention {
     }
 
     /// Shows a failed pull until `entry` gains a package, or for `period`.
-    pub(super) fn add_failure(
+    pub(crate) fn add_failure(
         &self,
         catalog: &Catalog,
         entry: &EntryId,
@@ -122,7 +122,7 @@ impl Attention {
     }
 
     /// Updates the notices from a new revision of a catalog, and logs the new ones.
-    pub(super) fn observe(&self, catalog: &Catalog) {
+    pub(crate) fn observe(&self, catalog: &Catalog) {
         self.0.failures.lock().retain(|(id, entry), failure| {
             *id != catalog.id || count_files(catalog, entry) <= failure.stored_files
         });
@@ -149,7 +149,7 @@ impl Attention {
 
     /// Logs the versions of a module that the policy blocks. The tools show no warnings of a
     /// module's list, so their users see only that a version is missing.
-    pub(super) fn log_blocked<'s>(
+    pub(crate) fn log_blocked<'s>(
         &self,
         catalog: &Catalog,
         versions: impl Iterator<Item = (String, &'s Status)>,
@@ -176,7 +176,7 @@ impl Attention {
         }
     }
 
-    pub(super) fn log(&self, line: String) {
+    pub(crate) fn log(&self, line: String) {
         let mut logged = self.0.logged.lock();
         if logged.get(&line).is_some_and(|time| time.elapsed() < LOG_INTERVAL) {
             return;
@@ -191,7 +191,7 @@ impl Attention {
 }
 
 /// How notices and the log name an entry: an address and a version, or a repository.
-pub(super) fn subject(catalog: &Catalog, entry: &EntryId) -> String {
+pub(crate) fn subject(catalog: &Catalog, entry: &EntryId) -> String {
     match entry.version() {
         Some(version) => format!("{} {version}", catalog.name()),
         None => catalog.name(),
@@ -242,7 +242,7 @@ fn change_notice(catalog: &Catalog, entry: &Entry) -> Option<Notice> {
 }
 
 /// Advises how to accept changed content. `arguments` select the package for `provender mirror`.
-pub(super) fn replace_remedy(arguments: &str) -> String {
+pub(crate) fn replace_remedy(arguments: &str) -> String {
     format!(
         "ask the publisher why; to accept other content, run `provender mirror {arguments} --to MIRROR --replace`"
     )

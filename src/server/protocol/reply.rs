@@ -8,12 +8,12 @@ use serde::Serialize;
 use serde_json::json;
 
 /// The header with the source address of a module.
-pub(super) const MODULE_LOCATION: &str = "x-terraform-get";
+pub(crate) const MODULE_LOCATION: &str = "x-terraform-get";
 
 const JSON: &str = "application/json";
 
 /// A successful response. Its variant determines the headers.
-pub(super) enum Reply {
+pub(crate) enum Reply {
     /// JSON that is equal for all clients: a version list or a catalog.
     List(Bytes),
     /// JSON with URLs, which depend on the client's token and on its address for the server.
@@ -43,7 +43,7 @@ impl IntoResponse for Reply {
     }
 }
 
-pub(super) fn to_json(document: &impl Serialize) -> Bytes {
+pub(crate) fn to_json(document: &impl Serialize) -> Bytes {
     serde_json::to_vec(document).expect("texts make JSON").into()
 }
 

@@ -25,13 +25,13 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_mirror::Mirror;
 
 use crate::capacity::maintain;
+use crate::connection::write_timeout::WriteTimeout;
 use crate::options::ServerOptions;
-use crate::pipeline::router;
 use crate::reload::Reloadable;
-use crate::request::Connection;
+use crate::routing::pipeline::router;
+use crate::routing::request::Connection;
 use crate::settings::BaseUrl;
 use crate::state::ServerState;
-use crate::write_timeout::WriteTimeout;
 
 /// The pause after `accept` has failed, usually for lack of file descriptors.
 const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);

@@ -18,7 +18,7 @@ const REMOTE_MAX_AGE: Duration = Duration::from_secs(1);
 
 /// Tests the storage. Concurrent requests share one probe.
 #[derive(Debug, Default)]
-pub(super) struct Readiness {
+pub(crate) struct Readiness {
     last: Mutex<Option<Probe>>,
 }
 
@@ -31,7 +31,7 @@ struct Probe {
 
 impl Readiness {
     /// Whether the storage is readable. Logs each change of state, with the cause of a failure.
-    pub(super) async fn is_ready(&self, mirror: &Mirror) -> bool {
+    pub(crate) async fn is_ready(&self, mirror: &Mirror) -> bool {
         let arrived = Instant::now();
         let mut last = self.last.lock().await;
         if let Some(probe) = *last

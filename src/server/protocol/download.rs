@@ -19,11 +19,11 @@ use provender_mirror::{CatalogId, Entry, PackageFile};
 
 use crate::error::RequestError;
 use crate::pull_through::pull_again;
-use crate::request::header_text;
+use crate::routing::request::header_text;
 use crate::state::ServerState;
 
 /// Responds with a package. Its digest is the entity tag, which is equal on all replicas.
-pub(super) async fn send_package(
+pub(crate) async fn send_package(
     state: &Arc<ServerState>,
     entry: &Entry,
     file: &PackageFile,

@@ -10,14 +10,14 @@ use provender_mirror::layout::provider_archive;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, MirrorPath, PackageFile};
 
 use crate::catalogs::DocumentKey;
-use crate::discovery::find_catalog;
-use crate::download::send_package;
 use crate::error::RequestError;
-use crate::reply::Reply;
+use crate::protocol::discovery::find_catalog;
+use crate::protocol::download::send_package;
+use crate::protocol::reply::Reply;
 use crate::state::ServerState;
 
 /// Responds with the public form of a catalog.
-pub(super) async fn get_catalog(
+pub(crate) async fn get_catalog(
     state: &ServerState,
     id: &CatalogId,
 ) -> Result<Response, RequestError> {
@@ -46,7 +46,7 @@ pub(super) async fn get_catalog(
 }
 
 /// Responds with a bundle of a repository, or with an archive.
-pub(super) async fn get_source_file(
+pub(crate) async fn get_source_file(
     state: &Arc<ServerState>,
     id: &CatalogId,
     path: &MirrorPath,
@@ -57,7 +57,7 @@ pub(super) async fn get_source_file(
 }
 
 /// Responds with the package at `path`, if it belongs to the listed entry `id`.
-pub(super) async fn send_listed(
+pub(crate) async fn send_listed(
     state: &Arc<ServerState>,
     catalog: &Catalog,
     id: &EntryId,
@@ -76,7 +76,7 @@ pub(super) async fn send_listed(
 }
 
 /// Looks up an entry. Fails with 404 if it is unknown, and with 410 if it is not listed.
-pub(super) fn listed_entry<'c>(
+pub(crate) fn listed_entry<'c>(
     catalog: &'c Catalog,
     id: &EntryId,
 ) -> Result<&'c Entry, RequestError> {

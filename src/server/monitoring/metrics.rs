@@ -20,7 +20,7 @@ const DURATION_BUCKETS: [f64; 10] = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10.0, 3
 
 /// The metrics of one server. Clones share them.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Metrics(Arc<Collectors>);
+pub(crate) struct Metrics(Arc<Collectors>);
 
 #[derive(Debug)]
 struct Collectors {
@@ -39,20 +39,20 @@ struct Collectors {
 /// Whether the mirror had the package or repository that a client downloads.
 #[derive(Debug, Clone, Copy, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub(super) enum CacheResult {
+pub(crate) enum CacheResult {
     Hit,
     Miss,
 }
 
 /// Marks a download that needed its upstream.
-pub(super) fn mark_miss(mut response: Response) -> Response {
+pub(crate) fn mark_miss(mut response: Response) -> Response {
     response.extensions_mut().insert(CacheResult::Miss);
     response
 }
 
 impl CacheResult {
     /// `None` unless `response` is a download. Only stored packages accept ranges.
-    pub(super) fn from_response(method: &Method, path: &str, response: &Response) -> Option<Self> {
+    pub(crate) fn from_response(method: &Method, path: &str, response: &Response) -> Option<Self> {
         if method != Method::GET {
             return None;
         }
@@ -64,7 +64,7 @@ impl CacheResult {
 }
 
 impl Metrics {
-    pub(super) fn response(&self, status: StatusCode, cache: Option<CacheResult>) {
+    pub(crate) fn response(&self, status: StatusCode, cache: Option<CacheResult>) {
         self.0.requests.inc();
 
         match cache {
@@ -79,7 +79,7 @@ impl Metrics {
     }
 
     /// Records the time from a request to the end of its response.
-    pub(super) fn duration(&self, duration: Duration, cache: Option<CacheResult>) {
+    pub(crate) fn duration(&self, duration: Duration, cache: Option<CacheResult>) {
         let histogram = match cache {
             Some(CacheResult::Hit) => &self.0.hit_durations,
             Some(CacheResult::Miss) => &self.0.miss_durations,
@@ -88,16 +88,16 @@ impl Metrics {
         histogram.observe(duration.as_secs_f64());
     }
 
-    pub(super) fn sent_bytes(&self, bytes: u64) {
+    pub(crate) fn sent_bytes(&self, bytes: u64) {
         self.0.sent_bytes.inc_by(bytes);
     }
 
-    pub(super) fn upstream_error(&self) {
+    pub(crate) fn upstream_error(&self) {
         self.0.upstream_errors.inc();
     }
 
     /// The response to `/metrics`. Without `usage`, it lacks the metrics of the storage.
-    pub(super) fn render(&self, usage: Option<&Usage>) -> Response {
+    pub(crate) fn render(&self, usage: Option<&Usage>) -> Response {
         let mut families = self.0.registry.gather();
         if let Some(usage) = usage {
             families.extend(storage_metrics(usage).gather());

@@ -11,14 +11,14 @@ use provender_mirror::MirrorPath;
 use provender_mirror::index::FileUrls;
 
 use crate::access::{Identity, Signer};
-use crate::routes::{DIGEST_PARAMETER, PLATFORM_PARAMETER, Service};
+use crate::routing::routes::{DIGEST_PARAMETER, PLATFORM_PARAMETER, Service};
 use crate::settings::BaseUrl;
 
 const ESCAPED: &AsciiSet =
     &NON_ALPHANUMERIC.remove(b'/').remove(b'.').remove(b'-').remove(b'_').remove(b'+').remove(b':');
 
 /// Builds the URLs for one client. Download URLs are signed if the client has sent a token.
-pub(super) struct Urls<'a> {
+pub(crate) struct Urls<'a> {
     base: BaseUrl,
     signer: Option<Signer<'a>>,
 }
@@ -31,38 +31,38 @@ struct UpstreamUrls<'a> {
 }
 
 impl<'a> Urls<'a> {
-    pub(super) fn new(base: BaseUrl, identity: Option<&'a Identity<'a>>) -> Self {
+    pub(crate) fn new(base: BaseUrl, identity: Option<&'a Identity<'a>>) -> Self {
         let signer = identity.map(|identity| Signer::new(identity, Timestamp::now().as_second()));
         Self { base, signer }
     }
 
     /// The address under which the client has reached the server.
-    pub(super) fn base(&self) -> &BaseUrl {
+    pub(crate) fn base(&self) -> &BaseUrl {
         &self.base
     }
 
     /// The address of the server, if the URLs depend on nothing else and so can be used again.
-    pub(super) fn reusable_base(&self) -> Option<BaseUrl> {
+    pub(crate) fn reusable_base(&self) -> Option<BaseUrl> {
         self.signer.is_none().then(|| self.base.clone())
     }
 
     /// The base URL of a service for the registry `host`.
-    pub(super) fn service(&self, service: Service, host: &str) -> String {
+    pub(crate) fn service(&self, service: Service, host: &str) -> String {
         format!("{}{}", self.base, service.path(host))
     }
 
     /// The source address of a module in the directory `subdir` of an archive (facts/modules 1.6).
-    pub(super) fn module(&self, archive: &MirrorPath, subdir: Option<&str>) -> String {
+    pub(crate) fn module(&self, archive: &MirrorPath, subdir: Option<&str>) -> String {
         self.download(archive, subdir, None)
     }
 
     /// The source address of a zip file whose name does not end with `.zip`.
-    pub(super) fn zip(&self, archive: &MirrorPath) -> String {
+    pub(crate) fn zip(&self, archive: &MirrorPath) -> String {
         self.download(archive, None, Some("archive=zip"))
     }
 
     /// Builds URLs that select the checksums of `platform` by their `digest`.
-    pub(super) fn for_checksums(
+    pub(crate) fn for_checksums(
         &'a self,
         platform: &'a Platform,
         digest: Sha256Digest,

@@ -13,8 +13,8 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::json;
 
 use crate::access::Token;
-use crate::metrics::CacheResult;
-use crate::request::Connection;
+use crate::monitoring::metrics::CacheResult;
+use crate::routing::request::Connection;
 use crate::settings::BaseUrl;
 
 /// The `tracing` target of the lines. They are ASCII, and safe to print as they are.
@@ -38,7 +38,7 @@ pub enum LogFormat {
 }
 
 /// A request whose line is not written yet.
-pub(super) struct LogEntry {
+pub(crate) struct LogEntry {
     format: LogFormat,
     client: Option<IpAddr>,
     method: String,
@@ -51,21 +51,21 @@ pub(super) struct LogEntry {
 struct TokenName(Arc<OnceLock<String>>);
 
 /// Adds the name of `token` to the line of `request`, if there is an access log.
-pub(super) fn record_token(request: &Parts, token: &Token) {
+pub(crate) fn record_token(request: &Parts, token: &Token) {
     if let Some(TokenName(name)) = request.extensions.get() {
         name.get_or_init(|| escape_field(token.name()));
     }
 }
 
 /// Like [`record_token`], for a signed-in user. No token's name has an unescaped `:`.
-pub(super) fn record_user(request: &Parts, user: &str) {
+pub(crate) fn record_user(request: &Parts, user: &str) {
     if let Some(TokenName(name)) = request.extensions.get() {
         name.get_or_init(|| format!("user:{}", escape_field(user)));
     }
 }
 
 impl LogEntry {
-    pub(super) fn new(format: LogFormat, request: &mut Request) -> Self {
+    pub(crate) fn new(format: LogFormat, request: &mut Request) -> Self {
         let token = TokenName::default();
         request.extensions_mut().insert(token.clone());
 
@@ -78,7 +78,7 @@ impl LogEntry {
         }
     }
 
-    pub(super) fn write(
+    pub(crate) fn write(
         &self,
         status: StatusCode,
         cache: Option<CacheResult>,

@@ -11,7 +11,7 @@ use tokio::time::{Sleep, sleep};
 
 /// A socket whose writes fail once it has accepted nothing for some time.
 #[derive(Debug)]
-pub(super) struct WriteTimeout {
+pub(crate) struct WriteTimeout {
     socket: TcpStream,
     timeout: Duration,
     /// Runs while writes are blocked.
@@ -19,7 +19,7 @@ pub(super) struct WriteTimeout {
 }
 
 impl WriteTimeout {
-    pub(super) fn new(socket: TcpStream, timeout: Duration) -> Self {
+    pub(crate) fn new(socket: TcpStream, timeout: Duration) -> Self {
         Self { socket, timeout, timer: None }
     }
 }

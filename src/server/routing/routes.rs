@@ -16,19 +16,19 @@ use provender_mirror::publish::wire::{HOST_PARAMETER, UPLOAD_SEGMENT};
 use provender_mirror::{CatalogId, MirrorPath};
 
 use crate::error::RequestError;
-use crate::request::decode_path;
+use crate::routing::request::decode_path;
 use crate::settings::{BaseUrl, CLI_CONFIG_PATH, GIT_CONFIG_PATH};
 
 /// Replaces `HOST` in the paths that service discovery returns. No host has this name.
-pub(super) const DEFAULT_HOST: &str = "_default";
+pub(crate) const DEFAULT_HOST: &str = "_default";
 /// The query parameter for [`ChecksumsRoute::platform`].
-pub(super) const PLATFORM_PARAMETER: &str = "platform";
+pub(crate) const PLATFORM_PARAMETER: &str = "platform";
 /// The query parameter for [`ChecksumsRoute::digest`].
-pub(super) const DIGEST_PARAMETER: &str = "digest";
+pub(crate) const DIGEST_PARAMETER: &str = "digest";
 
 /// A parsed request. A URL without a route may still be the original URL of a module archive.
 #[derive(Debug)]
-pub(super) enum Route {
+pub(crate) enum Route {
     Health,
     Readiness,
     Metrics,
@@ -58,7 +58,7 @@ pub(super) enum Route {
 
 /// The provider registry protocol and the network mirror protocol.
 #[derive(Debug)]
-pub(super) enum ProviderRoute {
+pub(crate) enum ProviderRoute {
     List(ProviderList),
     /// `VERSION.json` of a network mirror.
     Archives(Version),
@@ -72,7 +72,7 @@ pub(super) enum ProviderRoute {
 
 /// The formats of a provider's version list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) enum ProviderList {
+pub(crate) enum ProviderList {
     /// `versions`
     Registry,
     /// `index.json`
@@ -81,18 +81,18 @@ pub(super) enum ProviderList {
 
 /// A request for SHA256SUMS or its signature.
 #[derive(Debug)]
-pub(super) struct ChecksumsRoute {
-    pub(super) version: Version,
-    pub(super) part: ChecksumsPart,
+pub(crate) struct ChecksumsRoute {
+    pub(crate) version: Version,
+    pub(crate) part: ChecksumsPart,
     /// Selects the upstream's document, which can differ by platform. `None` for the stored one.
-    pub(super) platform: Option<Platform>,
+    pub(crate) platform: Option<Platform>,
     /// Selects the document and the signature that belong to the key which the client has.
-    pub(super) digest: Option<Sha256Digest>,
+    pub(crate) digest: Option<Sha256Digest>,
 }
 
 /// The module registry protocol. Versions have their normal form.
 #[derive(Debug)]
-pub(super) enum ModuleRoute {
+pub(crate) enum ModuleRoute {
     /// `versions`
     Versions,
     /// `VERSION/download`
@@ -103,7 +103,7 @@ pub(super) enum ModuleRoute {
 
 /// Git's smart HTTP protocol, for fetching only (`gitprotocol-http(5)`).
 #[derive(Debug, Clone, Copy)]
-pub(super) enum GitRoute {
+pub(crate) enum GitRoute {
     /// `GET info/refs?service=git-upload-pack`
     Refs,
     /// `POST git-upload-pack`
@@ -112,7 +112,7 @@ pub(super) enum GitRoute {
 
 /// The pages: `/`, and everything below `/-/`. No hostname is `-`, so no package path collides.
 #[derive(Debug)]
-pub(super) enum PageRoute {
+pub(crate) enum PageRoute {
     Home,
     Setup,
     Style,
@@ -124,7 +124,7 @@ pub(super) enum PageRoute {
 
 /// The steps of a login, below `/-/login/`.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum SignInRoute {
+pub(crate) enum SignInRoute {
     /// Starts the login of a command-line tool.
     Authorize,
     /// Starts the login of a browser.
@@ -137,16 +137,16 @@ pub(super) enum SignInRoute {
 
 /// A request of a registry protocol that does not say which registry it means.
 #[derive(Debug)]
-pub(super) struct UnqualifiedRoute {
-    pub(super) service: Service,
-    pub(super) namespace: String,
+pub(crate) struct UnqualifiedRoute {
+    pub(crate) service: Service,
+    pub(crate) namespace: String,
     /// The path below the namespace.
     rest: String,
 }
 
 /// The services that discovery offers.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Service {
+pub(crate) enum Service {
     Providers,
     Modules,
 }
@@ -154,7 +154,7 @@ pub(super) enum Service {
 impl Route {
     /// Parses a request whose path has no prefix. Fails with 404 if the path is unknown, with 400 or
     /// 414 if it is invalid, and with 403 or 405 if the request would write.
-    pub(super) fn parse(method: &Method, uri: &Uri) -> Result<Self, RequestError> {
+    pub(crate) fn parse(method: &Method, uri: &Uri) -> Result<Self, RequestError> {
         let query = uri.query().unwrap_or_default();
 
         // The names of repositories may have characters that other paths must not have.
@@ -267,18 +267,18 @@ impl Route {
     }
 
     /// Whether the route needs no token. A 401 from discovery would end `terraform login`.
-    pub(super) fn is_public(&self) -> bool {
+    pub(crate) fn is_public(&self) -> bool {
         matches!(self, Self::Health | Self::Readiness | Self::Discovery(_) | Self::SignIn(_))
             || matches!(self, Self::Page(PageRoute::Style | PageRoute::Script | PageRoute::Icon))
     }
 
     /// Whether a session cookie grants access to the route: a page, or a file that pages link to.
-    pub(super) fn is_for_browsers(&self) -> bool {
+    pub(crate) fn is_for_browsers(&self) -> bool {
         matches!(self, Self::Page(_) | Self::CliConfig)
     }
 
     /// The registry of a provider or module route; `None` for all other routes.
-    pub(super) fn registry_host(&self) -> Option<&Hostname> {
+    pub(crate) fn registry_host(&self) -> Option<&Hostname> {
         if let Self::Provider(addr, _) = self {
             return Some(addr.hostname());
         }
@@ -340,7 +340,7 @@ impl ProviderRoute {
 
 impl ChecksumsRoute {
     /// The package whose checksums are requested, if the URL names a platform.
-    pub(super) fn package(&self, addr: &ProviderAddr) -> Option<PackageId> {
+    pub(crate) fn package(&self, addr: &ProviderAddr) -> Option<PackageId> {
         let platform = self.platform.clone()?;
         Some(PackageId { addr: addr.clone(), version: self.version.clone(), platform })
     }
@@ -383,7 +383,7 @@ impl SignInRoute {
         routes.iter().copied().find(|route| route.name() == name)
     }
 
-    pub(super) fn url(self, base: &BaseUrl) -> String {
+    pub(crate) fn url(self, base: &BaseUrl) -> String {
         format!("{base}-/login/{}", self.name())
     }
 
@@ -403,7 +403,7 @@ impl UnqualifiedRoute {
     }
 
     /// The same request for the registry `host`, which is in its comparison form.
-    pub(super) fn on_host(&self, host: &str) -> Option<Route> {
+    pub(crate) fn on_host(&self, host: &str) -> Option<Route> {
         let path = format!("{}{}/{}", self.service.path(host), self.namespace, self.rest);
         Route::from_path(&path, "")
     }
@@ -411,7 +411,7 @@ impl UnqualifiedRoute {
 
 impl Service {
     /// The directory of the service for `host`, with a final `/`.
-    pub(super) fn path(self, host: &str) -> String {
+    pub(crate) fn path(self, host: &str) -> String {
         match self {
             Self::Providers => format!("{host}/"),
             Self::Modules => format!("modules/{host}/"),
@@ -444,7 +444,7 @@ fn parse_upload(path: &str, query: &str) -> Option<ReleaseId> {
 }
 
 /// Parses a host in its Unicode or its punycode form.
-pub(super) fn parse_host(text: &str) -> Option<Hostname> {
+pub(crate) fn parse_host(text: &str) -> Option<Hostname> {
     let (name, port) = text.split_at(text.find(':').unwrap_or(text.len()));
     format!("{}{port}", idna::domain_to_unicode(name).0).parse().ok()
 }

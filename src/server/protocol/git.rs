@@ -19,11 +19,12 @@ use provender_mirror::{Catalog, CatalogId, EntryId};
 use provender_protocols::git::{GitClient, GitSource, WireProtocol};
 
 use crate::error::RequestError;
-use crate::metrics::mark_miss;
-use crate::request::{decode_path, header_text};
-use crate::routes::GitRoute;
+use crate::monitoring::metrics::mark_miss;
+use crate::protocol::files;
+use crate::pull_through;
+use crate::routing::request::{decode_path, header_text};
+use crate::routing::routes::GitRoute;
 use crate::state::ServerState;
-use crate::{files, pull_through};
 
 /// The largest request, in bytes: about 80,000 object ids.
 const MAX_REQUEST_LEN: usize = 4 << 20;
@@ -36,26 +37,26 @@ const SERVICE_LINE: &[u8] = b"001e# service=git-upload-pack\n0000";
 
 /// The private copies of the repositories that clients have asked for.
 #[derive(Debug)]
-pub(super) struct Repositories {
+pub(crate) struct Repositories {
     git: GitClient,
     copies: RepositoryCopies,
     processes: Arc<Semaphore>,
 }
 
 impl Repositories {
-    pub(super) fn new(git: GitClient) -> Self {
+    pub(crate) fn new(git: GitClient) -> Self {
         let processes = Arc::new(Semaphore::new(MAX_PROCESSES));
         Self { git, copies: RepositoryCopies::default(), processes }
     }
 
     /// Deletes the private copy of a repository, if there is one.
-    pub(super) async fn discard_copy(&self, id: &CatalogId) {
+    pub(crate) async fn discard_copy(&self, id: &CatalogId) {
         *self.copies.lock(id).await = None;
     }
 }
 
 /// Lists the refs or capabilities of the repository `HOST/PATH`, or sends its objects.
-pub(super) async fn respond(
+pub(crate) async fn respond(
     state: &Arc<ServerState>,
     address: &str,
     route: GitRoute,
@@ -119,7 +120,7 @@ async fn upload_pack(
 }
 
 /// The catalog for `HOST/PATH`.
-pub(super) fn parse_repository(address: &str) -> Result<CatalogId, RequestError> {
+pub(crate) fn parse_repository(address: &str) -> Result<CatalogId, RequestError> {
     // `git@HOST:/PATH` arrives with two slashes, and some hosts have `%2F` in names.
     decode_path(&format!("/{}", address.replace("//", "/").replace("%2F", "/")))?;
 
@@ -138,7 +139,7 @@ async fn find_repository(state: &ServerState, name: &str) -> Result<Arc<Catalog>
 
 impl ServerState {
     /// Whether the repository of `catalog` has the commit that `source` refers to.
-    pub(super) async fn has_commit(
+    pub(crate) async fn has_commit(
         self: &Arc<Self>,
         catalog: &Arc<Catalog>,
         source: &GitSource,

@@ -20,13 +20,13 @@ const MAX_HOST_LEN: usize = 260;
 
 /// The connection on which a request has arrived.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Connection {
-    pub(super) peer: IpAddr,
-    pub(super) is_encrypted: bool,
+pub(crate) struct Connection {
+    pub(crate) peer: IpAddr,
+    pub(crate) is_encrypted: bool,
 }
 
 /// Decodes the path of a URL. A final `/` is ignored.
-pub(super) fn decode_path(path: &str) -> Result<MirrorPath, RequestError> {
+pub(crate) fn decode_path(path: &str) -> Result<MirrorPath, RequestError> {
     let invalid = || RequestError::bad_request("the path is invalid");
     let path = path.strip_prefix('/').ok_or_else(invalid)?;
     let path = path.strip_suffix('/').unwrap_or(path);
@@ -47,26 +47,26 @@ pub(super) fn decode_path(path: &str) -> Result<MirrorPath, RequestError> {
 }
 
 /// The value of a header, if it is text.
-pub(super) fn header_text(headers: &HeaderMap, name: impl header::AsHeaderName) -> Option<&str> {
+pub(crate) fn header_text(headers: &HeaderMap, name: impl header::AsHeaderName) -> Option<&str> {
     headers.get(name)?.to_str().ok()
 }
 
 /// Whether the client is a browser that will show the response.
-pub(super) fn accepts_html(request: &Parts) -> bool {
+pub(crate) fn accepts_html(request: &Parts) -> bool {
     header_text(&request.headers, header::ACCEPT).is_some_and(|types| types.contains("html"))
 }
 
 /// The first value of `name` in a form or a query.
-pub(super) fn form_field(form: &[u8], name: &str) -> Option<String> {
+pub(crate) fn form_field(form: &[u8], name: &str) -> Option<String> {
     form_urlencoded::parse(form).find(|(key, _)| key == name).map(|(_, value)| value.into_owned())
 }
 
-pub(super) fn query_parameter(request: &Parts, name: &str) -> Option<String> {
+pub(crate) fn query_parameter(request: &Parts, name: &str) -> Option<String> {
     form_field(request.uri.query()?.as_bytes(), name)
 }
 
 /// The address under which the client has reached the server: its public URL, if it has one.
-pub(super) fn base_url(request: &Parts) -> Result<BaseUrl, RequestError> {
+pub(crate) fn base_url(request: &Parts) -> Result<BaseUrl, RequestError> {
     if let Some(url) = request.extensions.get::<BaseUrl>() {
         return Ok(url.clone());
     }
@@ -74,7 +74,7 @@ pub(super) fn base_url(request: &Parts) -> Result<BaseUrl, RequestError> {
 }
 
 /// The scheme and host that the request names.
-pub(super) fn requested_origin(request: &Parts) -> Result<BaseUrl, RequestError> {
+pub(crate) fn requested_origin(request: &Parts) -> Result<BaseUrl, RequestError> {
     let is_https =
         request.extensions.get::<Connection>().is_some_and(|connection| connection.is_encrypted)
             || header_text(&request.headers, "x-forwarded-proto") == Some("https");

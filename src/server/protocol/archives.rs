@@ -13,16 +13,16 @@ use url::Url;
 use provender_mirror::modules::archive_id;
 use provender_mirror::{CatalogId, Contents, EntryId};
 
-use crate::download::send_package;
 use crate::error::RequestError;
-use crate::files::listed_entry;
-use crate::reply::MODULE_LOCATION;
-use crate::request::requested_origin;
+use crate::protocol::download::send_package;
+use crate::protocol::files::listed_entry;
+use crate::protocol::reply::MODULE_LOCATION;
+use crate::protocol::urls::Urls;
+use crate::routing::request::requested_origin;
 use crate::state::ServerState;
-use crate::urls::Urls;
 
 /// Responds as the origin of an archive would. `uri` is the request's target as it has arrived.
-pub(super) async fn get(
+pub(crate) async fn get(
     state: &Arc<ServerState>,
     uri: &Uri,
     request: &Parts,
@@ -46,7 +46,7 @@ pub(super) async fn get(
 }
 
 /// Whether `id` is a stored archive whose origin is the host that the request names.
-pub(super) async fn is_from_requested_host(
+pub(crate) async fn is_from_requested_host(
     state: &ServerState,
     id: &CatalogId,
     request: &Parts,

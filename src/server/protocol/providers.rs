@@ -14,15 +14,15 @@ use provender_protocols::registry::PackageResponse;
 
 use crate::catalogs::{CachedCatalog, DocumentKey};
 use crate::error::RequestError;
-use crate::files::{listed_entry, send_listed};
+use crate::protocol::files::{listed_entry, send_listed};
+use crate::protocol::reply::{Reply, to_json};
+use crate::protocol::urls::Urls;
 use crate::pull_through::providers::Provider;
-use crate::reply::{Reply, to_json};
-use crate::routes::{ChecksumsRoute, ProviderList, ProviderRoute};
+use crate::routing::routes::{ChecksumsRoute, ProviderList, ProviderRoute};
 use crate::state::ServerState;
-use crate::urls::Urls;
 
 /// Responds from the upstream if it may add to the stored data, and from the mirror otherwise.
-pub(super) async fn get(
+pub(crate) async fn get(
     state: &Arc<ServerState>,
     addr: &ProviderAddr,
     route: &ProviderRoute,
@@ -115,7 +115,7 @@ fn metadata(
 }
 
 /// The registry's response about a listed package of `catalog`.
-pub(super) fn package_response(
+pub(crate) fn package_response(
     catalog: &Catalog,
     id: &PackageId,
     urls: &dyn index::FileUrls,
@@ -128,7 +128,7 @@ pub(super) fn package_response(
 }
 
 /// SHA256SUMS of a listed version of `catalog`, or its signature.
-pub(super) fn checksums(catalog: &Catalog, route: &ChecksumsRoute) -> Result<Reply, RequestError> {
+pub(crate) fn checksums(catalog: &Catalog, route: &ChecksumsRoute) -> Result<Reply, RequestError> {
     let id = EntryId::Provider(route.version.clone());
     let release = match (catalog.get(&id), catalog.evicted(&id)) {
         // The client has read the metadata just before the eviction.

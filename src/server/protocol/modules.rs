@@ -16,17 +16,17 @@ use provender_mirror::modules::stored_package;
 use provender_mirror::{Catalog, CatalogId, Contents, EntryId, Status};
 
 use crate::catalogs::DocumentKey;
-use crate::discovery::find_catalog;
 use crate::error::RequestError;
-use crate::files::{listed_entry, send_listed};
+use crate::protocol::discovery::find_catalog;
+use crate::protocol::files::{listed_entry, send_listed};
+use crate::protocol::reply::Reply;
+use crate::protocol::urls::Urls;
 use crate::pull_through::modules::UpstreamModule;
-use crate::reply::Reply;
-use crate::routes::ModuleRoute;
+use crate::routing::routes::ModuleRoute;
 use crate::state::ServerState;
-use crate::urls::Urls;
 
 /// Responds from the mirror, or from the upstream if the mirror alone cannot serve `route`.
-pub(super) async fn get(
+pub(crate) async fn get(
     state: &Arc<ServerState>,
     addr: &ModuleAddr,
     route: &ModuleRoute,
@@ -66,7 +66,7 @@ pub(super) async fn get(
 }
 
 /// Responds with the package of a listed version.
-pub(super) async fn send_version(
+pub(crate) async fn send_version(
     state: &Arc<ServerState>,
     catalog: &Catalog,
     version: &ModuleVersion,
@@ -79,7 +79,7 @@ pub(super) async fn send_version(
 }
 
 /// Renders a module's `versions` document from its catalog alone.
-pub(super) fn stored_versions(
+pub(crate) fn stored_versions(
     catalog: &Catalog,
     warning: Option<&str>,
     state: &ServerState,
@@ -92,7 +92,7 @@ pub(super) fn stored_versions(
 /// The tools show a reason only for a refused `download`, so the list also has the denied and
 /// held-back versions that are older than every listed release. A constraint that selects one of
 /// these would otherwise select nothing.
-pub(super) fn module_versions(
+pub(crate) fn module_versions(
     catalog: &Catalog,
     upstream: BTreeMap<&ModuleVersion, Status>,
     warning: Option<&str>,

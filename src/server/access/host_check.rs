@@ -14,11 +14,11 @@ use axum::response::Response;
 use provender_protocols::http::is_loopback;
 
 use crate::error::RequestError;
-use crate::request::requested_origin;
-use crate::routes::Route;
+use crate::protocol::{archives, files};
+use crate::routing::request::requested_origin;
+use crate::routing::routes::Route;
 use crate::settings::BaseUrl;
 use crate::state::ServerState;
-use crate::{archives, files};
 
 /// The names under which a server responds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -29,7 +29,7 @@ pub(crate) enum HostCheck {
 }
 
 impl HostCheck {
-    pub(super) fn accepts(self, request: &Parts, public_url: Option<&BaseUrl>) -> bool {
+    pub(crate) fn accepts(self, request: &Parts, public_url: Option<&BaseUrl>) -> bool {
         // Browsers always send the header, but some health checks do not.
         if self == Self::AnyName || !request.headers.contains_key(HOST) {
             return true;
@@ -48,7 +48,7 @@ impl HostCheck {
 }
 
 /// Responds to a request for another host, which may read only the archives that came from it.
-pub(super) async fn get_foreign(
+pub(crate) async fn get_foreign(
     state: &Arc<ServerState>,
     route: Option<&Route>,
     original: &Uri,

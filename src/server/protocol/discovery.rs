@@ -20,20 +20,20 @@ use provender_mirror::CatalogId;
 
 use crate::catalogs::CachedCatalog;
 use crate::error::RequestError;
-use crate::reply::{Reply, to_json};
-use crate::request::requested_origin;
-use crate::routes::{DEFAULT_HOST, Route, Service, UnqualifiedRoute, parse_host};
+use crate::protocol::reply::{Reply, to_json};
+use crate::protocol::urls::Urls;
+use crate::protocol::{modules, providers};
+use crate::routing::request::requested_origin;
+use crate::routing::routes::{DEFAULT_HOST, Route, Service, UnqualifiedRoute, parse_host};
 use crate::sign_in::login_service;
 use crate::state::ServerState;
-use crate::urls::Urls;
-use crate::{modules, providers};
 
 const NAMESPACES_TTL: Duration = Duration::from_secs(10);
 const MAX_CONCURRENT_READS: usize = 16;
 
 /// The discovery document of the server, or of one `registry` in it. It needs no token, so it does
 /// not depend on what the mirror has.
-pub(super) fn services(state: &ServerState, registry: Option<&Hostname>, urls: &Urls<'_>) -> Reply {
+pub(crate) fn services(state: &ServerState, registry: Option<&Hostname>, urls: &Urls<'_>) -> Reply {
     let host = registry.map_or(DEFAULT_HOST, Hostname::for_comparison);
 
     let mut document = json!({
@@ -48,7 +48,7 @@ pub(super) fn services(state: &ServerState, registry: Option<&Hostname>, urls: &
 }
 
 /// Responds to a request that names no registry, from the server's own or a public registry.
-pub(super) async fn get(
+pub(crate) async fn get(
     state: &Arc<ServerState>,
     route: &UnqualifiedRoute,
     urls: &Urls<'_>,
@@ -144,7 +144,7 @@ async fn may_fall_back(state: &ServerState, namespace: &str) -> Result<bool, Req
 }
 
 /// Whether the server accepts or has own releases. A catalog that cannot be read may have some.
-pub(super) async fn is_publishing(state: &ServerState) -> Result<bool, RequestError> {
+pub(crate) async fn is_publishing(state: &ServerState) -> Result<bool, RequestError> {
     if state.access.current().accepts_uploads() {
         return Ok(true);
     }
@@ -155,7 +155,7 @@ pub(super) async fn is_publishing(state: &ServerState) -> Result<bool, RequestEr
 
 /// The catalog for a request: that of `id`, or else that of an own module whose address differs
 /// only in case. Empty if the mirror has neither.
-pub(super) async fn find_catalog(
+pub(crate) async fn find_catalog(
     state: &ServerState,
     id: &CatalogId,
 ) -> Result<Arc<CachedCatalog>, RequestError> {
@@ -175,7 +175,7 @@ pub(super) async fn find_catalog(
 
 /// The namespaces of a mirror's providers and modules. Listing a bucket is too slow for each request.
 #[derive(Debug, Default)]
-pub(super) struct Namespaces(Mutex<Option<Arc<NamespaceList>>>);
+pub(crate) struct Namespaces(Mutex<Option<Arc<NamespaceList>>>);
 
 /// One listing of the namespaces. Names are in lower case, since registries ignore case.
 #[derive(Debug, Clone)]
@@ -192,7 +192,7 @@ struct NamespaceList {
 
 impl Namespaces {
     /// Makes the next request list the mirror again.
-    pub(super) async fn expire(&self) {
+    pub(crate) async fn expire(&self) {
         if let Some(list) = &mut *self.0.lock().await {
             Arc::make_mut(list).expires = Instant::now();
         }
