@@ -9,7 +9,7 @@ use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_mirror::catalog::{ProviderPackage, ProviderRelease};
 use provender_mirror::layout::provider_archive;
-use provender_mirror::{Catalog, CatalogId, Contents, Entry, IndexCheck, Mirror, Snapshot};
+use provender_mirror::{Catalog, CatalogId, CatalogSnapshot, Contents, Entry, IndexCheck, Mirror};
 use provender_protocols::signature::Verdict;
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
@@ -19,7 +19,7 @@ use crate::mirror::{PACKAGES, PLATFORMS, versions};
 /// The archives are never read; only their size matters.
 const ARCHIVE: &[u8] = b"PK";
 
-async fn fill(dir: &TempDir) -> Result<(Mirror, Snapshot), Box<dyn Error>> {
+async fn fill(dir: &TempDir) -> Result<(Mirror, CatalogSnapshot), Box<dyn Error>> {
     let addr = ProviderAddr::parse_canonical("registry.example.test/acme/net")?;
     let mut catalog = Catalog::new(CatalogId::Provider(addr.clone()));
     fs::create_dir_all(dir.path().join(catalog.id.package_dir()))?;
@@ -60,7 +60,7 @@ async fn fill(dir: &TempDir) -> Result<(Mirror, Snapshot), Box<dyn Error>> {
     Ok((mirror, snapshot))
 }
 
-fn measure(bencher: Bencher, work: impl AsyncFn(&Mirror, &Snapshot)) {
+fn measure(bencher: Bencher, work: impl AsyncFn(&Mirror, &CatalogSnapshot)) {
     let dir = TempDir::new().expect("a temporary directory can be made");
     let runtime = Runtime::new().expect("a runtime can be started");
     let (mirror, snapshot) = runtime.block_on(fill(&dir)).expect("a mirror can be written");

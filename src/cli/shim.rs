@@ -12,7 +12,7 @@ use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::context::resolve_mirror;
 use provender_project::{
-    Invocation, NextStep, RealTool, ShimProgress, Snapshot, ToolCall, ToolProgram, WorkingDir,
+    Checkpoint, Invocation, NextStep, RealTool, ShimProgress, ToolCall, ToolProgram, WorkingDir,
     install_for_call,
 };
 use provender_settings::Environment;
@@ -56,10 +56,10 @@ fn shim(
     };
 
     match shim.install() {
-        Ok(NextStep::RunTool { args: added, snapshot }) => {
+        Ok(NextStep::RunTool { args: added, checkpoint }) => {
             let args = call.with_flags(args, &added);
-            Err(match snapshot {
-                Some(snapshot) => real_tool.run(&args, |status| shim.finish(*snapshot, status)),
+            Err(match checkpoint {
+                Some(checkpoint) => real_tool.run(&args, |status| shim.finish(*checkpoint, status)),
                 None => real_tool.replace_process(&args),
             })
         }
@@ -147,18 +147,18 @@ impl<'s> Shim<'s> {
 
     /// Checks what the tool has added, even if it has failed. Returns an exit code to replace the
     /// tool's.
-    fn finish(&self, snapshot: Snapshot, status: ExitStatus) -> Option<ExitCode> {
-        let violations = snapshot.additions().map_or(Ok(Vec::new()), |additions| {
+    fn finish(&self, checkpoint: Checkpoint, status: ExitStatus) -> Option<ExitCode> {
+        let violations = checkpoint.additions().map_or(Ok(Vec::new()), |additions| {
             with_session(&self.cli, &self.environment, &self.printer, async |session| {
                 additions.find_violations(session).await
             })
         });
 
         let errors = match violations {
-            Ok(violations) if !violations.is_empty() => snapshot.reject(violations),
+            Ok(violations) if !violations.is_empty() => checkpoint.reject(violations),
             Ok(_) if status.success() => return None,
             Ok(_) => {
-                if let Err(error) = snapshot.roll_back() {
+                if let Err(error) = checkpoint.roll_back() {
                     self.printer.error(&error);
                 }
                 return None;

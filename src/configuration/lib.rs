@@ -34,7 +34,7 @@ mod working_copy;
 pub use backend_host::find_backend_host;
 pub use discovery::{
     ClassifiedDirectory, DirectoryRole, DiscoveredRootModule, DiscoveredRootModules,
-    RootModuleSearch, RootModulesError, find_root_modules,
+    RootModuleSearch, RootSearchError, find_root_modules,
 };
 pub use eval::{EvalError, ModuleInputs, ValueRestriction};
 pub use init_args::{Flag, ParsedFlags, VariableArg, parse_flags, plugin_dirs, split_words};

@@ -53,7 +53,7 @@ pub(crate) use store::open::OpenMirrors;
 pub use store::open::{MirrorContext, existing_mirror, open_mirror};
 pub use store::overwrite::Overwrite;
 pub use store::pulled::Quota;
-pub use store::read_only::{ReadOnlyMirror, Snapshot};
+pub use store::read_only::{CatalogSnapshot, ReadOnlyMirror};
 pub(crate) use store::staged_file::StagedFile;
 pub use targets::Targets;
 pub use transfer::{

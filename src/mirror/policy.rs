@@ -20,7 +20,7 @@ use provender_settings::{
 };
 
 use crate::catalog::{ModuleRelease, ProviderRelease};
-use crate::{Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Snapshot, Status};
+use crate::{Catalog, CatalogId, CatalogSnapshot, Contents, Entry, EntryId, Mirror, Status};
 
 /// Applies the rules before and after a run of `mirror`.
 #[derive(Debug)]
@@ -92,7 +92,7 @@ impl PolicyRun {
         let mut was_any_listed = false;
         let mirror = self.mirror.clone();
         let mut catalogs = mirror.read_all().await?;
-        while let Some(Snapshot { catalog, .. }) = catalogs.try_next().await? {
+        while let Some(CatalogSnapshot { catalog, .. }) = catalogs.try_next().await? {
             let mut after = Catalog::clone(&catalog);
             apply_rules(&mut after, &policy.rules);
             was_any_listed |= lists_a_version(&catalog);
@@ -163,7 +163,7 @@ impl PolicyRun {
 
     async fn change(
         &mut self,
-        snapshot: &mut Snapshot,
+        snapshot: &mut CatalogSnapshot,
         change: impl Fn(&mut Catalog) -> Vec<PolicyOutcome>,
     ) -> Result<(), Diagnostic> {
         let outcomes = match self.mode {

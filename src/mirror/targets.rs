@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use provender_configuration::lockfile::MODULE_LOCK_NAME;
-use provender_configuration::{DiscoveredRootModule, RootModulesError, ToolChoice};
+use provender_configuration::{DiscoveredRootModule, RootSearchError, ToolChoice};
 use provender_foundation::address::{ModuleRequest, ProviderRequest};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::RunContext;
@@ -76,7 +76,7 @@ impl<'a> Targets<'a> {
         let mut found = FoundRoots { roots: Vec::new(), unreadable: None };
         if is_search {
             found = match find_readable_roots(context).await {
-                Err(RootModulesError::NotFound { .. })
+                Err(RootSearchError::NotFound { .. })
                     if project.is_some_and(|loaded| loaded.file.has_mirror_entries()) =>
                 {
                     found
@@ -99,7 +99,7 @@ impl<'a> Targets<'a> {
         except: Option<&Path>,
     ) -> Result<TargetGroups<'a>, Diagnostic> {
         let FoundRoots { mut roots, unreadable } = match find_readable_roots(context).await {
-            Err(RootModulesError::NotFound { .. }) => {
+            Err(RootSearchError::NotFound { .. }) => {
                 FoundRoots { roots: Vec::new(), unreadable: None }
             }
             result => result?,

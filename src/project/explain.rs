@@ -14,7 +14,7 @@ use provender_protocols::registry::mirror_host;
 use provender_settings::InstallationMethodKind;
 
 use crate::resolve::resolve_for_display;
-use crate::roots::{DependencyScope, RootModules, SearchMode};
+use crate::roots::{DependencyScope, SearchMode, SelectedRoots};
 
 /// The result of `explain`.
 #[derive(Debug, Serialize)]
@@ -83,7 +83,7 @@ async fn root_version(context: &RunContext<'_>, request: &ProviderRequest) -> Op
 
     // The command also works where there is no root module, or a broken one.
     let log = |error: &Diagnostic| tracing::info!("explaining without a root module: {error}");
-    let found = RootModules::find(context, SearchMode::Lenient, Purpose::Resolve)
+    let found = SelectedRoots::find(context, SearchMode::Lenient, Purpose::Resolve)
         .await
         .inspect_err(log)
         .ok()?;

@@ -13,7 +13,7 @@ use provender_packages::report::pluralize;
 use crate::resolve::{
     LockDiff, ModuleFiles, ResolveOptions, ResolvedRoot, Resolver, UnusedEntries,
 };
-use crate::roots::{DependencyScope, RootContext, RootModules, SearchMode};
+use crate::roots::{DependencyScope, RootContext, SearchMode, SelectedRoots};
 
 /// The packages of one root module.
 #[derive(Debug)]
@@ -46,7 +46,7 @@ pub struct InventoryReport {
 
 /// Resolves the run's root modules, and warns once if their lock files differ from the result.
 pub async fn inventory(context: &RunContext<'_>) -> Result<InventoryReport, Diagnostic> {
-    let found = RootModules::find(context, SearchMode::Strict, Purpose::Resolve).await?;
+    let found = SelectedRoots::find(context, SearchMode::Strict, Purpose::Resolve).await?;
     let roots = found.with_sources(context).await;
 
     let reporter = context.reporter();

@@ -8,10 +8,10 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::report::{WriteMode, pluralize};
 
-use crate::candidates::{Candidates, Goal, Planner, RootPlan, UpgradeGoals, UpgradeRequest};
+use crate::candidates::{Candidates, Goal, Planner, UpgradeGoals, UpgradePlan, UpgradeRequest};
 use crate::lock::LockOptions;
 use crate::resolve::ModuleFiles;
-use crate::roots::{RootModules, SearchMode, find_other_roots, reject_directories};
+use crate::roots::{SearchMode, SelectedRoots, find_other_roots, reject_directories};
 
 /// The input of `outdated`.
 #[derive(Debug)]
@@ -49,7 +49,7 @@ pub async fn outdated(
     context.note_configured_mirror();
 
     let found =
-        RootModules::find(context, SearchMode::strict_if(options.is_check), Purpose::Resolve)
+        SelectedRoots::find(context, SearchMode::strict_if(options.is_check), Purpose::Resolve)
             .await?;
     let roots = found.with_sources(context).await;
     let named = options.addresses.iter().map(|address| (address.clone(), Goal::Compatible));
@@ -76,18 +76,18 @@ pub async fn outdated(
 }
 
 impl OutdatedReport {
-    fn new(plans: &[RootPlan<'_>], options: &OutdatedOptions<'_>) -> Self {
-        let mut rows: Vec<_> = plans.iter().flat_map(RootPlan::candidates).collect();
+    fn new(plans: &[UpgradePlan<'_>], options: &OutdatedOptions<'_>) -> Self {
+        let mut rows: Vec<_> = plans.iter().flat_map(UpgradePlan::candidates).collect();
         rows.sort_by_cached_key(|row| (row.package.address(), row.root.clone(), row.id.clone()));
 
-        let mut failures: Vec<_> = plans.iter().flat_map(RootPlan::errors).collect();
+        let mut failures: Vec<_> = plans.iter().flat_map(UpgradePlan::errors).collect();
         if options.is_check {
             failures.extend(check_error(&rows));
         }
 
         Self {
             rows,
-            unknown_sources: plans.iter().map(RootPlan::unknown_sources).sum(),
+            unknown_sources: plans.iter().map(UpgradePlan::unknown_sources).sum(),
             shows_all: options.shows_all || !options.addresses.is_empty(),
             failures,
         }

@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::version::Version;
-use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Mirror, Snapshot};
+use provender_mirror::{Catalog, CatalogId, CatalogSnapshot, Entry, EntryId, Mirror};
 
 use crate::error::RequestError;
 use crate::monitoring::attention::Attention;
@@ -33,7 +33,7 @@ pub(super) struct CatalogCache {
 
 #[derive(Debug)]
 struct Slot {
-    snapshot: Snapshot,
+    snapshot: CatalogSnapshot,
     cached: Arc<CachedCatalog>,
     /// When the last comparison with the mirror began.
     checked: Instant,
@@ -122,7 +122,7 @@ impl CatalogCache {
     }
 
     /// Applies the policy to a new revision, and updates the operator's notices.
-    fn accept(&self, snapshot: &Snapshot) -> Arc<CachedCatalog> {
+    fn accept(&self, snapshot: &CatalogSnapshot) -> Arc<CachedCatalog> {
         let cached = CachedCatalog::new(&snapshot.catalog, &self.policy);
         self.attention.observe(&cached.catalog);
         cached

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use parking_lot::RwLock;
 
 use provender_foundation::address::{Tool, short_source};
-use provender_foundation::diagnostic::RootOption;
+use provender_foundation::diagnostic::HintTarget;
 use provender_packages::report::pluralize;
 
 /// How many names a list shows without `-v`.
@@ -76,8 +76,8 @@ pub(super) fn root_module_dir(name: &str) -> Option<PathBuf> {
 }
 
 /// How a command in a hint selects the root modules with these names.
-pub(super) fn select_roots(names: Vec<String>) -> RootOption {
-    if CURRENT.read().is_full_search { RootOption::Found(names) } else { RootOption::Named(names) }
+pub(super) fn select_roots(names: Vec<String>) -> HintTarget {
+    if CURRENT.read().is_full_search { HintTarget::Found(names) } else { HintTarget::Named(names) }
 }
 
 /// Whether `-v` is given.

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::path::{MAIN_SEPARATOR, PathBuf};
 
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, Hint, Problem, RootOption, Scope, Snippet, UserDisplay,
+    Diagnostic, ExitCode, Hint, HintTarget, Problem, Scope, Snippet, UserDisplay,
 };
 use provender_packages::report::pluralize;
 
@@ -74,17 +74,17 @@ fn remove_dir(message: &str, dir: &str) -> String {
 }
 
 /// The option that the commands in the hints of `error` need.
-fn root_option(error: &Diagnostic) -> Option<RootOption> {
+fn root_option(error: &Diagnostic) -> Option<HintTarget> {
     match error.scope()? {
         Scope::Root { dir, .. } => Some(select_roots(vec![dir.clone()])),
         Scope::Roots(dirs) => Some(select_roots(dirs.clone())),
-        Scope::AllRoots => Some(RootOption::Recursive),
+        Scope::AllRoots => Some(HintTarget::Recursive),
         Scope::Host | Scope::Package => None,
     }
 }
 
 /// The hints of `error`, with commands that select the root modules `roots`.
-fn hint_texts(error: &Diagnostic, roots: Option<&RootOption>) -> Vec<String> {
+fn hint_texts(error: &Diagnostic, roots: Option<&HintTarget>) -> Vec<String> {
     let complete = |hint: Hint| match roots {
         Some(option) => hint.for_roots(option).to_string(),
         None => hint.to_string(),

@@ -55,14 +55,14 @@ pub(super) fn ungenerated_error(stacks: &[UngeneratedStack]) -> Option<Diagnosti
 
 /// Why the search failed: it found nothing, cannot read the top directory, or exceeded a limit.
 #[derive(Debug, thiserror::Error)]
-pub enum RootModulesError {
+pub enum RootSearchError {
     #[error("there is no root module in or below `{}`", top.user_display())]
     NotFound { top: PathBuf },
     #[error(transparent)]
     Other(#[from] Diagnostic),
 }
 
-impl Classify for RootModulesError {
+impl Classify for RootSearchError {
     fn classify(&self) -> Classification {
         match self {
             Self::NotFound { .. } => ExitCode::Local

@@ -28,7 +28,7 @@ mod tests;
 
 pub use candidate::DiscoveredRootModule;
 pub use classification::{ClassifiedDirectory, DirectoryRole};
-pub use error::RootModulesError;
+pub use error::RootSearchError;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
@@ -143,14 +143,14 @@ impl DiscoveredRootModules {
 /// directories that cannot be read are reported. Blocks.
 pub fn find_root_modules(
     search: &RootModuleSearch,
-) -> Result<DiscoveredRootModules, RootModulesError> {
+) -> Result<DiscoveredRootModules, RootSearchError> {
     find_with_limit(search, MAX_DIRECTORIES)
 }
 
 fn find_with_limit(
     search: &RootModuleSearch,
     limit: usize,
-) -> Result<DiscoveredRootModules, RootModulesError> {
+) -> Result<DiscoveredRootModules, RootSearchError> {
     let mut walk = Walk::new(search, limit);
     while let Some(queued) = walk.pop_dir() {
         walk.visit(queued)?;
@@ -160,7 +160,7 @@ fn find_with_limit(
     if discovered.roots.is_empty() {
         return Err(match ungenerated_error(&discovered.ungenerated) {
             Some(error) => error.into(),
-            None => RootModulesError::NotFound { top: search.top.clone() },
+            None => RootSearchError::NotFound { top: search.top.clone() },
         });
     }
 

@@ -338,5 +338,5 @@ fn unreadable_directory_is_skipped_unless_it_is_the_search_root() {
 fn tree_without_root_modules_is_an_error() {
     let tree = Tree::new(&[("a/readme.md", &[])]);
     let error = find_root_modules(&tree.search(DEFAULT_CHOICE, ".terraform")).unwrap_err();
-    assert!(matches!(error, RootModulesError::NotFound { .. }), "{error}");
+    assert!(matches!(error, RootSearchError::NotFound { .. }), "{error}");
 }

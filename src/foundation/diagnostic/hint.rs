@@ -47,12 +47,12 @@ pub struct CommandLine {
     /// One word each, without the options that select root modules.
     pub args: Vec<String>,
     /// The root modules that the command is for; `None` for the current directory.
-    pub(crate) roots: Option<RootOption>,
+    pub(crate) roots: Option<HintTarget>,
 }
 
 /// The root modules that a command is for.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub enum RootOption {
+pub enum HintTarget {
     /// `--root DIR` for each.
     Named(Vec<String>),
     /// The same, for some results of a recursive run. If they are many, a command that leaves
@@ -96,13 +96,13 @@ impl fmt::Display for CommandLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "`provender {}", self.subcommand)?;
         match &self.roots {
-            Some(RootOption::Recursive) => f.write_str(" --recursive")?,
-            Some(RootOption::Found(dirs))
+            Some(HintTarget::Recursive) => f.write_str(" --recursive")?,
+            Some(HintTarget::Found(dirs))
                 if dirs.len() > MAX_NAMED_ROOTS && !self.changes_every_root() =>
             {
                 f.write_str(" --recursive")?;
             }
-            Some(RootOption::Named(dirs) | RootOption::Found(dirs)) => {
+            Some(HintTarget::Named(dirs) | HintTarget::Found(dirs)) => {
                 dirs.iter().try_for_each(|dir| write!(f, " --root {}", shell_word(dir)))?;
             }
             None => {}
@@ -159,7 +159,7 @@ impl Hint {
 
     /// Adds `option` to the commands that work on root modules.
     #[must_use]
-    pub fn for_roots(mut self, option: &RootOption) -> Self {
+    pub fn for_roots(mut self, option: &HintTarget) -> Self {
         for part in &mut self.0 {
             if let Part::Command(command) = part
                 && command.works_on_roots()
@@ -207,11 +207,11 @@ mod tests {
     fn only_commands_for_root_modules_get_the_option() {
         let hint = hint!(["lock", "--upgrade"], " ", ["install", "a/b"], " ", ["verify"]);
         assert_eq!(
-            hint.for_roots(&RootOption::Named(vec!["live/a".to_owned()])),
+            hint.for_roots(&HintTarget::Named(vec!["live/a".to_owned()])),
             "`provender lock --root live/a --upgrade` `provender install a/b` `provender verify`"
         );
 
-        let odd = RootOption::Named(vec!["it's".to_owned(), "-a".to_owned()]);
+        let odd = HintTarget::Named(vec!["it's".to_owned(), "-a".to_owned()]);
         let hint = hint!("run ", ["install"]).for_roots(&odd);
         assert_eq!(hint, r"run `provender install --root 'it'\''s' --root ./-a`");
     }
@@ -222,10 +222,10 @@ mod tests {
         let is_recursive =
             |hint: Hint, option| hint.for_roots(&option).to_string().contains("--recursive");
 
-        assert!(is_recursive(hint!(["lock"]), RootOption::Found(dirs.clone())));
-        assert!(!is_recursive(hint!(["lock"]), RootOption::Found(dirs[1..].to_vec())));
-        assert!(!is_recursive(hint!(["lock"]), RootOption::Named(dirs.clone())));
-        assert!(!is_recursive(hint!(["lock", "--upgrade"]), RootOption::Found(dirs.clone())));
-        assert!(!is_recursive(hint!(["upgrade"]), RootOption::Found(dirs)));
+        assert!(is_recursive(hint!(["lock"]), HintTarget::Found(dirs.clone())));
+        assert!(!is_recursive(hint!(["lock"]), HintTarget::Found(dirs[1..].to_vec())));
+        assert!(!is_recursive(hint!(["lock"]), HintTarget::Named(dirs.clone())));
+        assert!(!is_recursive(hint!(["lock", "--upgrade"]), HintTarget::Found(dirs.clone())));
+        assert!(!is_recursive(hint!(["upgrade"]), HintTarget::Found(dirs)));
     }
 }

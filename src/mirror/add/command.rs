@@ -15,7 +15,7 @@ use provender_protocols::http::SpecifiedBy;
 use provender_settings::PROJECT_FILE_NAME;
 
 use crate::add::destination::{PackageSelection, ProviderWriter, reads_registries};
-use crate::add::roots::{LockFileRule, RootOptions, VERB};
+use crate::add::roots::{LockFileRule, NeedsAdjustments, VERB};
 use crate::add::update::Update;
 use crate::modules::{MirroredModules, ModuleOptions, ModuleRun, OfferedVersions};
 use crate::policy::PolicyRun;
@@ -192,7 +192,7 @@ impl AddRequest<'_> {
 
         let mut summary = Summary::default();
         let Self { limit, prereleases, lock_files, .. } = *self;
-        let root_options = RootOptions { limit, prereleases, lock_files, stores_modules };
+        let root_options = NeedsAdjustments { limit, prereleases, lock_files, stores_modules };
         for (root, needs) in group.roots.iter().zip(&all_needs) {
             root_options.add_needs(root, needs, required, &mut summary);
         }

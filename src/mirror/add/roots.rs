@@ -27,7 +27,7 @@ pub enum LockFileRule {
 
 /// What `mirror` adds to the needs of root modules, and what it leaves out.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct RootOptions {
+pub(crate) struct NeedsAdjustments {
     pub(crate) limit: VersionLimit,
     pub(crate) prereleases: Prereleases,
     pub(crate) lock_files: LockFileRule,
@@ -35,7 +35,7 @@ pub(crate) struct RootOptions {
     pub(crate) stores_modules: bool,
 }
 
-impl RootOptions {
+impl NeedsAdjustments {
     /// Adds the providers of a root module, and further versions that options ask for, to
     /// `required`. Adds what is unknown or has failed to `summary`.
     pub(crate) fn add_needs(

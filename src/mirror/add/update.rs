@@ -10,7 +10,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::report::{Action, Summary, WriteMode};
 
 use crate::adopt::{AdoptedProvider, Adoption};
-use crate::{CatalogId, EntryId, Mirror, Snapshot};
+use crate::{CatalogId, CatalogSnapshot, EntryId, Mirror};
 
 /// Whether a command changes the mirror.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -116,7 +116,7 @@ impl Update {
         }
 
         let mut catalogs = mirror.read_all().await?;
-        while let Some(Snapshot { catalog, .. }) = catalogs.try_next().await? {
+        while let Some(CatalogSnapshot { catalog, .. }) = catalogs.try_next().await? {
             for entry in catalog.entries().filter(|entry| entry.status.is_pruned()) {
                 if needed.contains(&(catalog.id.clone(), entry.id())) {
                     return Ok(true);

@@ -18,7 +18,8 @@ use crate::catalog::{ProviderPackage, ProviderRelease, contradicts};
 use crate::providers::find_package;
 use crate::verify::ArchiveHashes;
 use crate::{
-    Catalog, Contents, Entry, EntryId, EntryOrigin, Mirror, MirrorPath, Overwrite, Snapshot, Status,
+    Catalog, CatalogSnapshot, Contents, Entry, EntryId, EntryOrigin, Mirror, MirrorPath, Overwrite,
+    Status,
 };
 
 /// The fewest packages for which the catalog is written before the end.
@@ -37,7 +38,7 @@ impl Mirror {
     pub(super) async fn store(
         &self,
         survey: &Survey,
-        snapshot: &mut Snapshot,
+        snapshot: &mut CatalogSnapshot,
         reporter: &dyn Reporter,
         jobs: usize,
     ) -> Vec<Diagnostic> {
@@ -77,7 +78,7 @@ impl Mirror {
     async fn commit(
         &self,
         survey: &Survey,
-        snapshot: &mut Snapshot,
+        snapshot: &mut CatalogSnapshot,
         archives: &[ReadArchive],
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
         let mut add = |catalog: &mut Catalog, _: &Catalog| Ok(self.add(survey, archives, catalog));

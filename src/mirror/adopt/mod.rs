@@ -29,7 +29,7 @@ use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_packages::context::RunContext;
 use provender_packages::report::{SilentReporter, WriteMode, pluralize};
 
-use crate::{CatalogId, Mirror, Snapshot};
+use crate::{CatalogId, CatalogSnapshot, Mirror};
 
 /// How many archives are read at once if no command says so.
 const DEFAULT_JOBS: usize = 4;
@@ -113,7 +113,7 @@ impl Mirror {
     /// was something. Does nothing for modules.
     pub(crate) fn adopt<'a>(
         &'a self,
-        snapshot: &'a mut Snapshot,
+        snapshot: &'a mut CatalogSnapshot,
     ) -> BoxFuture<'a, Result<bool, Diagnostic>> {
         Box::pin(async move {
             let Some(survey) = self.survey(snapshot.clone()).await? else { return Ok(false) };
@@ -135,7 +135,11 @@ impl Mirror {
         })
     }
 
-    async fn republish(&self, survey: &Survey, snapshot: &mut Snapshot) -> Result<(), Diagnostic> {
+    async fn republish(
+        &self,
+        survey: &Survey,
+        snapshot: &mut CatalogSnapshot,
+    ) -> Result<(), Diagnostic> {
         if survey.has_packages() {
             return self.finish_publishing(snapshot).await.map(drop);
         }

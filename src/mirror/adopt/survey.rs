@@ -21,7 +21,9 @@ use crate::backend::{DirListing, MAX_CONCURRENT_REQUESTS};
 use crate::catalog::{ExternalArchive, ForeignName};
 use crate::index::{mirror_index, version_document};
 use crate::providers::find_package;
-use crate::{Catalog, CatalogId, Contents, EntryId, Mirror, MirrorPath, PackageFile, Snapshot};
+use crate::{
+    Catalog, CatalogId, CatalogSnapshot, Contents, EntryId, Mirror, MirrorPath, PackageFile,
+};
 
 const INDEX_FILE: &str = "index.json";
 
@@ -30,7 +32,7 @@ const INDEX_FILE: &str = "index.json";
 pub(crate) struct Survey {
     pub(crate) addr: ProviderAddr,
     /// The catalog that the files were compared with.
-    pub(crate) snapshot: Snapshot,
+    pub(crate) snapshot: CatalogSnapshot,
     pub(super) archives: Vec<ListedArchive>,
     pub(super) external: Vec<(PackageId, ExternalArchive)>,
     /// The packages of pruned versions that the other program has stored again.
@@ -72,7 +74,10 @@ struct StoredFiles {
 
 impl Mirror {
     /// Compares the files of a provider with its catalog. `None` for other catalogs.
-    pub(crate) async fn survey(&self, snapshot: Snapshot) -> Result<Option<Survey>, Diagnostic> {
+    pub(crate) async fn survey(
+        &self,
+        snapshot: CatalogSnapshot,
+    ) -> Result<Option<Survey>, Diagnostic> {
         let id = snapshot.catalog.id.clone();
         let CatalogId::Provider(addr) = &id else { return Ok(None) };
 
@@ -330,7 +335,7 @@ impl StoredFiles {
 }
 
 impl Survey {
-    fn new(addr: ProviderAddr, snapshot: Snapshot) -> Self {
+    fn new(addr: ProviderAddr, snapshot: CatalogSnapshot) -> Self {
         Self {
             addr,
             snapshot,

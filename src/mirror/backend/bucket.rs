@@ -30,7 +30,7 @@ use provender_protocols::bucket::{
 use provender_protocols::http::Client;
 
 use crate::backend::files::{FileStore, ListedFile, Listing};
-use crate::backend::local::ScratchDir;
+use crate::backend::local::TransferDir;
 use crate::backend::{
     ByteStream, DirListing, LocalCopy, MAX_CONCURRENT_REQUESTS, MAX_PACKAGE_LEN, Revision,
 };
@@ -52,7 +52,7 @@ pub(crate) struct BucketStore {
     store: Arc<dyn ObjectStore>,
     uploader: Uploader,
     stall_timeout: Duration,
-    scratch: ScratchDir,
+    scratch: TransferDir,
     has_conditional_puts: OnceCell<bool>,
     /// Without conditional puts, this orders the writers of one process.
     swap_guard: tokio::sync::Mutex<()>,
@@ -81,7 +81,7 @@ impl BucketStore {
             location,
             uploader: Uploader::default(),
             stall_timeout: http.timeouts().stall,
-            scratch: ScratchDir::create_in(temp_dir)?,
+            scratch: TransferDir::create_in(temp_dir)?,
             has_conditional_puts: OnceCell::new(),
             swap_guard: tokio::sync::Mutex::default(),
         })

@@ -16,9 +16,9 @@ use crate::layout::MirrorPath;
 
 /// The private directory in which a remote backend keeps packages during uploads and downloads.
 #[derive(Debug)]
-pub(super) struct ScratchDir(TempDir);
+pub(super) struct TransferDir(TempDir);
 
-impl ScratchDir {
+impl TransferDir {
     /// Also removes what killed runs left in `temp_dir`.
     pub(super) fn create_in(temp_dir: &Path) -> Result<Self, DiskError> {
         TempDir::create_scratch_in(temp_dir).map(Self)

@@ -24,7 +24,7 @@ use crate::git::copy::{RepositoryCopy, bundle_files, stored_repository};
 use crate::git::name::source_id;
 use crate::policy::check_denied_source;
 use crate::{
-    Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, Snapshot, StagedFile,
+    Catalog, CatalogId, CatalogSnapshot, Contents, Entry, EntryId, Mirror, Overwrite, StagedFile,
 };
 
 /// Adds repositories to a mirror.
@@ -102,7 +102,7 @@ impl RepositoryWriter<'_> {
     /// Stores the `new` refs, and the objects in the copy that they add.
     async fn store(
         &self,
-        snapshot: &mut Snapshot,
+        snapshot: &mut CatalogSnapshot,
         source: &GitSource,
         old: &Repository,
         mut new: Repository,
@@ -126,7 +126,7 @@ impl RepositoryWriter<'_> {
         Ok(())
     }
 
-    async fn lacks_bundles(&self, snapshot: &Snapshot) -> Result<bool, Diagnostic> {
+    async fn lacks_bundles(&self, snapshot: &CatalogSnapshot) -> Result<bool, Diagnostic> {
         for file in bundle_files(&snapshot.catalog) {
             if self.mirror.locate(&file).await?.is_none() {
                 return Ok(true);
@@ -416,7 +416,7 @@ async fn put_bundle(mirror: &Mirror, id: &CatalogId, path: &Path) -> Result<Bund
 pub(crate) async fn repair_repository(
     git: &GitClient,
     mirror: &Mirror,
-    snapshot: &mut Snapshot,
+    snapshot: &mut CatalogSnapshot,
 ) -> Result<(), Diagnostic> {
     let urls = stored_repository(&snapshot.catalog).into_iter().flat_map(|stored| &stored.urls);
     let source = urls.into_iter().find_map(|url| GitSource::parse(url).ok());
@@ -437,7 +437,7 @@ pub(crate) async fn repair_repository(
 async fn rebuild(
     git: &GitClient,
     mirror: &Mirror,
-    snapshot: &mut Snapshot,
+    snapshot: &mut CatalogSnapshot,
     source: &GitSource,
 ) -> Result<(), Diagnostic> {
     let id = snapshot.catalog.id.clone();

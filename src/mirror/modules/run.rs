@@ -87,7 +87,7 @@ impl<'r> ModuleRun<'r> {
         verb: &'static str,
     ) -> Vec<Needs> {
         let names = roots.iter().map(|root| display_path_in_repository(&root.module.dir));
-        let supplier = &RootSupplier { run: self, names: names.collect() };
+        let supplier = &StoringSupplier { run: self, names: names.collect() };
 
         let jobs = self.options.jobs;
         let reading = ModuleReading { supplier, files: ModuleFiles::Mirrored, verb, jobs };
@@ -116,13 +116,13 @@ impl<'r> ModuleRun<'r> {
 }
 
 /// Supplies the packages of root modules from the mirror, after storing those that it lacks.
-struct RootSupplier<'s, 'r> {
+struct StoringSupplier<'s, 'r> {
     run: &'s ModuleRun<'r>,
     /// The root modules as catalogs name them.
     names: Vec<String>,
 }
 
-impl ModuleSupplier for RootSupplier<'_, '_> {
+impl ModuleSupplier for StoringSupplier<'_, '_> {
     fn resolver(&self) -> &ModuleResolver {
         self.run.origins
     }
@@ -143,7 +143,7 @@ impl ModuleSupplier for RootSupplier<'_, '_> {
     }
 }
 
-impl CallTrees for RootSupplier<'_, '_> {
+impl CallTrees for StoringSupplier<'_, '_> {
     fn key(&self, job: &ModuleJob) -> String {
         job.call.key.to_string()
     }

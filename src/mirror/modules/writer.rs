@@ -28,7 +28,9 @@ use crate::modules::expected::ExpectedModule;
 use crate::modules::reader::{archive_id, checksum, stored_package, unpack_checked};
 use crate::modules::request::ModuleOptions;
 use crate::policy::{check_denied, check_denied_source};
-use crate::{Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, Snapshot, today};
+use crate::{
+    Catalog, CatalogId, CatalogSnapshot, Contents, Entry, EntryId, Mirror, Overwrite, today,
+};
 
 /// Adds packages to a mirror. Registry versions and archives are listed by [`Self::flush`].
 pub(crate) struct ModuleWriter<'w> {
@@ -36,7 +38,7 @@ pub(crate) struct ModuleWriter<'w> {
     mirror: &'w Mirror,
     options: &'w ModuleOptions,
     pub(super) scratch: ScratchDir,
-    snapshots: SingleFlightCache<CatalogId, Snapshot>,
+    snapshots: SingleFlightCache<CatalogId, CatalogSnapshot>,
     copies: RepositoryCopies,
     pending: Mutex<BTreeMap<CatalogId, CatalogChange>>,
 }

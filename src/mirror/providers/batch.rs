@@ -16,7 +16,8 @@ use crate::index::entry_files;
 use crate::policy::apply_rules;
 use crate::trust::{TrustPolicy, check_consistency};
 use crate::{
-    Catalog, Contents, Entry, EntryId, EntryOrigin, Mirror, MirrorPath, Overwrite, Snapshot, today,
+    Catalog, CatalogSnapshot, Contents, Entry, EntryId, EntryOrigin, Mirror, MirrorPath, Overwrite,
+    today,
 };
 
 const MIN_BATCH_LEN: usize = 16;
@@ -51,7 +52,7 @@ pub(super) struct BatchContext<'a> {
 /// The changes of one run to the catalog of one provider.
 #[derive(Debug)]
 pub(super) struct CatalogBatch {
-    snapshot: Snapshot,
+    snapshot: CatalogSnapshot,
     requests: Requests,
     /// The entries that contradict their signatures. Nothing is written until they are repaired.
     damaged: Vec<EntryId>,
@@ -96,7 +97,7 @@ impl Addition {
 
 impl CatalogBatch {
     pub(super) fn new(
-        snapshot: Snapshot,
+        snapshot: CatalogSnapshot,
         requests: Requests,
         damaged: Vec<EntryId>,
         overwrite: Overwrite,

@@ -12,13 +12,13 @@ use provender_packages::provider::{ProviderRequirement, VersionChoice};
 
 /// The hashes in lock files, by version. A package has to match each of these lists.
 #[derive(Debug, Default)]
-pub(super) struct LockedHashes<'a> {
+pub(super) struct HashesByVersion<'a> {
     locked: BTreeMap<(&'a ProviderAddr, &'a Version), Vec<&'a [PackageHash]>>,
     /// The packages that are not those of the release that a lock file has.
     replaced: Mutex<BTreeSet<PackageId>>,
 }
 
-impl<'a> LockedHashes<'a> {
+impl<'a> HashesByVersion<'a> {
     pub(super) fn new(requirements: &'a [ProviderRequirement]) -> Self {
         let mut locked = BTreeMap::<_, Vec<_>>::new();
         for ProviderRequirement { addr, choice, locked: hashes, .. } in requirements {

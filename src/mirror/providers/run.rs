@@ -29,11 +29,11 @@ use crate::policy::{check_denied, warn_about_typos};
 use crate::providers::batch::{
     Addition, BatchContext, CatalogBatch, Requests, find_package, record_requests,
 };
-use crate::providers::locks::LockedHashes;
+use crate::providers::locks::HashesByVersion;
 use crate::trust::{NewKeyPolicy, TrustPolicy, check_consistency};
 use crate::{
-    Catalog, CatalogId, Contents, Entry, EntryId, IndexCheck, Mirror, MirrorPath, MirrorPlan,
-    Overwrite, PackageFile, Snapshot,
+    Catalog, CatalogId, CatalogSnapshot, Contents, Entry, EntryId, IndexCheck, Mirror, MirrorPath,
+    MirrorPlan, Overwrite, PackageFile,
 };
 
 /// A dry run asks for the size of this many packages. Each takes up to four requests.
@@ -90,7 +90,7 @@ pub struct ProviderMirror<'a> {
 /// The state that the packages of a run share.
 pub(super) struct Run<'a> {
     pub(crate) context: &'a ProviderMirror<'a>,
-    pub(crate) locked: LockedHashes<'a>,
+    pub(crate) locked: HashesByVersion<'a>,
     /// The keys with which registries have signed the packages that were accepted.
     pub(crate) signers: Mutex<KnownSigners>,
     summary: Mutex<Summary>,
@@ -164,7 +164,7 @@ impl<'a> Run<'a> {
     fn new(context: &'a ProviderMirror<'a>, requirements: &'a [ProviderRequirement]) -> Self {
         Self {
             context,
-            locked: LockedHashes::new(requirements),
+            locked: HashesByVersion::new(requirements),
             signers: Mutex::default(),
             summary: Mutex::default(),
         }
@@ -262,7 +262,7 @@ impl<'a> Run<'a> {
     /// entries, nothing is published, because the index files may have the only intact copy.
     async fn observe(
         &self,
-        snapshot: &mut Snapshot,
+        snapshot: &mut CatalogSnapshot,
         requests: &Requests,
     ) -> Result<(MirrorPlan, Vec<EntryId>), Diagnostic> {
         let ProviderMirror { mirror, options, trust, .. } = self.context;
@@ -309,7 +309,7 @@ impl<'a> Run<'a> {
     /// strays, which need no download either.
     async fn adopt(
         &self,
-        snapshot: &mut Snapshot,
+        snapshot: &mut CatalogSnapshot,
         check: &IndexCheck,
         plan: &mut MirrorPlan,
     ) -> Result<(), Diagnostic> {

@@ -21,7 +21,7 @@ use provender_packages::report::{Action, WriteMode, pluralize};
 use crate::index::entry_files;
 use crate::list::{ListedEntry, Listing, no_catalogs};
 use crate::policy::is_old_enough;
-use crate::prune::needed::Needed;
+use crate::prune::needed::PackagesToKeep;
 use crate::prune::retention::{Retention, Step};
 use crate::{
     Catalog, CatalogId, Entry, EntryId, Mirror, MirrorContext, Status, Targets, UpdateMode,
@@ -107,7 +107,7 @@ pub async fn prune(
     }
 
     let mirror = existing_mirror(context, &location).await?;
-    let needed = Box::pin(Needed::find(context, &location, &mirror, request.keep)).await?;
+    let needed = Box::pin(PackagesToKeep::find(context, &location, &mirror, request.keep)).await?;
     let retention = Retention {
         needed,
         unused_for: request.unused_for.try_into().unwrap_or(SignedDuration::MAX),

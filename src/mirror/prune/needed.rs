@@ -20,7 +20,7 @@ use crate::{CatalogId, EntryId, Mirror, Targets};
 const VERB: &str = "read";
 
 #[derive(Debug, Default)]
-pub(super) struct Needed {
+pub(super) struct PackagesToKeep {
     /// Each with the policy of its project files, since it does not select a denied version.
     pub(super) providers: Vec<(ProviderRequirement, Arc<ReleasePolicy>)>,
     /// The modules, repositories and archives.
@@ -38,7 +38,7 @@ struct Gaps {
     unknown: Vec<Diagnostic>,
 }
 
-impl Needed {
+impl PackagesToKeep {
     /// What `targets` and the project need. Makes no requests to registries. Fails if any needs are
     /// unknown, because the run could remove what they select.
     pub(super) async fn find(

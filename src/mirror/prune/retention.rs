@@ -10,13 +10,13 @@ use provender_foundation::version::{Prereleases, Version};
 use provender_packages::provider::{ProviderRequirement, ReleasePolicy, VersionChoice};
 
 use crate::policy::is_old_enough;
-use crate::prune::needed::Needed;
+use crate::prune::needed::PackagesToKeep;
 use crate::{Catalog, CatalogId, Entry, EntryId, EntryOrigin, Status};
 
 /// What to keep in a mirror.
 #[derive(Debug)]
 pub(super) struct Retention {
-    pub(crate) needed: Needed,
+    pub(crate) needed: PackagesToKeep,
     /// How long an entry is needed after a run of `mirror` has requested it.
     pub(crate) unused_for: SignedDuration,
     /// How long the files of a pruned entry are kept.
@@ -134,7 +134,7 @@ mod tests {
     fn entries_are_hidden_first_and_deleted_after_the_grace_period() {
         let day = |day: u8| format!("2026-03-{day:02}T12:00:00Z").parse::<Timestamp>().unwrap();
         let retention = Retention {
-            needed: Needed::default(),
+            needed: PackagesToKeep::default(),
             unused_for: SignedDuration::from_hours(10 * 24),
             grace: SignedDuration::from_hours(5 * 24),
             includes_adopted: false,
@@ -174,7 +174,7 @@ mod tests {
         catalog.insert(later);
 
         let retention = Retention {
-            needed: Needed::default(),
+            needed: PackagesToKeep::default(),
             unused_for: SignedDuration::ZERO,
             grace: SignedDuration::ZERO,
             includes_adopted: false,

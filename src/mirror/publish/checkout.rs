@@ -13,14 +13,14 @@ use crate::catalog::ReleaseSource;
 use crate::publish::error::invalid;
 
 /// The repository that contains the published directory.
-pub(super) struct Checkout {
+pub(super) struct PublishedRepository {
     git: GitClient,
     root: PathBuf,
 }
 
 /// The files of a directory that git knows, relative to it.
 #[derive(Default)]
-pub(super) struct TrackedFiles {
+pub(super) struct IndexedFiles {
     pub(super) files: Vec<PathBuf>,
     /// Those that `.terraformignore` leaves out.
     pub(super) ignored: Vec<PathBuf>,
@@ -28,7 +28,7 @@ pub(super) struct TrackedFiles {
     pub(super) changed: Vec<PathBuf>,
 }
 
-impl Checkout {
+impl PublishedRepository {
     /// `None` if the canonical path `dir` is outside a repository.
     pub(super) fn find(context: &RunContext<'_>, dir: &Path) -> Option<Self> {
         let root = find_repository_root(dir, home_dir(context.environment).as_deref())?;
@@ -43,8 +43,8 @@ impl Checkout {
         &self,
         dir: &Path,
         is_ignored: &dyn Fn(&Path, bool) -> bool,
-    ) -> Result<TrackedFiles, Diagnostic> {
-        let mut tracked = TrackedFiles::default();
+    ) -> Result<IndexedFiles, Diagnostic> {
+        let mut tracked = IndexedFiles::default();
         let mut pending = vec![(self.root.clone(), PathBuf::new())];
 
         while let Some((root, prefix)) = pending.pop() {

@@ -12,7 +12,7 @@ use provender_packages::context::{MirrorLocation, RunContext};
 use provender_packages::report::WriteMode;
 
 use crate::MirrorContext;
-use crate::publish::checkout::Checkout;
+use crate::publish::checkout::PublishedRepository;
 use crate::publish::dist::Dist;
 use crate::publish::id::ADDRESS_HINT;
 use crate::publish::links::check_links;
@@ -114,7 +114,8 @@ async fn collect(
             check_links(context, key)?;
         }
 
-        let checkout = canonicalize(&dist.dir).ok().and_then(|dir| Checkout::find(context, &dir));
+        let checkout =
+            canonicalize(&dist.dir).ok().and_then(|dir| PublishedRepository::find(context, &dir));
         let mut files = run_blocking(move || dist.read()).await?;
         if let Some(checkout) = checkout {
             files.source = Box::pin(checkout.source(None)).await;

@@ -17,7 +17,7 @@ use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_packages::context::{RunContext, not_a_directory};
 
 use crate::catalog::ReleaseSource;
-use crate::publish::checkout::Checkout;
+use crate::publish::checkout::PublishedRepository;
 use crate::publish::error::invalid;
 use crate::publish::ignore_file::IgnoreFile;
 use crate::publish::left_out::{LeftOut, name_list, report_left_out};
@@ -143,7 +143,7 @@ impl ModuleSelection {
         context: &RunContext<'_>,
         scratch: RootedPath,
     ) -> Result<LocalFiles, Diagnostic> {
-        let source = match Checkout::find(context, &self.root) {
+        let source = match PublishedRepository::find(context, &self.root) {
             Some(checkout) => self.read_checkout(&checkout).await?,
             None => ReleaseSource::default(),
         };
@@ -157,7 +157,10 @@ impl ModuleSelection {
         Ok(LocalFiles { left_out, source, ..run_cpu_bound(packed).await? })
     }
 
-    async fn read_checkout(&mut self, checkout: &Checkout) -> Result<ReleaseSource, Diagnostic> {
+    async fn read_checkout(
+        &mut self,
+        checkout: &PublishedRepository,
+    ) -> Result<ReleaseSource, Diagnostic> {
         let is_ignored = |path: &Path, is_dir| {
             let name = to_name(path);
             self.is_ignored(&name, is_dir) || name.split('/').any(is_never_published)

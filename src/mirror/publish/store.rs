@@ -11,7 +11,7 @@ use crate::publish::delete::delete_files;
 use crate::publish::error::invalid;
 use crate::trust::{TrustError, TrustPolicy};
 use crate::{
-    Catalog, CatalogId, Entry, Mirror, Overwrite, PackageFile, Snapshot, StagedFile, today,
+    Catalog, CatalogId, CatalogSnapshot, Entry, Mirror, Overwrite, PackageFile, StagedFile, today,
 };
 
 /// What publishing did.
@@ -154,7 +154,7 @@ impl CheckedRelease {
 /// Like [`Mirror::update`], but distinguishes the errors of `change` from storage errors.
 async fn update(
     mirror: &Mirror,
-    snapshot: &mut Snapshot,
+    snapshot: &mut CatalogSnapshot,
     change: &(dyn Fn(&mut Catalog) -> Result<(), Diagnostic> + Sync),
 ) -> Result<(), StoreError> {
     let updated = mirror.update(snapshot, |catalog| Ok(change(catalog))).await?;

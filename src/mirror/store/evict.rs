@@ -11,13 +11,15 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::run_cpu_bound;
 
 use crate::trust::{TrustPolicy, check_consistency};
-use crate::{Catalog, Entry, EntryId, EntryOrigin, IndexCheck, Mirror, PackageFile, Snapshot};
+use crate::{
+    Catalog, CatalogSnapshot, Entry, EntryId, EntryOrigin, IndexCheck, Mirror, PackageFile,
+};
 
 impl Mirror {
     /// Evicts an entry, if `may_evict` agrees with its latest state. Returns the deleted files.
     pub async fn evict(
         &self,
-        snapshot: &mut Snapshot,
+        snapshot: &mut CatalogSnapshot,
         id: &EntryId,
         may_evict: &(dyn Fn(&Entry) -> bool + Sync),
     ) -> Result<Vec<PackageFile>, Diagnostic> {
@@ -43,7 +45,7 @@ impl Mirror {
     /// Deletes a package of an evicted entry, unless the catalog has it again.
     pub async fn delete_evicted(
         &self,
-        snapshot: &mut Snapshot,
+        snapshot: &mut CatalogSnapshot,
         file: &PackageFile,
     ) -> Result<(), Diagnostic> {
         self.refresh(snapshot).await?;
@@ -61,7 +63,7 @@ impl Mirror {
     /// Treats the packages of a pulled entry that do not exist as evicted.
     pub async fn forget_missing(
         &self,
-        snapshot: &mut Snapshot,
+        snapshot: &mut CatalogSnapshot,
         id: &EntryId,
     ) -> Result<(), Diagnostic> {
         self.refresh(snapshot).await?;
@@ -92,7 +94,7 @@ impl Mirror {
     /// are not adopted yet stay as they are.
     pub async fn finish_publishing(
         &self,
-        snapshot: &mut Snapshot,
+        snapshot: &mut CatalogSnapshot,
     ) -> Result<Vec<PackageFile>, Diagnostic> {
         // The newer version that has written the catalog may have other index files.
         if snapshot.catalog.check_understood().is_err() {

@@ -19,7 +19,7 @@ use crate::layout::PackageFile;
 use crate::plan::{IndexCheck, MirrorPlan};
 use crate::store::overwrite::Overwrite;
 use crate::store::pulled::{Quota, mark_pulled};
-use crate::store::read_only::{ReadOnlyMirror, Snapshot};
+use crate::store::read_only::{CatalogSnapshot, ReadOnlyMirror};
 
 /// How often a change is tried while other writers come first.
 const MAX_ATTEMPTS: u32 = 200;
@@ -78,7 +78,10 @@ impl Mirror {
 
     /// Reads a catalog that the caller will change. Fails before any package is stored or deleted
     /// if [`Self::update`] would refuse it.
-    pub(crate) async fn read_for_update(&self, id: &CatalogId) -> Result<Snapshot, Diagnostic> {
+    pub(crate) async fn read_for_update(
+        &self,
+        id: &CatalogId,
+    ) -> Result<CatalogSnapshot, Diagnostic> {
         let snapshot = self.read(id).await?;
         snapshot.catalog.check_understood()?;
         Ok(snapshot)
@@ -87,7 +90,7 @@ impl Mirror {
     /// Reads all catalogs in order, a few at a time.
     pub async fn read_all(
         &self,
-    ) -> Result<BoxStream<'_, Result<Snapshot, Diagnostic>>, Diagnostic> {
+    ) -> Result<BoxStream<'_, Result<CatalogSnapshot, Diagnostic>>, Diagnostic> {
         const READ_AHEAD: usize = 4;
 
         let ids = stream::iter(self.backend.catalog_ids().await?);
@@ -107,7 +110,7 @@ impl Mirror {
     /// every attempt.
     pub async fn update<T>(
         &self,
-        snapshot: &mut Snapshot,
+        snapshot: &mut CatalogSnapshot,
         mut change: impl FnMut(&mut Catalog) -> Result<T, Diagnostic>,
     ) -> Result<T, Diagnostic> {
         self.adopt(snapshot).await?;
@@ -131,7 +134,7 @@ impl Mirror {
     /// The compare-and-swap of [`Self::update`]. `change` also gets the stored catalog.
     pub(crate) async fn swap<T>(
         &self,
-        snapshot: &mut Snapshot,
+        snapshot: &mut CatalogSnapshot,
         change: &mut impl FnMut(&mut Catalog, &Catalog) -> Result<T, Diagnostic>,
     ) -> Result<Swapped<T>, Diagnostic> {
         for attempt in 0..MAX_ATTEMPTS {
@@ -154,7 +157,7 @@ impl Mirror {
                     tokio::time::sleep(backoff(attempt)).await;
                     continue;
                 };
-                *snapshot = Snapshot { catalog, revision: Some(revision) };
+                *snapshot = CatalogSnapshot { catalog, revision: Some(revision) };
             }
 
             return Ok(Swapped { result, changed, _lock: lock });
@@ -187,7 +190,7 @@ impl Mirror {
     pub(crate) async fn observe(
         &self,
         id: &CatalogId,
-    ) -> Result<(Snapshot, MirrorPlan), Diagnostic> {
+    ) -> Result<(CatalogSnapshot, MirrorPlan), Diagnostic> {
         let (mut snapshot, mut plan) = self.read_and_plan(id).await?;
 
         for _ in 0..MAX_ATTEMPTS {
@@ -210,7 +213,10 @@ impl Mirror {
         Err(self.contention_error(&snapshot.catalog))
     }
 
-    async fn read_and_plan(&self, id: &CatalogId) -> Result<(Snapshot, MirrorPlan), Diagnostic> {
+    async fn read_and_plan(
+        &self,
+        id: &CatalogId,
+    ) -> Result<(CatalogSnapshot, MirrorPlan), Diagnostic> {
         let snapshot = self.read(id).await?;
         let plan = self.backend.plan(&snapshot.catalog, &IndexCheck::All).await?;
         Ok((snapshot, plan))
@@ -221,7 +227,7 @@ impl Mirror {
     /// leaves the latest state. Returns the last plan. Call [`Self::adopt`] first.
     pub(crate) async fn publish(
         &self,
-        snapshot: &mut Snapshot,
+        snapshot: &mut CatalogSnapshot,
         mut changed: BTreeSet<EntryId>,
     ) -> Result<MirrorPlan, Diagnostic> {
         let mut _lock = None;

@@ -14,7 +14,7 @@ use crate::layout::PackageFile;
 
 /// A catalog as it was read. One that does not exist is empty, and has no revision.
 #[derive(Debug, Clone)]
-pub struct Snapshot {
+pub struct CatalogSnapshot {
     /// May be outdated, if another writer has stored a newer revision.
     pub catalog: Arc<Catalog>,
     pub revision: Option<Revision>,
@@ -61,14 +61,17 @@ impl ReadOnlyMirror {
     ///
     /// Fails if the storage cannot be read or the catalog has a newer format, and with exit code 10
     /// if the catalog is damaged.
-    pub async fn read(&self, id: &CatalogId) -> Result<Snapshot, Diagnostic> {
+    pub async fn read(&self, id: &CatalogId) -> Result<CatalogSnapshot, Diagnostic> {
         let Some((bytes, revision)) = self.backend.read_catalog(id).await? else {
-            return Ok(Snapshot { catalog: Arc::new(Catalog::new(id.clone())), revision: None });
+            return Ok(CatalogSnapshot {
+                catalog: Arc::new(Catalog::new(id.clone())),
+                revision: None,
+            });
         };
 
         match run_blocking(move || Catalog::parse(&bytes)).await {
             Ok(catalog) if catalog.id == *id => {
-                Ok(Snapshot { catalog: Arc::new(catalog), revision: Some(revision) })
+                Ok(CatalogSnapshot { catalog: Arc::new(catalog), revision: Some(revision) })
             }
             Ok(_) => Err(self.damaged_error(id)),
             Err(JsonError::FormatVersion { found }) => {
@@ -98,7 +101,7 @@ impl ReadOnlyMirror {
     }
 
     /// Like [`Self::read`], but finds an own module in any case of letters.
-    pub(crate) async fn find(&self, id: &CatalogId) -> Result<Snapshot, Diagnostic> {
+    pub(crate) async fn find(&self, id: &CatalogId) -> Result<CatalogSnapshot, Diagnostic> {
         // Where the file system ignores case, the first attempt fails.
         let exact = self.read(id).await;
         let exists = exact.as_ref().is_ok_and(|snapshot| snapshot.revision.is_some());
@@ -132,7 +135,7 @@ impl ReadOnlyMirror {
     }
 
     /// Reads a catalog again if it has changed. Returns whether it had.
-    pub async fn refresh(&self, snapshot: &mut Snapshot) -> Result<bool, Diagnostic> {
+    pub async fn refresh(&self, snapshot: &mut CatalogSnapshot) -> Result<bool, Diagnostic> {
         let id = snapshot.catalog.id.clone();
         if self.backend.revision(&id).await? == snapshot.revision {
             return Ok(false);

@@ -12,7 +12,7 @@ use provender_foundation::task::run_blocking;
 
 use crate::catalog::ReservationState;
 use crate::transfer::export_file::ExportWriter;
-use crate::transfer::receipt::{Difference, Inventory, Receipt};
+use crate::transfer::receipt::{CatalogReceipt, Difference, Receipt};
 use crate::transfer::rules::{deletion_advice, outgoing};
 use crate::{Catalog, Mirror, PackageFile};
 
@@ -33,7 +33,7 @@ pub struct Export {
 }
 
 #[derive(Default)]
-struct Selection {
+struct ExportContents {
     packages: Vec<PackageFile>,
     denied: Vec<String>,
     has_news: bool,
@@ -49,8 +49,8 @@ pub(super) async fn write_export(
 ) -> Result<Export, Diagnostic> {
     let mut writer = run_blocking(move || ExportWriter::create(target)).await?;
 
-    let mut selection = Selection::default();
-    let empty = Inventory::default();
+    let mut selection = ExportContents::default();
+    let empty = CatalogReceipt::default();
     let read = |id| async move { mirror.read_for_transfer(&id, false).await };
     let mut catalogs = stream::iter(mirror.all_ids().await?).map(read).buffered(jobs);
     while let Some(stored) = catalogs.try_next().await? {
@@ -64,7 +64,7 @@ pub(super) async fn write_export(
         }
     }
 
-    let Selection { packages, denied, has_news } = selection;
+    let ExportContents { packages, denied, has_news } = selection;
     if !has_news {
         return Ok(Export { denied, ..Export::default() });
     }
@@ -102,12 +102,12 @@ async fn write(
     run_blocking(move || step(&mut writer).map(|()| writer)).await
 }
 
-impl Selection {
+impl ExportContents {
     /// Keeps the reserved numbers of `catalog` that `inventory` lacks.
     fn add_reservations(
         &mut self,
         catalog: &mut Catalog,
-        inventory: &Inventory,
+        inventory: &CatalogReceipt,
         since: Option<&Receipt>,
     ) {
         catalog.retain_reservations(|reservation| !inventory.has_reservation(reservation));
@@ -122,7 +122,7 @@ impl Selection {
     }
 
     /// Selects the packages that `inventory` lacks. Returns the entries that differ from it.
-    fn add(&mut self, catalog: &Catalog, inventory: &Inventory) -> Catalog {
+    fn add(&mut self, catalog: &Catalog, inventory: &CatalogReceipt) -> Catalog {
         outgoing(catalog, Timestamp::now(), |entry| match inventory.compare(&catalog.id, entry) {
             Difference::None => false,
             Difference::Denied => {

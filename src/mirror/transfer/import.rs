@@ -22,12 +22,12 @@ use provender_settings::ReleaseRules;
 use crate::catalog::{ProviderPackage, ProviderRelease, Reservation, ReservationState};
 use crate::policy::{apply_rules, outcome};
 use crate::transfer::export_file::ExportFile;
-use crate::transfer::receipt::Inventory;
+use crate::transfer::receipt::CatalogReceipt;
 use crate::transfer::rules::{add_entry, deletion_advice, lift_denials, outgoing};
 use crate::trust::{NewKeyPolicy, TrustPolicy, verify_release};
 use crate::{
-    Catalog, CatalogId, Contents, Entry, EntryId, EntryOrigin, Mirror, Overwrite, PackageFile,
-    Snapshot, Status,
+    Catalog, CatalogId, CatalogSnapshot, Contents, Entry, EntryId, EntryOrigin, Mirror, Overwrite,
+    PackageFile, Status,
 };
 
 const DAMAGED_SOURCE_HINT: &str = "the other mirror is damaged or was changed; after finding the cause, its operator can run `provender mirror verify --mirror MIRROR --fix`";
@@ -77,7 +77,7 @@ impl Pass<'_> {
 
 /// The change of one catalog.
 struct Addition {
-    snapshot: Snapshot,
+    snapshot: CatalogSnapshot,
     /// The entries that have not failed so far.
     incoming: Catalog,
     /// The catalog as it came. Only its own storage has archives under its foreign names.
@@ -200,7 +200,7 @@ impl Importer<'_> {
         if self.mode == WriteMode::Write {
             self.mirror.adopt(&mut snapshot).await?;
         }
-        let inventory = Inventory::observe(self.mirror, &snapshot.catalog).await?;
+        let inventory = CatalogReceipt::observe(self.mirror, &snapshot.catalog).await?;
 
         let now = Timestamp::now();
         let mut summary = Summary::default();

@@ -33,7 +33,7 @@ pub struct Receipt {
     format: u32,
     #[serde(flatten)]
     pub(super) label: ReceiptLabel,
-    catalogs: BTreeMap<CatalogId, Inventory>,
+    catalogs: BTreeMap<CatalogId, CatalogReceipt>,
 }
 
 /// Names a receipt in messages.
@@ -45,7 +45,7 @@ pub(super) struct ReceiptLabel {
 
 /// What a mirror has of one catalog, by version. A repository or an archive has an empty version.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Inventory(BTreeMap<String, StoredEntry>);
+pub(super) struct CatalogReceipt(BTreeMap<String, StoredEntry>);
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct StoredEntry {
@@ -97,7 +97,10 @@ impl Receipt {
     pub(crate) async fn from_mirror(mirror: &Mirror, jobs: usize) -> Result<Self, Diagnostic> {
         let inventories = mirror.read_all().await?.map(|snapshot| async move {
             let catalog = snapshot?.catalog;
-            Ok::<_, Diagnostic>((catalog.id.clone(), Inventory::observe(mirror, &catalog).await?))
+            Ok::<_, Diagnostic>((
+                catalog.id.clone(),
+                CatalogReceipt::observe(mirror, &catalog).await?,
+            ))
         });
         let catalogs = inventories.buffer_unordered(jobs).try_collect().await?;
 
@@ -134,7 +137,7 @@ impl Receipt {
         entries.map(|entry| entry.packages.len()).sum()
     }
 
-    pub(super) fn inventory(&self, id: &CatalogId) -> Option<&Inventory> {
+    pub(super) fn inventory(&self, id: &CatalogId) -> Option<&CatalogReceipt> {
         self.catalogs.get(id)
     }
 }
@@ -145,7 +148,7 @@ impl fmt::Display for ReceiptLabel {
     }
 }
 
-impl Inventory {
+impl CatalogReceipt {
     pub(super) async fn observe(
         mirror: &Mirror,
         catalog: &Arc<Catalog>,

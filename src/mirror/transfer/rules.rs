@@ -237,7 +237,7 @@ mod tests {
     use provender_foundation::hash::Sha256Digest;
 
     use super::*;
-    use crate::transfer::receipt::{Difference, Inventory};
+    use crate::transfer::receipt::{CatalogReceipt, Difference};
 
     /// A catalog with one module version, requested on a day of January.
     fn catalog(status: &str, day: u8) -> Catalog {
@@ -282,7 +282,7 @@ mod tests {
             let before = catalog(stored, 1);
 
             let entry = from.entries().next().unwrap();
-            let inventory = Inventory::new(&before, true, |_| true);
+            let inventory = CatalogReceipt::new(&before, true, |_| true);
             assert_eq!(inventory.compare(&from.id, entry), difference, "{case}");
 
             let mut after = before.clone();

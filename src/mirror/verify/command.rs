@@ -19,7 +19,7 @@ use crate::verify::fix::MirrorRepairer;
 use crate::verify::lock_files::{LockCheck, verify_mirrored};
 use crate::verify::repairs::Repairs;
 use crate::verify::request::VerifyMirrorRequest;
-use crate::verify::roots::RootNeeds;
+use crate::verify::roots::CheckedNeeds;
 use crate::verify::run::verify_mirror;
 use crate::{Mirror, MirrorContext, Targets, existing_mirror};
 
@@ -66,7 +66,7 @@ pub async fn verify(
         VerifyScope::Needed { targets, scope } => {
             targets.note_omitted_modules(context, "checks");
 
-            let needed = Needed {
+            let needed = NeedsCheck {
                 location: &location,
                 lock_files: named_lock_files(context, targets.lock_files),
                 roots: targets.groups(context).await?,
@@ -79,7 +79,7 @@ pub async fn verify(
 }
 
 /// What the mirror at `location` must have: the providers of `lock_files`, or the needs of `roots`.
-struct Needed<'a> {
+struct NeedsCheck<'a> {
     location: &'a MirrorLocation,
     lock_files: Vec<LockFileLocation>,
     roots: TargetGroups<'a>,
@@ -133,7 +133,7 @@ impl<'a> Verifier<'a> {
         Ok(report)
     }
 
-    async fn verify_needed(&self, needed: &Needed<'_>) -> Result<VerifyReport, Diagnostic> {
+    async fn verify_needed(&self, needed: &NeedsCheck<'_>) -> Result<VerifyReport, Diagnostic> {
         let location = needed.location;
         let mirror = if location.has_file_access() {
             Some(existing_mirror(self.context, location).await?)
@@ -169,13 +169,13 @@ impl<'a> Verifier<'a> {
     /// Compares what is needed with the mirror. `mirror` is `None` for a web server.
     async fn compare(
         &self,
-        needed: &Needed<'_>,
+        needed: &NeedsCheck<'_>,
         mirror: Option<&Mirror>,
     ) -> Result<VerifyReport, Diagnostic> {
         let context = self.context;
         let location = needed.location;
         let roots =
-            Box::pin(RootNeeds::find(context, location, &needed.roots, needed.scope)).await?;
+            Box::pin(CheckedNeeds::find(context, location, &needed.roots, needed.scope)).await?;
 
         let mut locks = needed.lock_files.clone();
         locks.extend(roots.locks.iter().map(|lock| lock.location.clone()));

@@ -39,7 +39,7 @@ use crate::catalog::{CatalogId, EntryId};
 use crate::providers::has_all_platforms;
 use crate::trust::TrustPolicy;
 use crate::verify::lock_catalogs::compare_with_catalogs;
-use crate::{Mirror, Snapshot};
+use crate::{CatalogSnapshot, Mirror};
 
 /// The mirror that lock files are compared with.
 pub(crate) struct LockCheck<'a> {
@@ -97,7 +97,7 @@ pub(crate) async fn verify_mirrored(
 struct LockCheckRun<'a> {
     source: &'a dyn PackageSource,
     mirror: Option<&'a Mirror>,
-    catalogs: SingleFlightCache<CatalogId, Snapshot>,
+    catalogs: SingleFlightCache<CatalogId, CatalogSnapshot>,
     fetcher: &'a ProviderFetcher<'a>,
     temp_dir: RootedPath,
     platforms: BTreeSet<Platform>,

@@ -28,7 +28,7 @@ const VERB: &str = "verify";
 
 /// The providers that root modules need, and the results for their modules.
 #[derive(Default)]
-pub(super) struct RootNeeds {
+pub(super) struct CheckedNeeds {
     /// For each root module, the needed entries that have hashes.
     pub(super) locks: Vec<ParsedLockFile>,
     /// The needed packages that have no locked hashes.
@@ -37,7 +37,7 @@ pub(super) struct RootNeeds {
     pub(super) summary: Summary,
 }
 
-impl RootNeeds {
+impl CheckedNeeds {
     /// Finds the needs of all root modules, and checks the modules among them unless `scope` has
     /// only providers. Asks no registry.
     pub(super) async fn find(

@@ -6,7 +6,7 @@ use provender_foundation::address::CallKey;
 use provender_foundation::version::ModuleConstraints;
 
 use crate::candidates::choice::Choice;
-use crate::candidates::dependency::{Constraint, Dependency, Goal, Selection};
+use crate::candidates::dependency::{Constraint, Dependency, Goal, UpgradeRule};
 
 /// A call whose new version has to be rejected.
 #[derive(Debug, PartialEq, Eq)]
@@ -135,7 +135,7 @@ fn describe_conflict(choice: &Choice, constraint: &Constraint) -> String {
     let newest = dependency.releases.iter().find(|release| requirement.allows(release));
 
     let problem = match (matching, newest) {
-        _ if dependency.selection == Selection::Excepted => "`--except` rules out",
+        _ if dependency.selection == UpgradeRule::Excepted => "`--except` rules out",
         (Some(release), _) => match choice.rejection(release) {
             Some(obstacle) => {
                 return format!("{needed}, which is held back: {}", obstacle.reason());

@@ -45,7 +45,7 @@ pub enum Goal {
 
 /// When a dependency is upgraded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Selection {
+pub(super) enum UpgradeRule {
     /// Whenever possible. Its constraints may be edited.
     Selected,
     /// Only if its constraints rule out the current version, since the user named other
@@ -95,7 +95,7 @@ pub(crate) struct Dependency {
     /// Whether it is a call in one of the user's files.
     pub(super) is_own: bool,
     pub(super) goal: Goal,
-    pub(super) selection: Selection,
+    pub(super) selection: UpgradeRule,
     pub(super) constraints: Vec<Constraint>,
     /// The version in a lock file, even if the constraints no longer allow it.
     pub(super) locked: Option<Release>,
@@ -160,7 +160,7 @@ impl Dependency {
             tool,
             is_own: false,
             goal: Goal::Compatible,
-            selection: Selection::Selected,
+            selection: UpgradeRule::Selected,
             constraints: Vec::new(),
             locked: None,
             current: None,
@@ -174,7 +174,7 @@ impl Dependency {
     }
 
     pub(super) fn is_selected(&self) -> bool {
-        self.selection == Selection::Selected
+        self.selection == UpgradeRule::Selected
     }
 
     /// Parses the texts of constraints by the rules for its kind of package.

@@ -5,7 +5,7 @@ use provender_foundation::address::{
 };
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 
-use crate::candidates::dependency::{Dependency, DependencyId, Goal, Selection};
+use crate::candidates::dependency::{Dependency, DependencyId, Goal, UpgradeRule};
 use crate::candidates::release::Package;
 use crate::resolve::ModuleSelector;
 
@@ -35,14 +35,14 @@ impl UpgradeGoals {
 
         dependency.goal = self.default.clone();
         dependency.selection = if self.excepted.iter().any(|name| names(name, dependency)) {
-            Selection::Excepted
+            UpgradeRule::Excepted
         } else if let Some((_, goal)) = named {
             dependency.goal = goal.clone();
-            Selection::Selected
+            UpgradeRule::Selected
         } else if self.named.is_empty() {
-            Selection::Selected
+            UpgradeRule::Selected
         } else {
-            Selection::IfNeeded
+            UpgradeRule::IfNeeded
         };
     }
 

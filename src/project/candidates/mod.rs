@@ -9,7 +9,7 @@
 //! | `choice` | the pure choice of versions and edits, also for shared constraints |
 //! | `rewrite` | the new text of a constraint |
 //! | `conflicts` | the pure search for the new module version that causes a conflict |
-//! | `snapshot` | the dependencies of a resolved root module |
+//! | `resolution` | the dependencies of a resolved root module |
 //! | `sources` | requests for versions, dates and platforms |
 //! | `files` | the characters of a version in a file; `other_roots` finds the file's other users |
 //! | `report` | the result as rows; `document` serializes them |
@@ -26,8 +26,8 @@ mod other_roots;
 mod planner;
 mod release;
 mod report;
+mod resolution;
 mod rewrite;
-mod snapshot;
 mod sources;
 
 pub use choice::{HeldBack, Obstacle};
@@ -35,7 +35,7 @@ pub use dependency::Goal;
 pub use files::EditedFile;
 pub use goals::UpgradeGoals;
 pub(crate) use other_roots::OtherRoots;
-pub(crate) use planner::{Planner, RootPlan, UpgradeRequest};
+pub(crate) use planner::{Planner, UpgradePlan, UpgradeRequest};
 pub use release::{Package, Release};
 pub use report::Candidates;
 pub(crate) use report::ResolvedReleases;

@@ -8,7 +8,7 @@ use provender_packages::module::GitModule;
 
 use crate::candidates::choice::{Choice, HeldBack};
 use crate::candidates::dependency::{Constraint, Dependency, DependencyId, Goal, Requirement};
-use crate::candidates::planner::RootPlan;
+use crate::candidates::planner::UpgradePlan;
 use crate::candidates::release::{Package, Release, ReleaseKind};
 use crate::candidates::rewrite::lower_bound;
 use crate::resolve::{CallPackage, ResolvedCall, ResolvedRoot};
@@ -60,7 +60,7 @@ impl Candidates {
 /// The release of each dependency in one resolution of a root module; `None` if it has none.
 pub(crate) type ResolvedReleases = BTreeMap<(DependencyId, Package), Option<Release>>;
 
-impl RootPlan<'_> {
+impl UpgradePlan<'_> {
     /// A row for each dependency that is selected, or that has to move with one.
     pub(crate) fn candidates(&self) -> Vec<Candidates> {
         let mut rows = Vec::new();

@@ -18,10 +18,10 @@ use provender_packages::report::{Action, Reporter, SilentReporter, Summary, Warn
 use provender_settings::{CliConfigProblem, CliConfigWarning, InstallationProblem};
 
 use crate::exec::audit::{Selections, StateUse};
+use crate::exec::checkpoint::Checkpoint;
 use crate::exec::from_module::{copy_into, is_empty_target, parse_source};
 use crate::exec::lock_file_state::LockFileState;
 use crate::exec::restrictions::Restriction;
-use crate::exec::snapshot::Snapshot;
 use crate::exec::tool_call::{ToolCall, ToolCommand};
 use crate::exec::unit::prepare_unit;
 use crate::exec::working_dir::WorkingDir;
@@ -31,16 +31,16 @@ use crate::{DependencyScope, InstallRequest, RootContext, UnusedEntries, install
 
 /// What a shim does after the installation.
 pub enum NextStep {
-    /// Runs the tool, with `args` after the user's arguments. `snapshot` says what to check or undo
+    /// Runs the tool, with `args` after the user's arguments. `checkpoint` says what to check or undo
     /// afterwards.
-    RunTool { args: Vec<OsString>, snapshot: Option<Box<Snapshot>> },
+    RunTool { args: Vec<OsString>, checkpoint: Option<Box<Checkpoint>> },
     /// Fails with these errors, without starting the tool.
     Stop(Vec<Diagnostic>),
 }
 
 impl NextStep {
     pub fn run_tool(args: Vec<OsString>) -> Self {
-        Self::RunTool { args, snapshot: None }
+        Self::RunTool { args, checkpoint: None }
     }
 }
 
@@ -109,7 +109,7 @@ pub async fn install_for_call(
         Ok(source) => copy_into(&installer.context, &source, &dir.path).await?,
         Err(error) => {
             let step = installer.leave_to_tool(vec![error], Modules::Incomplete);
-            return Ok(installer.with_snapshot(step, installer.read_lock_file(), Vec::new()));
+            return Ok(installer.with_checkpoint(step, installer.read_lock_file(), Vec::new()));
         }
     }
 
@@ -153,7 +153,7 @@ impl<'a> CallInstaller<'a> {
             Err(error) => self.leave_to_tool(vec![error], Modules::Incomplete),
         };
 
-        Ok(self.with_snapshot(step, original, installed))
+        Ok(self.with_checkpoint(step, original, installed))
     }
 
     /// Brings an initialized working copy up to the lock files that Terragrunt does not know. It runs
@@ -208,7 +208,7 @@ impl<'a> CallInstaller<'a> {
     }
 
     /// Adds what has to be checked or undone after the tool has run.
-    fn with_snapshot(
+    fn with_checkpoint(
         &self,
         step: NextStep,
         original: Option<LockFileState>,
@@ -220,7 +220,7 @@ impl<'a> CallInstaller<'a> {
         let skips_state =
             [self.call.switch("backend"), self.call.switch("cloud")].contains(&Some(false));
 
-        let snapshot = Snapshot {
+        let checkpoint = Checkpoint {
             root: self.root.clone(),
             written: self.read_lock_file().filter(|now| original.as_ref() != Some(now)),
             original,
@@ -229,7 +229,7 @@ impl<'a> CallInstaller<'a> {
             module_lock: self.module_lock.clone(),
             state_use: if skips_state { StateUse::Skipped } else { StateUse::Read },
         };
-        NextStep::RunTool { args, snapshot: snapshot.is_needed().then(|| Box::new(snapshot)) }
+        NextStep::RunTool { args, checkpoint: checkpoint.is_needed().then(|| Box::new(checkpoint)) }
     }
 
     /// Adds the directories of the providers that it installs to `installed`.

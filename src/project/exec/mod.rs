@@ -8,11 +8,12 @@
 //! - `install` does the work, `working_dir` says where, and `from_module` fills that directory first.
 //! - `unit` applies the lock files of a Terragrunt unit, and `unit_source` checks its source.
 //! - `restrictions` decides whether the tool may download what is left.
-//! - `audit` checks what the tool has added. `snapshot` undoes that, or the shim's changes if the
+//! - `audit` checks what the tool has added. `checkpoint` undoes that, or the shim's changes if the
 //!   tool fails.
 
 mod audit;
 mod bypass;
+mod checkpoint;
 mod command;
 mod files;
 mod from_module;
@@ -22,18 +23,17 @@ mod lock_file_state;
 mod program;
 mod real_tool;
 mod restrictions;
-mod snapshot;
 mod tool_call;
 mod unit;
 mod unit_source;
 mod working_dir;
 
 pub use audit::{Additions, Violation};
+pub use checkpoint::Checkpoint;
 pub use command::{ExecRequest, ShimFiles, create_shims, exec};
 pub use install::{NextStep, ShimProgress, install_for_call};
 pub use invocation::Invocation;
 pub use program::ToolProgram;
 pub use real_tool::RealTool;
-pub use snapshot::Snapshot;
 pub use tool_call::ToolCall;
 pub use working_dir::WorkingDir;

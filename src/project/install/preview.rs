@@ -17,7 +17,7 @@ use provender_packages::report::{Action, ModuleOutcome, PackageOutcome, Summary}
 
 use crate::install::run::{InstallOptions, InstallReport};
 use crate::resolve::{ResolvedRoot, resolve_for_display};
-use crate::roots::{DependencyScope, RootContext, RootModules, RootsSummary, SearchMode};
+use crate::roots::{DependencyScope, RootContext, RootsSummary, SearchMode, SelectedRoots};
 
 /// Finds what [`install`](crate::install()) would do. With `is_check`, any change is a failure.
 ///
@@ -29,7 +29,7 @@ pub async fn preview_install(
 ) -> Result<InstallReport, Diagnostic> {
     let start = Instant::now();
     let found =
-        RootModules::find(context, SearchMode::strict_if(is_check), Purpose::Install).await?;
+        SelectedRoots::find(context, SearchMode::strict_if(is_check), Purpose::Install).await?;
     let roots = found.with_sources(context).await;
     let resolved = resolve_for_display(context, &roots, options.scope).await;
 

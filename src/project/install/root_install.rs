@@ -25,7 +25,9 @@ use crate::install::plugin_cache::link_if_usable;
 use crate::install::request::InstallRequest;
 use crate::install::units::ProviderCacher;
 use crate::lock::HashedPackage;
-use crate::resolve::{ProviderConstraints, ResolvedRoot, RootLocks, Selection, UnusedEntries};
+use crate::resolve::{
+    ProviderConstraints, ResolvedRoot, RootLocks, SelectedProviders, UnusedEntries,
+};
 use crate::roots::{
     DependencyScope, RootContext, RootOptions, RootRequirements, RootState, hashes_after_install,
     hashes_after_link, root_requirements, write_if_changed,
@@ -116,7 +118,7 @@ impl<'a> RootInstall<'a> {
         })
     }
 
-    pub(crate) fn with_selection(self, selection: Selection) -> Self {
+    pub(crate) fn with_selection(self, selection: SelectedProviders) -> Self {
         Self { state: self.state.with_selection(selection), ..self }
     }
 

@@ -15,7 +15,7 @@ use crate::install::request::InstallRequest;
 use crate::install::roots::{ensure_separate_data_dirs, install_roots};
 use crate::resolve::UnusedEntries;
 use crate::roots::{
-    DependencyScope, RootContext, RootModules, RootsSummary, SearchMode, update_copies,
+    DependencyScope, RootContext, RootsSummary, SearchMode, SelectedRoots, update_copies,
 };
 
 /// What to install in each root module.
@@ -71,7 +71,7 @@ pub async fn install(
     }
 
     let mode = SearchMode::strict_if(is_locked);
-    let found = RootModules::find(context, mode, Purpose::Install).await?;
+    let found = SelectedRoots::find(context, mode, Purpose::Install).await?;
     let reporter = context.reporter();
     let cache = context.writable_cache();
     let fetcher = found.fetcher(&*reporter, cache.as_ref());

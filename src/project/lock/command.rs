@@ -13,7 +13,7 @@ use crate::lock::request::{LockOptions, LockRequest};
 use crate::lock::run::lock_roots;
 use crate::resolve::{ModuleSelector, RejectedVersions, UnusedEntries};
 use crate::roots::{
-    DependencyScope, RootModules, RootsSummary, SearchMode, reject_directories, update_copies,
+    DependencyScope, RootsSummary, SearchMode, SelectedRoots, reject_directories, update_copies,
 };
 
 /// Which dependencies to lock.
@@ -104,7 +104,7 @@ pub async fn lock(
         }
     };
     let mode = SearchMode::strict_if(options.is_check);
-    let found = RootModules::find(context, mode, purpose).await?;
+    let found = SelectedRoots::find(context, mode, purpose).await?;
 
     let tool = found.tool().unwrap_or(context.tool_choice());
     let targets = LockTargets::parse(&context.with_tool(tool), selection)?;

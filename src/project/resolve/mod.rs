@@ -37,7 +37,7 @@ pub(crate) use options::ResolveOptions;
 pub(crate) use pins::{Pins, RejectedVersions, Unpinned};
 pub(crate) use providers::{ProviderSelection, lock_again_hint, select_providers};
 pub use resolved::{CallPackage, ResolvedCall};
-pub(crate) use resolved::{ProviderConstraints, ResolvedRoot, RootLocks, Selection};
+pub(crate) use resolved::{ProviderConstraints, ResolvedRoot, RootLocks, SelectedProviders};
 pub(crate) use resolver::{Resolver, resolve_for_display};
 pub(crate) use root_files::{ReadFor, RootFiles, RootFilesReader};
 pub use supplier::{CachedSupplier, ModuleSupplier, SuppliedPackage};

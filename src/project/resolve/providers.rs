@@ -21,7 +21,7 @@ use provender_settings::ReleaseRules;
 
 use crate::resolve::conflict::explain_conflict;
 use crate::resolve::pins::{Pins, RejectedVersions};
-use crate::resolve::resolved::{ProviderConstraints, ResolvedRoot, Selection};
+use crate::resolve::resolved::{ProviderConstraints, ResolvedRoot, SelectedProviders};
 use crate::roots::{RootContext, SourceId};
 
 /// A root module whose modules have been read, and whose providers are to be selected.
@@ -41,7 +41,7 @@ pub(crate) struct ProviderSelection<'r> {
 pub(crate) async fn select_providers(
     mut roots: Vec<ProviderSelection<'_>>,
     jobs: usize,
-) -> Vec<Selection> {
+) -> Vec<SelectedProviders> {
     for ProviderSelection { pins, resolved, constraints, .. } in &mut roots {
         // A provider that only the state needs may be pinned to its locked prerelease. Lift that pin.
         for (addr, constraints) in constraints {
@@ -57,7 +57,10 @@ pub(crate) async fn select_providers(
         .collect();
 
     let mut selections: Vec<_> = (roots.into_iter())
-        .map(|root| Selection { constraints: root.constraints, ..Selection::default() })
+        .map(|root| SelectedProviders {
+            constraints: root.constraints,
+            ..SelectedProviders::default()
+        })
         .collect();
     for (index, addr, version) in selected {
         selections[index].versions.insert(addr, version);

@@ -13,7 +13,7 @@ use crate::roots::{DependencyScope, RootRequirements};
 
 /// What a root module depends on, with the selected versions and the parts that could not be read.
 ///
-/// It never changes. A command says beforehand what it wants, with `Pins` and a [`Selection`].
+/// It never changes. A command says beforehand what it wants, with `Pins` and a [`SelectedProviders`].
 #[derive(Debug)]
 pub(crate) struct ResolvedRoot {
     pub(super) tool: Tool,
@@ -22,7 +22,7 @@ pub(crate) struct ResolvedRoot {
     pub(super) required: RootRequirements,
     pub(super) calls: BTreeMap<CallKey, ResolvedCall>,
     /// `None` if the command selects no providers.
-    pub(super) selection: Option<Selection>,
+    pub(super) selection: Option<SelectedProviders>,
     pub(super) other_users: OtherUsers,
 }
 
@@ -31,7 +31,7 @@ pub(crate) type ProviderConstraints = BTreeMap<ProviderAddr, VersionConstraints>
 
 /// The providers that a command installs or locks in a root module, from `select_providers`.
 #[derive(Debug, Default)]
-pub(crate) struct Selection {
+pub(crate) struct SelectedProviders {
     pub(super) constraints: ProviderConstraints,
     /// The version of each, or why it has none.
     pub(super) versions: BTreeMap<ProviderAddr, Result<Version, Diagnostic>>,
@@ -116,7 +116,7 @@ impl ResolvedRoot {
     }
 
     /// The same root module, with the versions of its providers.
-    pub(crate) fn with_selection(self, selection: Selection) -> Self {
+    pub(crate) fn with_selection(self, selection: SelectedProviders) -> Self {
         Self { selection: Some(selection), ..self }
     }
 

@@ -48,7 +48,7 @@ pub use scope::DependencyScope;
 pub(crate) use search::discover_root_modules;
 pub use selection::{FoundRoots, add_root_dirs, find_readable_roots, reject_directories};
 pub(crate) use selection::{
-    RootModules, SearchMode, add_named_roots, search_directories, select_root_modules,
+    SearchMode, SelectedRoots, add_named_roots, search_directories, select_root_modules,
 };
 pub(crate) use sources::RootSources;
 pub use units::warn_about_unknown_parts;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use provender_configuration::{RootModuleSearch, RootModulesError, data_dir, find_root_modules};
+use provender_configuration::{RootModuleSearch, RootSearchError, data_dir, find_root_modules};
 use provender_foundation::fs;
 use provender_packages::context::RunContext;
 
@@ -37,7 +37,7 @@ pub(crate) fn find_other_roots(context: &RunContext<'_>, roots: &[RootContext<'_
     };
     let found = match find_root_modules(&search) {
         Ok(found) => found.roots,
-        Err(RootModulesError::NotFound { .. }) => Vec::new(),
+        Err(RootSearchError::NotFound { .. }) => Vec::new(),
         Err(error) => {
             tracing::warn!(
                 "cannot find out whether other root modules use the same files: {error}"

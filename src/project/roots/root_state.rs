@@ -11,14 +11,14 @@ use std::sync::Arc;
 use provender_configuration::RootKind;
 use provender_configuration::lockfile::{LOCK_FILE_NAME, Locks, ProviderLock};
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, RootOption, Scope, hint};
+use provender_foundation::diagnostic::{Diagnostic, HintTarget, Scope, hint};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
 use provender_packages::report::{
     Action, ModuleOutcome, PackageOutcome, Reporter, Summary, WriteMode,
 };
 
-use crate::resolve::{ProviderConstraints, ResolvedRoot, Selection};
+use crate::resolve::{ProviderConstraints, ResolvedRoot, SelectedProviders};
 use crate::roots::lock_file::read_locks_leniently;
 use crate::roots::root_context::RootContext;
 
@@ -84,7 +84,7 @@ impl<'r> RootState<'r> {
         }
     }
 
-    pub(crate) fn with_selection(self, selection: Selection) -> Self {
+    pub(crate) fn with_selection(self, selection: SelectedProviders) -> Self {
         Self { resolved: self.resolved.with_selection(selection), ..self }
     }
 
@@ -386,6 +386,6 @@ pub(crate) fn warn_about_lost_platforms(states: &[&RootState<'_>]) {
 
     let names = affected.iter().filter_map(|state| state.root.name.clone());
     let hint = hint!("run ", ["lock", "--platform", "OS_ARCH"], " to add them");
-    let hint = hint.for_roots(&RootOption::Named(names.collect()));
+    let hint = hint.for_roots(&HintTarget::Named(names.collect()));
     tracing::warn!("hashes for other platforms were removed with the old versions; {hint}");
 }

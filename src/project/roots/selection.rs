@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 
 use provender_configuration::{
-    DirectoryRole, DiscoveredRootModule, DiscoveredRootModules, RootModulesError, ToolChoice,
+    DirectoryRole, DiscoveredRootModule, DiscoveredRootModules, RootSearchError, ToolChoice,
 };
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs::{self, RootedPath};
@@ -17,12 +17,12 @@ use crate::roots::sources::RootSources;
 use crate::{RootContext, discover_root_modules, locate_lock_files, warn_about_unknown_parts};
 
 /// At least one root module, with the clients that serve each.
-pub(crate) struct RootModules {
+pub(crate) struct SelectedRoots {
     roots: Vec<DiscoveredRootModule>,
     sources: RootSources,
 }
 
-impl RootModules {
+impl SelectedRoots {
     /// Finds the root modules of `--root` and `--recursive`, or else the one in `--chdir`.
     pub(crate) async fn find(
         context: &RunContext<'_>,
@@ -79,7 +79,7 @@ impl RootModules {
     }
 }
 
-/// The data directories from [`RootModules::mark_assumed_roots`].
+/// The data directories from [`SelectedRoots::mark_assumed_roots`].
 pub(crate) struct RootMarkers(Vec<RootedPath>);
 
 impl RootMarkers {
@@ -126,7 +126,7 @@ impl SearchMode {
 async fn find_root_modules(
     context: &RunContext<'_>,
     mode: SearchMode,
-) -> Result<Vec<DiscoveredRootModule>, RootModulesError> {
+) -> Result<Vec<DiscoveredRootModule>, RootSearchError> {
     let mut found = Vec::new();
     if context.settings.is_recursive || context.settings.roots.is_empty() {
         found = search_root_modules(context, mode).await?;
@@ -204,7 +204,7 @@ fn named_root_module(
 async fn search_root_modules(
     context: &RunContext<'_>,
     mode: SearchMode,
-) -> Result<Vec<DiscoveredRootModule>, RootModulesError> {
+) -> Result<Vec<DiscoveredRootModule>, RootSearchError> {
     let discovered = search_directories(context, mode).await?;
     note_libraries(context, &discovered);
 
@@ -239,7 +239,7 @@ fn note_libraries(context: &RunContext<'_>, discovered: &DiscoveredRootModules) 
 pub(crate) async fn search_directories(
     context: &RunContext<'_>,
     mode: SearchMode,
-) -> Result<DiscoveredRootModules, RootModulesError> {
+) -> Result<DiscoveredRootModules, RootSearchError> {
     let mut discovered = discover_directories(context).await?;
     if mode == SearchMode::Strict {
         discovered = discovered.require_complete()?;
@@ -258,7 +258,7 @@ pub struct FoundRoots {
 
 /// The root modules in `--chdir` and below that are not excluded, for commands that serve these
 /// and then fail for the rest.
-pub async fn find_readable_roots(context: &RunContext<'_>) -> Result<FoundRoots, RootModulesError> {
+pub async fn find_readable_roots(context: &RunContext<'_>) -> Result<FoundRoots, RootSearchError> {
     let mut discovered = discover_directories(context).await?;
     let unreadable = discovered.take_unreadable();
 
@@ -269,7 +269,7 @@ pub async fn find_readable_roots(context: &RunContext<'_>) -> Result<FoundRoots,
 
 async fn discover_directories(
     context: &RunContext<'_>,
-) -> Result<DiscoveredRootModules, RootModulesError> {
+) -> Result<DiscoveredRootModules, RootSearchError> {
     let discovered = discover_root_modules(
         &context.dir,
         context.settings.default_tool,

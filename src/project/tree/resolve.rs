@@ -5,7 +5,7 @@ use provender_packages::context::{Purpose, RunContext};
 
 use crate::candidates::ReleaseLists;
 use crate::resolve::{ResolvedRoot, resolve_for_display};
-use crate::roots::{DependencyScope, RootContext, RootModules, SearchMode};
+use crate::roots::{DependencyScope, RootContext, SearchMode, SelectedRoots};
 use crate::tree::dependency::{ProviderVersions, RootTree, all_dependencies};
 use crate::tree::invert::dependencies_on;
 use crate::tree::report::TreeReport;
@@ -32,7 +32,7 @@ pub async fn tree(
         context.note_configured_mirror();
     }
 
-    let found = RootModules::find(context, SearchMode::Lenient, Purpose::Resolve).await?;
+    let found = SelectedRoots::find(context, SearchMode::Lenient, Purpose::Resolve).await?;
     let roots = found.with_sources(context).await;
 
     let results = resolve_for_display(context, &roots, DependencyScope::All).await;

@@ -14,7 +14,7 @@ use crate::candidates::{Planner, UpgradeGoals, UpgradeRequest};
 use crate::lock::{LockOptions, LockPlan, hash_providers};
 use crate::resolve::{ModuleFiles, UnusedEntries};
 use crate::roots::{
-    RootModules, RootsSummary, SearchMode, find_other_roots, update_copies,
+    RootsSummary, SearchMode, SelectedRoots, find_other_roots, update_copies,
     warn_about_lost_platforms,
 };
 use crate::upgrade::changes::VersionChanges;
@@ -41,7 +41,7 @@ pub async fn upgrade(
     context.note_configured_mirror();
 
     let mode = SearchMode::strict_if(options.lock.is_check);
-    let found = RootModules::find(context, mode, Purpose::Resolve).await?;
+    let found = SelectedRoots::find(context, mode, Purpose::Resolve).await?;
     let roots = found.with_sources(context).await;
     let request = UpgradeRequest {
         roots: &roots,

@@ -4,7 +4,7 @@ use provender_foundation::address::Hostname;
 use provender_foundation::secret::Secret;
 
 use crate::access::Token;
-use crate::sign_in::{Purpose, User};
+use crate::sign_in::{TokenPurpose, User};
 
 /// A client that has sent a valid token, or a token derived from a valid one.
 pub(crate) enum Identity<'a> {
@@ -26,7 +26,7 @@ impl Identity<'_> {
     pub(crate) fn secret(&self) -> Secret {
         match self {
             Self::Token(token) => token.secret().clone(),
-            Self::User(user) => user.token(Purpose::Read),
+            Self::User(user) => user.token(TokenPurpose::Read),
         }
     }
 
@@ -35,7 +35,7 @@ impl Identity<'_> {
     pub(crate) fn for_host(&self, host: &Hostname) -> Secret {
         match self {
             Self::Token(token) => token.for_host(host),
-            Self::User(user) => user.token(Purpose::Registry(host)),
+            Self::User(user) => user.token(TokenPurpose::Registry(host)),
         }
     }
 }

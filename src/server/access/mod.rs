@@ -19,7 +19,7 @@ use jiff::Timestamp;
 
 pub(super) use identity::Identity;
 pub(crate) use live::{AccessSources, LiveAccess};
-pub(super) use signed_url::Signer;
+pub(super) use signed_url::UrlSigner;
 pub(crate) use token::{Token, TokenFile, TokenLine};
 
 use provender_foundation::address::Hostname;
@@ -29,7 +29,7 @@ use crate::error::RequestError;
 use crate::monitoring::access_log::{record_token, record_user};
 use crate::routing::routes::Route;
 use crate::settings::is_public_registry;
-use crate::sign_in::{JwtError, Purpose, SignIn, User};
+use crate::sign_in::{JwtError, SignIn, TokenPurpose, User};
 
 const EXPIRED_LOGIN: &str =
     "your login has expired; log in again, and download your settings again if they have tokens";
@@ -110,7 +110,9 @@ impl Access {
 
         let mut reason = "this server requires a login";
         for token in offered() {
-            for purpose in registry.map(Purpose::Registry).into_iter().chain([Purpose::Read]) {
+            for purpose in
+                registry.map(TokenPurpose::Registry).into_iter().chain([TokenPurpose::Read])
+            {
                 match User::from_token(&sign_in.keys, purpose, token.expose()) {
                     Ok(user) => return Ok(Identity::User(user)),
                     Err(JwtError::Expired) => reason = EXPIRED_LOGIN,

@@ -53,12 +53,12 @@ impl Signature {
 }
 
 /// Signs the URLs in the response to one request.
-pub(crate) struct Signer<'a> {
+pub(crate) struct UrlSigner<'a> {
     identity: &'a Identity<'a>,
     expires: i64,
 }
 
-impl<'a> Signer<'a> {
+impl<'a> UrlSigner<'a> {
     /// `now` is in seconds since 1970.
     pub(crate) fn new(identity: &'a Identity<'a>, now: i64) -> Self {
         Self { identity, expires: now + LIFETIME_SECS }
@@ -90,7 +90,7 @@ mod tests {
         let lines = TokenFile::parse("0123456789abcdef\nfedcba9876543210").lines;
         let tokens: Vec<_> = lines.iter().map(|line| Token::new(line, b"")).collect();
         let path = MirrorPath::new("m/1.0.0+b/module.zip").unwrap();
-        let query = Signer::new(&Identity::Token(&tokens[0]), 1000).query(&path);
+        let query = UrlSigner::new(&Identity::Token(&tokens[0]), 1000).query(&path);
         let tag = query.strip_prefix("expires=1900&").unwrap();
 
         for (uri, token, now, expected) in [

@@ -10,7 +10,7 @@ use provender_foundation::hash::Sha256Digest;
 use provender_mirror::MirrorPath;
 use provender_mirror::index::FileUrls;
 
-use crate::access::{Identity, Signer};
+use crate::access::{Identity, UrlSigner};
 use crate::routing::routes::{DIGEST_PARAMETER, PLATFORM_PARAMETER, Service};
 use crate::settings::BaseUrl;
 
@@ -20,7 +20,7 @@ const ESCAPED: &AsciiSet =
 /// Builds the URLs for one client. Download URLs are signed if the client has sent a token.
 pub(crate) struct Urls<'a> {
     base: BaseUrl,
-    signer: Option<Signer<'a>>,
+    signer: Option<UrlSigner<'a>>,
 }
 
 /// The URLs of a provider package whose checksums can change at its upstream.
@@ -32,7 +32,8 @@ struct UpstreamUrls<'a> {
 
 impl<'a> Urls<'a> {
     pub(crate) fn new(base: BaseUrl, identity: Option<&'a Identity<'a>>) -> Self {
-        let signer = identity.map(|identity| Signer::new(identity, Timestamp::now().as_second()));
+        let signer =
+            identity.map(|identity| UrlSigner::new(identity, Timestamp::now().as_second()));
         Self { base, signer }
     }
 

@@ -20,7 +20,7 @@ use crate::routing::routes::{Route, SignInRoute};
 use crate::settings::BaseUrl;
 use crate::sign_in::issuer::Grant;
 use crate::sign_in::{
-    LOGIN_TIMEOUT, LoginClient, PendingLogin, Purpose, SignIn, SignInError, User,
+    LOGIN_TIMEOUT, LoginClient, PendingLogin, SignIn, SignInError, TokenPurpose, User,
 };
 
 const SESSION_COOKIE: &str = "provender-session";
@@ -35,7 +35,7 @@ impl SignIn {
         }
 
         cookies(request, SESSION_COOKIE)
-            .find_map(|token| User::from_token(&self.keys, Purpose::Session, token).ok())
+            .find_map(|token| User::from_token(&self.keys, TokenPurpose::Session, token).ok())
     }
 }
 
@@ -93,7 +93,7 @@ pub(super) async fn finish(
 ) -> Response {
     let response = match redeem(sign_in, login, code, request).await {
         Ok(user) => {
-            let token = user.token(Purpose::Session);
+            let token = user.token(TokenPurpose::Session);
             let cookie =
                 set_cookie(base, SESSION_COOKIE, token.expose(), sign_in.issuer.options.ttl);
             ([(SET_COOKIE, cookie)], Redirect::to(next)).into_response()

@@ -31,7 +31,7 @@ use serde::{Deserialize, Serialize};
 
 pub use claims::RequiredClaim;
 pub(super) use issuer::Issuer;
-pub(super) use jwt::{JwtError, Keys, Purpose};
+pub(super) use jwt::{JwtError, Keys, TokenPurpose};
 pub(super) use tool::login_service;
 pub(super) use user::User;
 
@@ -132,7 +132,7 @@ pub(super) async fn respond(
 
 impl SignIn {
     async fn redirect_to_issuer(&self, login: &PendingLogin) -> Result<Response, SignInError> {
-        let state = self.keys.sign(Purpose::State, jwt::expiry(LOGIN_TIMEOUT), login);
+        let state = self.keys.sign(TokenPurpose::State, jwt::expiry(LOGIN_TIMEOUT), login);
         let url = self.issuer.authorization_url(&login.callback, &login.challenge, &state).await?;
 
         Ok(Redirect::to(url.as_str()).into_response())
@@ -140,7 +140,7 @@ impl SignIn {
 
     async fn callback(&self, base: &BaseUrl, request: &Parts) -> Response {
         let state = query_parameter(request, "state").unwrap_or_default();
-        let Ok(state) = self.keys.verify::<PendingLogin>(Purpose::State, &state) else {
+        let Ok(state) = self.keys.verify::<PendingLogin>(TokenPurpose::State, &state) else {
             let reason = "this login has expired, or began on a server with another secret; \
                           if you ran `login` in a terminal, run it again";
             return page::signed_out(

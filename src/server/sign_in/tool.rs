@@ -18,7 +18,7 @@ use crate::routing::request::{form_field, query_parameter};
 use crate::routing::routes::SignInRoute;
 use crate::settings::BaseUrl;
 use crate::sign_in::issuer::Grant;
-use crate::sign_in::jwt::{Purpose, expiry};
+use crate::sign_in::jwt::{TokenPurpose, expiry};
 use crate::sign_in::{LoginClient, PendingLogin, SignIn, SignInError, User};
 
 /// The maximum that RFC 6749, 4.1.2 recommends.
@@ -107,7 +107,7 @@ pub(super) fn redirect_with_code(
         port: listener.port,
         result,
     };
-    let code = sign_in.keys.sign(Purpose::Code, expiry(CODE_LIFETIME), &code);
+    let code = sign_in.keys.sign(TokenPurpose::Code, expiry(CODE_LIFETIME), &code);
 
     let query = form_urlencoded::Serializer::new(String::new())
         .append_pair("code", code.expose())
@@ -136,7 +136,7 @@ pub(super) async fn token(
     };
 
     let document = json!({
-        "access_token": user.token(Purpose::Read).expose(),
+        "access_token": user.token(TokenPurpose::Read).expose(),
         "token_type": "Bearer",
         "expires_in": sign_in.issuer.options.ttl.as_secs(),
     });
@@ -150,7 +150,7 @@ async fn redeem<'a>(
 ) -> Result<User<'a>, SignInError> {
     let field = |name: &str| form_field(form, name).unwrap_or_default();
 
-    let Ok(code) = sign_in.keys.verify::<Code>(Purpose::Code, &field("code")) else {
+    let Ok(code) = sign_in.keys.verify::<Code>(TokenPurpose::Code, &field("code")) else {
         return Err(SignInError("the code is invalid or has expired; log in again".to_owned()));
     };
     let Code { callback, challenge, port, result } = code.content;

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use provender_foundation::secret::Secret;
 
-use crate::sign_in::jwt::{JwtError, Keys, Purpose, expiry};
+use crate::sign_in::jwt::{JwtError, Keys, TokenPurpose, expiry};
 
 /// A signed-in user, who may read but not publish.
 pub(crate) struct User<'a> {
@@ -29,7 +29,7 @@ impl<'a> User<'a> {
 
     pub(crate) fn from_token(
         keys: &'a Keys,
-        purpose: Purpose<'_>,
+        purpose: TokenPurpose<'_>,
         token: &str,
     ) -> Result<Self, JwtError> {
         let payload = keys.verify(purpose, token)?;
@@ -42,7 +42,7 @@ impl<'a> User<'a> {
     }
 
     /// Issues a token that expires with the login, so that deriving tokens never extends a login.
-    pub(crate) fn token(&self, purpose: Purpose<'_>) -> Secret {
+    pub(crate) fn token(&self, purpose: TokenPurpose<'_>) -> Secret {
         self.keys.sign(purpose, self.expires, &self.subject)
     }
 

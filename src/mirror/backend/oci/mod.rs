@@ -28,7 +28,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::fs::{RootedPath, TempFile};
 use provender_protocols::oci::{OciClient, OciMirrorLocation};
 
-use crate::backend::local::{ScratchDir, stream_file};
+use crate::backend::local::{TransferDir, stream_file};
 use crate::backend::oci::repository::{Repository, try_map};
 use crate::backend::oci::tags::{CATALOG_PREFIX, catalog_tag, package_manifest, package_tag};
 use crate::backend::{ByteStream, LocalCopy, MirrorRead, MirrorWrite, Revision};
@@ -40,7 +40,7 @@ use crate::plan::{IndexCheck, MirrorPlan};
 pub(crate) struct OciBackend {
     location: OciMirrorLocation,
     client: OciClient,
-    scratch: ScratchDir,
+    scratch: TransferDir,
     with_config: Mutex<BTreeSet<OciRepository>>,
     /// Orders the writers of one process.
     swap_guard: Mutex<()>,
@@ -53,7 +53,7 @@ impl OciBackend {
         client: OciClient,
         temp_dir: &Path,
     ) -> Result<Self, Diagnostic> {
-        let scratch = ScratchDir::create_in(temp_dir)?;
+        let scratch = TransferDir::create_in(temp_dir)?;
         Ok(Self {
             location,
             client,

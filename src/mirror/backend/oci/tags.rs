@@ -23,7 +23,7 @@ const LATEST: &str = "latest";
 pub(super) type PublishedTags = BTreeMap<String, Sha256Digest>;
 
 /// A tag that clients read.
-pub(super) struct VersionTag {
+pub(super) struct PublishedTag {
     pub(super) entry: EntryId,
     pub(super) manifest: OciManifest,
     pub(super) digest: Sha256Digest,
@@ -63,7 +63,7 @@ pub(super) fn version_tag(entry: &Entry) -> Option<String> {
 
 /// The tags of the listed versions. A registry refuses references to missing blobs, so the manifests
 /// leave out the packages that `plan` reports as missing or damaged.
-pub(super) fn version_tags(catalog: &Catalog, plan: &MirrorPlan) -> BTreeMap<String, VersionTag> {
+pub(super) fn version_tags(catalog: &Catalog, plan: &MirrorPlan) -> BTreeMap<String, PublishedTag> {
     let damaged = plan.damaged.iter().map(|(file, _)| file);
     let unusable: BTreeSet<_> = plan.missing.iter().chain(damaged).map(|file| &file.path).collect();
 
@@ -73,7 +73,7 @@ pub(super) fn version_tags(catalog: &Catalog, plan: &MirrorPlan) -> BTreeMap<Str
 
         let manifest = version_manifest(&files, &tag)?;
         let digest = Sha256Digest::compute(&manifest.render());
-        Some((tag, VersionTag { entry: entry.id(), manifest, digest }))
+        Some((tag, PublishedTag { entry: entry.id(), manifest, digest }))
     };
 
     let listed = catalog.entries().filter(|entry| entry.status.is_listed());
@@ -85,12 +85,12 @@ pub(super) fn version_tags(catalog: &Catalog, plan: &MirrorPlan) -> BTreeMap<Str
     tags
 }
 
-pub(super) fn published_tags(tags: &BTreeMap<String, VersionTag>) -> PublishedTags {
+pub(super) fn published_tags(tags: &BTreeMap<String, PublishedTag>) -> PublishedTags {
     tags.iter().map(|(name, tag)| (name.clone(), tag.digest)).collect()
 }
 
 /// Prefers releases to pre-releases.
-fn newest_module(tags: &BTreeMap<String, VersionTag>) -> Option<&EntryId> {
+fn newest_module(tags: &BTreeMap<String, PublishedTag>) -> Option<&EntryId> {
     let versions = tags.values().filter_map(|tag| match &tag.entry {
         EntryId::Module(version) => Some((version, &tag.entry)),
         EntryId::Provider(_) | EntryId::Source => None,

@@ -57,7 +57,7 @@ pub struct InstalledModules {
 }
 
 /// A root module whose modules are being installed.
-struct RootModuleInstaller<'s, 'i> {
+struct TreeInstaller<'s, 'i> {
     installer: &'s ModuleInstaller<'i>,
     modules_dir: &'s ModulesDir,
     walk: ModuleWalk,
@@ -127,7 +127,7 @@ impl<'i> ModuleInstaller<'i> {
                 modules_dir.ensure_manifest()?;
             }
 
-            let mut pass = RootModuleInstaller {
+            let mut pass = TreeInstaller {
                 installer: self,
                 modules_dir: &modules_dir,
                 walk,
@@ -162,7 +162,7 @@ impl<'i> ModuleInstaller<'i> {
     }
 }
 
-impl ModuleVisitor for RootModuleInstaller<'_, '_> {
+impl ModuleVisitor for TreeInstaller<'_, '_> {
     type Module = NewModule;
     type Error = ModuleInstallError;
 
@@ -272,7 +272,7 @@ impl ModuleVisitor for RootModuleInstaller<'_, '_> {
     }
 }
 
-impl RootModuleInstaller<'_, '_> {
+impl TreeInstaller<'_, '_> {
     /// The lock entry of a call, or else the one that `lock` would give it.
     fn entry_to_install(&self, call: &UnresolvedCall) -> Option<&LockedModule> {
         let own = self.lock_check.lock_entry(call);

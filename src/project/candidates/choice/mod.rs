@@ -15,7 +15,7 @@ use jiff::Timestamp;
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Problems, hint};
 
-use crate::candidates::dependency::{Access, Constraint, Dependency, Goal, Selection};
+use crate::candidates::dependency::{Access, Constraint, Dependency, Goal, UpgradeRule};
 use crate::candidates::files::Edits;
 use crate::candidates::release::{Release, ReleaseKind};
 use crate::candidates::rewrite::{UpperBounds, rewrite_constraint};
@@ -132,9 +132,9 @@ impl Choice {
         let newest = || self.acceptable(constraints).next();
 
         match self.dependency.selection {
-            Selection::Selected => newest().or_else(kept),
-            Selection::IfNeeded => kept().or_else(newest),
-            Selection::Excepted => kept(),
+            UpgradeRule::Selected => newest().or_else(kept),
+            UpgradeRule::IfNeeded => kept().or_else(newest),
+            UpgradeRule::Excepted => kept(),
         }
     }
 

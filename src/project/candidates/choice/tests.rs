@@ -95,11 +95,11 @@ fn choice_stays_within_the_goal_and_is_final() {
 #[test]
 fn unselected_dependency_moves_only_if_needed() {
     for (selection, written, required, expected) in [
-        (Selection::IfNeeded, "~> 1.0", ">= 1.0", "1.0.0"),
-        (Selection::IfNeeded, "~> 1.0", ">= 1.2", "1.10.0"),
-        (Selection::IfNeeded, "1.0.0", ">= 1.2", "none"),
-        (Selection::Excepted, "~> 1.0", ">= 1.2", "none"),
-        (Selection::Selected, ">= 1.0", ">= 2.0", "none"),
+        (UpgradeRule::IfNeeded, "~> 1.0", ">= 1.0", "1.0.0"),
+        (UpgradeRule::IfNeeded, "~> 1.0", ">= 1.2", "1.10.0"),
+        (UpgradeRule::IfNeeded, "1.0.0", ">= 1.2", "none"),
+        (UpgradeRule::Excepted, "~> 1.0", ">= 1.2", "none"),
+        (UpgradeRule::Selected, ">= 1.0", ">= 2.0", "none"),
     ] {
         let constraints = vec![own("a", written), downloaded("m", required)];
         let [choice] = choose([Dependency { selection, ..provider("1.0.0", constraints) }]);

@@ -6,7 +6,7 @@ use provender_packages::provider::MissingPlatformPolicy;
 
 use crate::candidates::choice::{Choice, Obstacle};
 use crate::candidates::dependency::Dependency;
-use crate::candidates::planner::root::{CheckedReleases, RootPlan};
+use crate::candidates::planner::root::{CheckedReleases, UpgradePlan};
 use crate::candidates::release::{Package, Release};
 use crate::candidates::sources::{PackagePolicy, missing_platform};
 use crate::lock::{LockOptions, LockedPlatforms};
@@ -23,7 +23,7 @@ impl ReleaseChecks<'_> {
     /// Checks the acceptable releases of `choice`, from the newest down to the first that passes.
     pub(super) async fn run(
         &self,
-        plan: &RootPlan<'_>,
+        plan: &UpgradePlan<'_>,
         choice: &Choice,
     ) -> Result<CheckedReleases, Diagnostic> {
         let policy = PackagePolicy::new(plan.root, &choice.dependency);
@@ -56,7 +56,7 @@ impl ReleaseChecks<'_> {
     /// A requested or locked platform that `release` lacks.
     async fn platform(
         &self,
-        plan: &RootPlan<'_>,
+        plan: &UpgradePlan<'_>,
         dependency: &Dependency,
         release: &Release,
     ) -> Result<Option<Platform>, Diagnostic> {

@@ -21,12 +21,12 @@ use crate::candidates::files::{ConfigFiles, EditedFile};
 use crate::candidates::goals::UpgradeGoals;
 use crate::candidates::other_roots::{OtherRoots, ProtectedFiles};
 use crate::candidates::planner::checks::ReleaseChecks;
-use crate::candidates::snapshot::VersionLookup;
+use crate::candidates::resolution::VersionLookup;
 use crate::lock::{LockOptions, LockedPlatforms};
 use crate::resolve::{ModuleFiles, Pins, ResolveOptions, Resolver};
 use crate::roots::{DependencyScope, RootContext};
 
-pub(crate) use root::RootPlan;
+pub(crate) use root::UpgradePlan;
 
 /// The input of `outdated` and `upgrade`.
 pub(crate) struct UpgradeRequest<'r> {
@@ -39,7 +39,7 @@ pub(crate) struct UpgradeRequest<'r> {
 
 pub(crate) struct Planner<'r> {
     /// In the order of the request.
-    pub(crate) roots: Vec<RootPlan<'r>>,
+    pub(crate) roots: Vec<UpgradePlan<'r>>,
     pub(crate) locked_platforms: LockedPlatforms<'r>,
     request: &'r UpgradeRequest<'r>,
     resolver: Resolver<'r>,
@@ -66,7 +66,7 @@ impl<'r> Planner<'r> {
             temp_dir: &request.options.temp_dir,
         };
         let mut planner = Self {
-            roots: request.roots.iter().map(RootPlan::new).collect(),
+            roots: request.roots.iter().map(UpgradePlan::new).collect(),
             locked_platforms: LockedPlatforms::new(fetcher, &request.options),
             request,
             resolver: Resolver::new(request.roots, options),
@@ -95,7 +95,7 @@ impl<'r> Planner<'r> {
             }
         }
 
-        self.take_snapshots(readable).await;
+        self.take_resolutions(readable).await;
         for plan in &mut self.roots {
             plan.before = Rc::clone(&plan.latest);
         }
@@ -138,7 +138,7 @@ impl<'r> Planner<'r> {
 
     /// The configuration files that the plan changes, sorted by path.
     pub(crate) fn edited_files(&self) -> Vec<EditedFile> {
-        self.files.edit(&self.roots.iter().flat_map(RootPlan::edits).collect())
+        self.files.edit(&self.roots.iter().flat_map(UpgradePlan::edits).collect())
     }
 
     fn choose(&mut self) {

@@ -15,7 +15,7 @@ use crate::candidates::dependency::{Access, Constraint, Dependency, DependencyId
 use crate::candidates::files::Edits;
 use crate::candidates::other_roots::ProtectedFiles;
 use crate::candidates::release::Release;
-use crate::candidates::snapshot::{OwnDeclarations, Snapshot, unread_constraints};
+use crate::candidates::resolution::{OwnDeclarations, ResolvedDependencies, unread_constraints};
 use crate::lock::Keep;
 use crate::resolve::ResolvedRoot;
 use crate::roots::RootContext;
@@ -30,12 +30,12 @@ pub(super) struct CheckedReleases {
     pub(super) rejections: Rejections,
 }
 
-pub(crate) struct RootPlan<'r> {
+pub(crate) struct UpgradePlan<'r> {
     pub(crate) root: &'r RootContext<'r>,
     /// The root module as it is. Empty if it cannot be read.
-    pub(crate) before: Rc<Snapshot>,
+    pub(crate) before: Rc<ResolvedDependencies>,
     /// The root module with `moves`.
-    pub(crate) latest: Rc<Snapshot>,
+    pub(crate) latest: Rc<ResolvedDependencies>,
     pub(super) moves: Moves,
     /// One for each dependency in `latest`, unless the root module has failed.
     pub(crate) choices: BTreeMap<DependencyId, Choice>,
@@ -57,7 +57,7 @@ pub(crate) struct RootPlan<'r> {
     pub(super) failures: Vec<Diagnostic>,
 }
 
-impl<'r> RootPlan<'r> {
+impl<'r> UpgradePlan<'r> {
     pub(super) fn new(root: &'r RootContext<'r>) -> Self {
         Self {
             root,

@@ -12,12 +12,12 @@ use crate::candidates::files::Edits;
 use crate::candidates::planner::Planner;
 use crate::candidates::planner::root::Moves;
 use crate::candidates::release::ReleaseKind;
-use crate::candidates::snapshot::{Draft, DraftReader};
+use crate::candidates::resolution::{Draft, DraftReader};
 use crate::resolve::{Pins, ResolvedRoot};
 use crate::roots::RootContext;
 
 impl<'r> Planner<'r> {
-    /// Resolves each root module whose chosen modules differ from those in its latest snapshot.
+    /// Resolves each root module whose chosen modules differ from those in its latest resolution.
     /// Returns whether there was any.
     pub(super) async fn resolve_moved_modules(&mut self) -> bool {
         let mut changed = Vec::new();
@@ -46,7 +46,7 @@ impl<'r> Planner<'r> {
             }
         }
 
-        self.take_snapshots(readable).await;
+        self.take_resolutions(readable).await;
         true
     }
 
@@ -126,11 +126,11 @@ impl<'r> Planner<'r> {
         async move { self.resolver.resolve_modules(&pinned).await }.boxed_local()
     }
 
-    /// Replaces the latest snapshot of each of these root modules.
-    pub(super) async fn take_snapshots(&mut self, resolved: Vec<(usize, ResolvedRoot)>) {
+    /// Replaces the latest resolution of each of these root modules.
+    pub(super) async fn take_resolutions(&mut self, resolved: Vec<(usize, ResolvedRoot)>) {
         let goals = &self.request.goals;
 
-        let mut snapshots = Vec::new();
+        let mut resolutions = Vec::new();
         for (index, resolved) in resolved {
             let plan = &mut self.roots[index];
             let reader = DraftReader {
@@ -141,14 +141,14 @@ impl<'r> Planner<'r> {
                 goals,
             };
 
-            let (snapshot, drafts) = reader.read(&mut plan.own);
+            let (resolution, drafts) = reader.read(&mut plan.own);
             plan.is_selected |=
                 goals.named.is_empty() || drafts.iter().any(|draft| draft.dependency.is_selected());
-            snapshots.push((index, snapshot, drafts));
+            resolutions.push((index, resolution, drafts));
         }
 
         let mut pending = Vec::new();
-        for (index, _, drafts) in &mut snapshots {
+        for (index, _, drafts) in &mut resolutions {
             let plan = &self.roots[*index];
             if plan.is_selected {
                 pending.extend(drafts.iter_mut().map(|draft| (plan.root, draft)));
@@ -159,16 +159,16 @@ impl<'r> Planner<'r> {
             .map(|(root, draft)| self.lookup.complete(root, draft).boxed_local());
         lookups.buffer_unordered(self.request.options.jobs).collect::<()>().await;
 
-        for (index, mut snapshot, drafts) in snapshots {
+        for (index, mut resolution, drafts) in resolutions {
             let plan = &mut self.roots[index];
             for Draft { dependency, .. } in drafts {
                 let dependency = Rc::new(dependency);
                 if dependency.is_own {
                     plan.own.calls.insert(dependency.id.clone(), Rc::clone(&dependency));
                 }
-                snapshot.dependencies.insert(dependency.id.clone(), dependency);
+                resolution.dependencies.insert(dependency.id.clone(), dependency);
             }
-            plan.latest = Rc::new(snapshot);
+            plan.latest = Rc::new(resolution);
         }
     }
 }

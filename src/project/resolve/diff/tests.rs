@@ -7,7 +7,7 @@ use provender_configuration::{GraphCall, GraphModule, UnresolvedCall};
 use provender_foundation::address::{ModuleSource, ProviderAddr, Tool};
 
 use crate::resolve::diff::*;
-use crate::resolve::resolved::{ResolvedCall, RootLocks, Selection};
+use crate::resolve::resolved::{ResolvedCall, RootLocks, SelectedProviders};
 use crate::resolve::unused::OtherUsers;
 use crate::roots::{DependencyScope, RootRequirements};
 
@@ -88,7 +88,7 @@ fn required_provider_is_compared_with_its_entry() {
     for (locked, constraints, selected, expected) in cases {
         let mut root = empty_root();
         root.required.requirements.insert(addr(NET), constraints.parse().unwrap());
-        root.selection = selected.map(|version| Selection {
+        root.selection = selected.map(|version| SelectedProviders {
             constraints: root.required.requirements.clone(),
             versions: [(addr(NET), Ok(version.parse().unwrap()))].into(),
         });

@@ -1,6 +1,6 @@
 //! The server's own JSON Web Tokens (RFC 7519). They are signed, not encrypted.
 //!
-//! The `aud` of a token is its [`Purpose`], so that one kind cannot replace another (RFC 8725, 3.12).
+//! The `aud` of a token is its [`TokenPurpose`], so that one kind cannot replace another (RFC 8725, 3.12).
 
 mod hs256;
 
@@ -18,7 +18,7 @@ use provender_foundation::secret::Secret;
 
 /// The only use for which a token is accepted.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Purpose<'a> {
+pub(crate) enum TokenPurpose<'a> {
     /// The `state` that the issuer returns to the callback.
     State,
     /// The authorization code that a tool redeems.
@@ -31,7 +31,7 @@ pub(crate) enum Purpose<'a> {
     Registry(&'a Hostname),
 }
 
-impl Purpose<'_> {
+impl TokenPurpose<'_> {
     fn audience(self) -> String {
         match self {
             Self::State => "provender:state".to_owned(),
@@ -88,7 +88,12 @@ impl Keys {
         hmac::Key::new(hmac::HMAC_SHA256, key.as_ref())
     }
 
-    pub(super) fn sign(&self, purpose: Purpose<'_>, exp: u64, content: &impl Serialize) -> Secret {
+    pub(super) fn sign(
+        &self,
+        purpose: TokenPurpose<'_>,
+        exp: u64,
+        content: &impl Serialize,
+    ) -> Secret {
         let payload = Payload { aud: purpose.audience(), exp, content };
         let token = jsonwebtoken::encode(&Header::new(Algorithm::HS256), &payload, &self.encoding);
 
@@ -97,7 +102,7 @@ impl Keys {
 
     pub(super) fn verify<T: DeserializeOwned>(
         &self,
-        purpose: Purpose<'_>,
+        purpose: TokenPurpose<'_>,
         token: &str,
     ) -> Result<Payload<T>, JwtError> {
         let mut validation = Validation::new(Algorithm::HS256);

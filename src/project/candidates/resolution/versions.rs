@@ -12,7 +12,7 @@ use provender_protocols::git::Refs;
 
 use crate::candidates::dependency::Dependency;
 use crate::candidates::release::{Package, Release};
-use crate::candidates::snapshot::draft::{Draft, GitDraft};
+use crate::candidates::resolution::draft::{Draft, GitDraft};
 use crate::candidates::sources::{ReleaseLists, denial, newest_releases};
 use crate::list::installed_versions;
 use crate::roots::RootContext;

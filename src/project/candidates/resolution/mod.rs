@@ -18,7 +18,7 @@ pub(super) use versions::VersionLookup;
 
 /// One resolution of a root module. It is much smaller than a `ResolvedRoot`.
 #[derive(Debug, Default)]
-pub(crate) struct Snapshot {
+pub(crate) struct ResolvedDependencies {
     pub(super) dependencies: BTreeMap<DependencyId, Rc<Dependency>>,
     /// The version of each registry module that was read.
     pub(super) module_versions: BTreeMap<DependencyId, ModuleVersion>,

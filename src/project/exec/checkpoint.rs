@@ -16,7 +16,7 @@ use crate::exec::lock_file_state::LockFileState;
 use crate::roots::read_locks;
 
 /// A root module after the shim's installation.
-pub struct Snapshot {
+pub struct Checkpoint {
     pub(super) root: RootModule,
     /// The lock file before the shim ran; `None` if it cannot be read, and so is not written.
     pub(super) original: Option<LockFileState>,
@@ -30,7 +30,7 @@ pub struct Snapshot {
     pub(super) state_use: StateUse,
 }
 
-impl Snapshot {
+impl Checkpoint {
     /// Whether anything has to be done after the tool.
     pub(super) fn is_needed(&self) -> bool {
         self.written.is_some() || self.selections.is_some()

@@ -18,7 +18,7 @@ use crate::candidates::dependency::{Access, Constraint, Dependency, DependencyId
 use crate::candidates::files::{ConfigFiles, TextSpan, VersionSpans, find_in_query};
 use crate::candidates::goals::UpgradeGoals;
 use crate::candidates::release::{Package, Release};
-use crate::candidates::snapshot::Snapshot;
+use crate::candidates::resolution::ResolvedDependencies;
 use crate::resolve::{CallPackage, ResolvedCall, ResolvedRoot};
 
 /// A dependency whose releases are not known yet.
@@ -48,17 +48,17 @@ pub(crate) struct OwnDeclarations {
 pub(crate) struct DraftReader<'r> {
     pub(crate) root: &'r RootModule,
     pub(crate) resolved: &'r ResolvedRoot,
-    /// The snapshot before the upgrade; empty if this is the first.
-    pub(crate) before: &'r Snapshot,
+    /// The resolution before the upgrade; empty if this is the first.
+    pub(crate) before: &'r ResolvedDependencies,
     pub(crate) files: &'r ConfigFiles,
     pub(crate) goals: &'r UpgradeGoals,
 }
 
 impl DraftReader<'_> {
-    /// The snapshot, and the dependencies that it still lacks. Blocks.
-    pub(crate) fn read(&self, own: &mut OwnDeclarations) -> (Snapshot, Vec<Draft>) {
+    /// The resolution, and the dependencies that it still lacks. Blocks.
+    pub(crate) fn read(&self, own: &mut OwnDeclarations) -> (ResolvedDependencies, Vec<Draft>) {
         let required = self.resolved.required();
-        let mut snapshot = Snapshot {
+        let mut resolution = ResolvedDependencies {
             tool_constraints: tool_constraints(&required.graph),
             unread: required.unread.calls.iter().map(|key| (key.clone(), None)).collect(),
             unknown_sources: required.unread.unknown_sources.len()
@@ -70,7 +70,7 @@ impl DraftReader<'_> {
                     .count()
                 + usize::from(required.unread.is_everything && required.unread.calls.is_empty()),
             errors: self.resolved.errors().cloned().collect(),
-            ..Snapshot::default()
+            ..ResolvedDependencies::default()
         };
 
         let mut drafts = Vec::new();
@@ -83,14 +83,14 @@ impl DraftReader<'_> {
             let id = DependencyId::Call(key.clone());
 
             if let CallPackage::Failed { error, .. } = &called.package {
-                snapshot.unread.insert(key.to_string(), Some(error.clone()));
+                resolution.unread.insert(key.to_string(), Some(error.clone()));
             }
             if let Some(version) = &called.version {
-                snapshot.module_versions.insert(id.clone(), version.normalized());
+                resolution.module_versions.insert(id.clone(), version.normalized());
             }
 
             if let Some(known) = own.calls.get(&id) {
-                snapshot.dependencies.insert(id, Rc::clone(known));
+                resolution.dependencies.insert(id, Rc::clone(known));
             } else {
                 drafts.push(self.call(called, written));
             }
@@ -107,7 +107,7 @@ impl DraftReader<'_> {
             }
         }
 
-        (snapshot, drafts)
+        (resolution, drafts)
     }
 
     fn provider(&self, addr: &ProviderAddr, own: &mut OwnDeclarations) -> Dependency {
