@@ -4,7 +4,6 @@ use std::borrow::Cow;
 use std::ffi::OsStr;
 use std::fs::{DirBuilder, File, Metadata, OpenOptions, Permissions, TryLockError};
 use std::io;
-use std::os::fd::OwnedFd;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{
     DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt, PermissionsExt, fchown, symlink,
@@ -112,25 +111,6 @@ pub(crate) fn may_be_blocked(_error: &io::Error) -> bool {
 /// Creates the link `link` to `target`, of the same kind as the link `model`.
 pub(crate) fn symlink_like(target: &Path, _model: &Path, link: &Path) -> io::Result<()> {
     symlink(target, link)
-}
-
-/// Two open directories, so that thousands of hard links between them need no path lookups.
-pub(crate) struct DirPair {
-    from: OwnedFd,
-    to: OwnedFd,
-}
-
-impl DirPair {
-    pub(crate) fn open(from: &Path, to: &Path) -> io::Result<Self> {
-        Ok(Self { from: File::open(from)?.into(), to: File::open(to)?.into() })
-    }
-
-    /// Creates a hard link to the file `name` of the first directory in the second directory.
-    pub(crate) fn link(&self, name: &OsStr) -> io::Result<()> {
-        use rustix::fs::{AtFlags, linkat};
-
-        Ok(linkat(&self.from, name, &self.to, name, AtFlags::empty())?)
-    }
 }
 
 /// Swaps two directory entries atomically; `false` if the system or file system does not support

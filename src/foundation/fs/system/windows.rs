@@ -115,22 +115,6 @@ pub(crate) fn symlink_dir(target: &Path, link: &Path) -> io::Result<()> {
     std::os::windows::fs::symlink_dir(target, link)
 }
 
-/// Two directories, by path.
-pub(crate) struct DirPair {
-    from: PathBuf,
-    to: PathBuf,
-}
-
-impl DirPair {
-    pub(crate) fn open(from: &Path, to: &Path) -> io::Result<Self> {
-        Ok(Self { from: from.to_owned(), to: to.to_owned() })
-    }
-
-    pub(crate) fn link(&self, name: &OsStr) -> io::Result<()> {
-        fs::hard_link(self.from.join(name), self.to.join(name))
-    }
-}
-
 pub(crate) fn swap(_one: &Path, _other: &Path) -> io::Result<bool> {
     Ok(false)
 }

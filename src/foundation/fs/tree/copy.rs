@@ -11,7 +11,6 @@ use crate::fs::error::{
 };
 use crate::fs::path::rooted::RootedPath;
 use crate::fs::system;
-use crate::fs::system::DirPair;
 use crate::fs::tree::digest::{TreeDigest, TreeHasher};
 use crate::fs::tree::walk::{WalkLimits, metadata, walk};
 
@@ -102,7 +101,7 @@ pub fn copy_tree(
         Symlinks::Refuse | Symlinks::Preserve => from.to_owned(),
     };
 
-    Copier { from: &from, options, hasher: None, open_dirs: None }.run(to)
+    Copier { from: &from, options, hasher: None }.run(to)
 }
 
 /// Like [`copy_tree()`] with plain copies and preserved symlinks, but returns the digest and size
@@ -110,7 +109,7 @@ pub fn copy_tree(
 pub fn copy_tree_hashed(from: &Path, to: &RootedPath) -> Result<TreeDigest, DiskError> {
     let options = CopyOptions::new(&[CopyMethod::Copy], Symlinks::Preserve);
     let mut hasher = TreeHasher::new();
-    Copier { from, options, hasher: Some(&mut hasher), open_dirs: None }.run(to)?;
+    Copier { from, options, hasher: Some(&mut hasher) }.run(to)?;
     Ok(hasher.finish())
 }
 
@@ -119,8 +118,6 @@ struct Copier<'a> {
     /// Methods are removed when they fail.
     options: CopyOptions,
     hasher: Option<&'a mut TreeHasher>,
-    /// The source directory of the latest hard link, and its handles.
-    open_dirs: Option<(PathBuf, DirPair)>,
 }
 
 impl Copier<'_> {
@@ -179,7 +176,7 @@ impl Copier<'_> {
                 CopyMethod::Reflink => {
                     system::reflink(from, to).map_err(DiskError::wrap("copy to", to))?
                 }
-                CopyMethod::HardLink => match self.hard_link(from, to) {
+                CopyMethod::HardLink => match fs::hard_link(from, to) {
                     Err(error) if rest.is_empty() => {
                         return Err(DiskError::wrap("create a hard link at", to)(error));
                     }
@@ -196,18 +193,6 @@ impl Copier<'_> {
         }
 
         copy_file(from, to)
-    }
-
-    fn hard_link(&mut self, from: &Path, to: &Path) -> io::Result<()> {
-        if let (Some(dir), Some(to), Some(name)) = (from.parent(), to.parent(), from.file_name()) {
-            if self.open_dirs.as_ref().is_none_or(|(open_dir, _)| open_dir != dir) {
-                self.open_dirs = DirPair::open(dir, to).ok().map(|pair| (dir.to_owned(), pair));
-            }
-            if self.open_dirs.as_ref().is_some_and(|(_, pair)| pair.link(name).is_ok()) {
-                return Ok(());
-            }
-        }
-        fs::hard_link(from, to)
     }
 }
 
