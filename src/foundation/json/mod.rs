@@ -106,8 +106,11 @@ where
 ///
 /// If `value` has a map whose keys are not strings.
 pub fn to_go_string(value: &(impl Serialize + ?Sized)) -> String {
-    let plain = serde_json::to_string(value).expect("keys are strings");
+    escape_like_go(&serde_json::to_string(value).expect("keys are strings"))
+}
 
+/// Adds Go's escapes to a whole document. JSON allows these characters only inside strings.
+fn escape_like_go(plain: &str) -> String {
     let mut escaped = String::with_capacity(plain.len());
     for c in plain.chars() {
         match c {

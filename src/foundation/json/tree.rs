@@ -6,11 +6,11 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use serde::Deserializer as _;
 use serde::de::{Error as _, MapAccess, Visitor};
+use serde::{Deserializer as _, Serialize, Serializer, ser};
 use serde_json::value::RawValue;
 
-use crate::json::to_go_string;
+use crate::json::escape_like_go;
 
 /// The maximum nesting, which real documents never reach.
 const MAX_DEPTH: usize = 64;
@@ -94,53 +94,22 @@ impl JsonTree {
 
     /// Prints the value, indented by two spaces and without a final line break.
     pub fn render(&self) -> String {
-        let mut out = String::new();
-        self.print(&mut out, 0);
-        out
-    }
-
-    fn print(&self, out: &mut String, depth: usize) {
-        match self {
-            Self::Literal(text) => out.push_str(text),
-            Self::String(text) => out.push_str(&to_go_string(text)),
-            Self::List(elements) => {
-                print_all(out, depth, ('[', ']'), elements, |out, element| {
-                    element.print(out, depth + 1);
-                });
-            }
-            Self::Object(members) => {
-                print_all(out, depth, ('{', '}'), members, |out, (key, value)| {
-                    out.push_str(&to_go_string(key));
-                    out.push_str(": ");
-                    value.print(out, depth + 1);
-                });
-            }
-        }
+        escape_like_go(&serde_json::to_string_pretty(self).expect("literals are valid JSON"))
     }
 }
 
-fn print_all<T>(
-    out: &mut String,
-    depth: usize,
-    (open, close): (char, char),
-    items: impl IntoIterator<Item = T>,
-    mut print: impl FnMut(&mut String, T),
-) {
-    out.push(open);
-
-    let mut is_empty = true;
-    for item in items {
-        out.push_str(if is_empty { "\n" } else { ",\n" });
-        out.push_str(&"  ".repeat(depth + 1));
-        print(out, item);
-        is_empty = false;
+impl Serialize for JsonTree {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self {
+            Self::Literal(text) => {
+                let raw: &RawValue = serde_json::from_str(text).map_err(ser::Error::custom)?;
+                raw.serialize(serializer)
+            }
+            Self::String(text) => text.serialize(serializer),
+            Self::List(elements) => elements.serialize(serializer),
+            Self::Object(members) => members.serialize(serializer),
+        }
     }
-
-    if !is_empty {
-        out.push('\n');
-        out.push_str(&"  ".repeat(depth));
-    }
-    out.push(close);
 }
 
 /// The members of the object in `text`, in order and with repeated keys. Values stay unparsed.
@@ -176,5 +145,12 @@ mod tests {
     fn numbers_and_empty_collections_round_trip() {
         let text = "{\n  \"a\": [],\n  \"b\": {},\n  \"n\": 1.10e+05\n}";
         assert_eq!(JsonTree::parse(text.as_bytes()).unwrap().render(), text);
+    }
+
+    #[test]
+    fn nested_values_are_indented_and_escaped_as_in_go() {
+        let tree = JsonTree::parse(br#"{"<": [1e999 , "a&b", null]}"#).unwrap();
+        let expected = "{\n  \"\\u003c\": [\n    1e999,\n    \"a\\u0026b\",\n    null\n  ]\n}";
+        assert_eq!(tree.render(), expected);
     }
 }
