@@ -13,6 +13,8 @@
 
 #![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests are exempt"))]
 
+mod serde_string;
+
 pub mod address;
 pub mod archive;
 pub mod diagnostic;

@@ -20,6 +20,7 @@ use url::Url;
 use crate::address::idn;
 use crate::address::idn::Idn;
 use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::serde_string::serialize_as_string;
 
 /// OpenTofu uses the second name for its `remote` backend.
 const BACKEND_ALIASES: [&str; 2] = ["localterraform.com", "localtofu.com"];
@@ -170,6 +171,8 @@ impl fmt::Display for Hostname {
         f.write_str(&self.display)
     }
 }
+
+serialize_as_string!(Hostname);
 
 impl PartialEq for Hostname {
     fn eq(&self, other: &Self) -> bool {

@@ -11,6 +11,7 @@ use std::str::FromStr;
 use std::sync::{Arc, LazyLock};
 
 use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::serde_string::{deserialize_from_string, serialize_as_string};
 
 /// An operating system and an architecture, in Go's names. `Display` prints exactly the text that
 /// was parsed.
@@ -114,6 +115,9 @@ impl fmt::Display for Platform {
         write!(f, "{}_{}", self.os(), self.arch())
     }
 }
+
+serialize_as_string!(Platform);
+deserialize_from_string!(Platform);
 
 /// A text that is not of the form `OS_ARCH`.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

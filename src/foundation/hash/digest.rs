@@ -7,6 +7,7 @@ use sha2::Digest;
 
 use crate::diagnostic::{Classification, Classify, ExitCode};
 use crate::hash::hasher::Sha256Hasher;
+use crate::serde_string::{deserialize_from_string, serialize_as_string};
 
 /// A SHA-256 digest. `Display` prints lower-case hex digits; `FromStr` accepts 64 digits in either
 /// case.
@@ -61,6 +62,9 @@ impl fmt::Display for Sha256Digest {
         Ok(())
     }
 }
+
+serialize_as_string!(Sha256Digest);
+deserialize_from_string!(Sha256Digest);
 
 /// A text that is not 64 hex digits.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

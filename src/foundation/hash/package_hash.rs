@@ -9,6 +9,7 @@ use base64::engine::general_purpose::STANDARD;
 
 use crate::diagnostic::{Classification, Classify, ExitCode};
 use crate::hash::digest::Sha256Digest;
+use crate::serde_string::{deserialize_from_string, serialize_as_string};
 
 /// A package hash: `SCHEME:VALUE`. The value is not checked, and hashes are compared as text. They
 /// are ordered bytewise, as in lock files. `Display` prints exactly the text that was parsed.
@@ -96,6 +97,9 @@ impl fmt::Display for PackageHash {
         f.write_str(&self.0)
     }
 }
+
+serialize_as_string!(PackageHash);
+deserialize_from_string!(PackageHash);
 
 /// A text that is not of the form `SCHEME:VALUE`.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -4,6 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use crate::hash::digest::Sha256Digest;
+use crate::serde_string::{deserialize_from_string, serialize_as_string};
 
 /// Distinguishes a downloaded package from others with the same name.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -65,6 +66,9 @@ impl fmt::Display for CommitId {
         f.write_str(&self.0)
     }
 }
+
+serialize_as_string!(CommitId);
+deserialize_from_string!(CommitId);
 
 #[cfg(test)]
 mod tests {

@@ -15,16 +15,12 @@ mod tree;
 
 pub use tree::{JsonTree, JsonTreeError, json_members};
 
-use serde::de::{DeserializeOwned, Error as _};
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 
-use crate::address::{Hostname, Platform, ProviderAddr};
 use crate::diagnostic::{Classification, Classify, ExitCode};
-use crate::hash::{CommitId, PackageHash, Sha256Digest};
 use crate::json::case_insensitive::CaseInsensitive;
-use crate::secret::RedactedUrl;
-use crate::version::{ModuleVersion, Version};
 
 /// Reads a document that is a single JSON value.
 pub fn from_slice<'de, T: Deserialize<'de>>(document: &'de [u8]) -> Result<T, JsonError> {
@@ -124,34 +120,6 @@ fn escape_like_go(plain: &str) -> String {
     }
     escaped
 }
-
-/// Implements `Serialize` by `Display`.
-macro_rules! serialize_as_string {
-    ($($type:ty),*) => {$(
-        impl Serialize for $type {
-            fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-                serializer.collect_str(self)
-            }
-        }
-    )*};
-}
-
-serialize_as_string!(Hostname, ProviderAddr, RedactedUrl);
-
-/// Implements `Serialize` by `Display`, and `Deserialize` by `FromStr`.
-macro_rules! serde_as_string {
-    ($($type:ty),*) => {$(
-        serialize_as_string!($type);
-
-        impl<'de> Deserialize<'de> for $type {
-            fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-                String::deserialize(deserializer)?.parse().map_err(D::Error::custom)
-            }
-        }
-    )*};
-}
-
-serde_as_string!(CommitId, ModuleVersion, Version, PackageHash, Platform, Sha256Digest);
 
 /// Why a JSON document cannot be used.
 #[derive(Debug, thiserror::Error)]

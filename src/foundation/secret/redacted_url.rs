@@ -6,6 +6,7 @@ use url::Url;
 
 use crate::secret::known::excerpt;
 use crate::secret::redact::redact_url;
+use crate::serde_string::serialize_as_string;
 
 /// The maximum number of characters of a URL in a message.
 const MAX_URL_LEN: usize = 300;
@@ -27,6 +28,8 @@ impl fmt::Display for RedactedUrl {
         f.write_str(&self.0)
     }
 }
+
+serialize_as_string!(RedactedUrl);
 
 #[cfg(test)]
 mod tests {

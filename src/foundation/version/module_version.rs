@@ -10,6 +10,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::serde_string::{deserialize_from_string, serialize_as_string};
 
 /// The minimum count of numbers in the normal form.
 const MIN_SEGMENTS: usize = 3;
@@ -199,6 +200,9 @@ impl fmt::Display for ModuleVersion {
         crate::version::provider_version::write_suffix(f, &self.pre, &self.meta)
     }
 }
+
+serialize_as_string!(ModuleVersion);
+deserialize_from_string!(ModuleVersion);
 
 /// A text that is not a module version.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

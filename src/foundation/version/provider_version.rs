@@ -7,6 +7,7 @@ use std::str::FromStr;
 use semver::{BuildMetadata, Prerelease};
 
 use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::serde_string::{deserialize_from_string, serialize_as_string};
 use crate::version::precedence::compare_prereleases;
 use crate::version::scan;
 use crate::version::scan::ScanError;
@@ -122,6 +123,9 @@ impl fmt::Display for Version {
         write!(f, "{}", self.0)
     }
 }
+
+serialize_as_string!(Version);
+deserialize_from_string!(Version);
 
 /// Writes `-PRE` and `+META`, each only if it is not empty.
 pub(super) fn write_suffix(f: &mut fmt::Formatter<'_>, pre: &str, meta: &str) -> fmt::Result {

@@ -13,6 +13,7 @@ use crate::address::hostname::Hostname;
 use crate::address::provider::error::ProviderAddrError;
 use crate::address::provider::part::{normalize_type, parse_host, parse_namespace, parse_type};
 use crate::address::tool::Tool;
+use crate::serde_string::serialize_as_string;
 
 const LEGACY_NAMESPACE: &str = "-";
 const DEFAULT_NAMESPACE: &str = "hashicorp";
@@ -219,6 +220,8 @@ impl fmt::Display for ProviderAddr {
         write!(f, "{}/{}/{}", self.0.hostname, self.0.namespace, self.0.ty)
     }
 }
+
+serialize_as_string!(ProviderAddr);
 
 impl FromStr for ProviderAddr {
     type Err = ProviderAddrError;
