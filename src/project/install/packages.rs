@@ -22,8 +22,8 @@ use provender_packages::provider::{
 use provender_packages::report::{package_error, package_span};
 
 use crate::install::installer::InstallJob;
-use crate::install::root_install::{PackageResult, RootInstall, VERB};
-use crate::roots::SourceId;
+use crate::install::root_install::{PackageResult, RootInstall};
+use crate::roots::{RootCommand, SourceId};
 
 /// The packages, each with the root modules that need it, in their order.
 pub(crate) type InstallResolution<'a> = BTreeMap<PackageId, Vec<&'a RootInstall<'a>>>;
@@ -69,7 +69,7 @@ impl FailuresBySource {
     /// Returns the error for a failure, and records it if the other root modules would fail, too.
     fn record(&mut self, source: SourceId, id: &PackageId, failure: PackageError) -> Diagnostic {
         let is_package_error = failure.is_package_error();
-        let error = package_error(VERB, id, failure);
+        let error = package_error(RootCommand::Install.verb(), id, failure);
         if is_package_error {
             self.0.insert(source, error.clone());
         }
@@ -99,7 +99,9 @@ impl InstallRun<'_> {
         let checks = roots.into_iter().map(|root| self.find_installed(root, &id));
         let mut missing = Vec::new();
         for (root, installed) in join_all(checks).await {
-            match installed.map_err(|failure| package_error(VERB, &id, failure)) {
+            match installed
+                .map_err(|failure| package_error(RootCommand::Install.verb(), &id, failure))
+            {
                 Ok(None) => missing.push(root),
                 Ok(Some(done)) => root.record(&id, Ok(done)).await,
                 Err(error) => root.record(&id, Err(error)).await,
@@ -200,6 +202,7 @@ async fn install_from_cache(
     earlier_error: &Diagnostic,
 ) -> Result<PackageResult, Diagnostic> {
     let cached = root.install_from_cache(fetcher, id).await;
-    let cached = cached.map_err(|failure| package_error(VERB, id, failure))?;
+    let cached =
+        cached.map_err(|failure| package_error(RootCommand::Install.verb(), id, failure))?;
     cached.ok_or_else(|| earlier_error.clone())
 }

@@ -29,12 +29,9 @@ use crate::resolve::{
     ProviderConstraints, ResolvedRoot, RootLocks, SelectedProviders, UnusedEntries,
 };
 use crate::roots::{
-    DependencyScope, RootContext, RootOptions, RootRequirements, RootState, hashes_after_install,
-    hashes_after_link, root_requirements, write_if_changed,
+    DependencyScope, RootCommand, RootContext, RootOptions, RootRequirements, RootState,
+    hashes_after_install, hashes_after_link, root_requirements, write_if_changed,
 };
-
-/// The verb for error messages.
-pub(crate) const VERB: &str = "install";
 
 /// A root module whose packages are being installed.
 pub(crate) struct RootInstall<'a> {
@@ -100,7 +97,8 @@ impl<'a> RootInstall<'a> {
             results.failures.extend(resolved.unlocked_downloads());
             results.failures.extend(resolved.unlocked_providers());
         }
-        let state = RootState::new(root, RootOptions { verb: VERB, reporter }, resolved, results);
+        let options = RootOptions { command: RootCommand::Install, reporter };
+        let state = RootState::new(root, options, resolved, results);
 
         // This run writes the entries of the providers that it installs anew.
         state.retain_locks(|addr| {

@@ -14,7 +14,7 @@ use crate::lock::modules::apply_module_changes;
 use crate::lock::write::write_lock_file;
 use crate::resolve::{LockDiff, ProviderConstraints, ResolvedRoot, UnusedEntries};
 use crate::roots::{
-    DependencyScope, LOCK_VERB, RootContext, RootOptions, RootState, WriteOutcome,
+    DependencyScope, RootCommand, RootContext, RootOptions, RootState, WriteOutcome,
     read_locks_leniently,
 };
 
@@ -59,7 +59,7 @@ impl<'r> LockPlan<'r> {
         }
 
         let constraints = kept_constraints(&resolved, keep);
-        let options = RootOptions { verb: LOCK_VERB, reporter };
+        let options = RootOptions { command: RootCommand::Lock, reporter };
         let mut state = RootState::new(root, options, resolved, modules);
         state.skipped = skipped;
         state.constraints = constraints;

@@ -25,7 +25,7 @@ use crate::lock::hasher::{HashLookup, HashedPackage, PackageHasher};
 use crate::lock::plan::LockPlan;
 use crate::lock::platforms::LockedPlatforms;
 use crate::lock::request::LockOptions;
-use crate::roots::{LOCK_VERB, RootState, SourceId, hashes_after_install};
+use crate::roots::{RootCommand, RootState, SourceId, hashes_after_install};
 
 const MISSING_IN_MIRROR_HINT: &str = "on this machine the provider comes only from a mirror; add the package there, or pass `--no-mirror` to ask its registry";
 
@@ -158,7 +158,7 @@ impl LockRun<'_> {
     ) {
         let mirror_use = states[0].root.source.mirror_use(&id.addr).await;
 
-        match hashed.map_err(|failure| package_error(LOCK_VERB, id, failure)) {
+        match hashed.map_err(|failure| package_error(RootCommand::Lock.verb(), id, failure)) {
             Ok(hashed) => {
                 for state in states {
                     // Only a source that the user names may add such a package. An installation
@@ -285,7 +285,7 @@ fn detect_replaced_release(
 fn contradiction_error(id: &PackageId) -> Diagnostic {
     let message = "the mirror's package is unsigned, and not one of the archives in the lock file";
     let hint = "pass `--no-mirror`, or `--mirror MIRROR` if you trust the mirror";
-    package_error(LOCK_VERB, id, ExitCode::Verification.error(message).hint(hint))
+    package_error(RootCommand::Lock.verb(), id, ExitCode::Verification.error(message).hint(hint))
 }
 
 /// Whether an unsigned package is not among the archives that the lock file has hashes of, as from

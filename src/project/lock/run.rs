@@ -21,7 +21,7 @@ use crate::resolve::{
     UnusedEntries,
 };
 use crate::roots::{
-    DependencyScope, LOCK_VERB, RootContext, RootsSummary, unlocked_provider_error,
+    DependencyScope, RootCommand, RootContext, RootsSummary, unlocked_provider_error,
     unlocked_unit_error, warn_about_lost_platforms,
 };
 
@@ -54,7 +54,7 @@ pub(super) async fn lock_roots(
     warn_about_lost_platforms(&readable.iter().map(|plan| &plan.state).collect::<Vec<_>>());
 
     let results = plans.into_iter().map(|plan| plan.map(LockPlan::into_summary));
-    let summary = RootsSummary::new(LOCK_VERB, &request.roots, results.collect());
+    let summary = RootsSummary::new(RootCommand::Lock.verb(), &request.roots, results.collect());
 
     // A check that passes starts no process, and the tools' `providers lock` does not warn.
     let is_passed_check = request.options.is_check && summary.exit_code().is_none();
@@ -71,7 +71,7 @@ async fn resolve(
     request: &LockRequest<'_>,
 ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
     let options = ResolveOptions {
-        verb: LOCK_VERB,
+        verb: RootCommand::Lock.verb(),
         scope: request.scope,
         files: ModuleFiles::Packages,
         cache: fetcher.cache,

@@ -43,7 +43,7 @@ pub(crate) use requirements::{
     RootRequirements, installed_requirements, requires_providers, root_requirements, trusted_hosts,
 };
 pub use root_context::{RootContext, SourceId};
-pub(crate) use root_state::{LOCK_VERB, RootOptions, RootState, warn_about_lost_platforms};
+pub(crate) use root_state::{RootCommand, RootOptions, RootState, warn_about_lost_platforms};
 pub use scope::DependencyScope;
 pub(crate) use search::discover_root_modules;
 pub use selection::{FoundRoots, add_root_dirs, find_readable_roots, reject_directories};

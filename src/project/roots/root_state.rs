@@ -22,14 +22,28 @@ use crate::resolve::{ProviderConstraints, ResolvedRoot, SelectedProviders};
 use crate::roots::lock_file::read_locks_leniently;
 use crate::roots::root_context::RootContext;
 
-/// The verb in errors of `lock`, which have other hints than those of `install`.
-pub(crate) const LOCK_VERB: &str = "lock";
+/// The commands that track their root modules in a [`RootState`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum RootCommand {
+    Install,
+    Lock,
+}
+
+impl RootCommand {
+    /// The verb in "cannot VERB ...".
+    pub(crate) fn verb(self) -> &'static str {
+        match self {
+            Self::Install => "install",
+            Self::Lock => "lock",
+        }
+    }
+}
 
 /// How a command works on its root modules.
 #[derive(Clone, Copy)]
 pub(crate) struct RootOptions<'r> {
-    /// For error messages.
-    pub(crate) verb: &'static str,
+    /// Selects the wording and the hints of errors.
+    pub(crate) command: RootCommand,
     pub(crate) reporter: &'r dyn Reporter,
 }
 
@@ -68,7 +82,7 @@ impl<'r> RootState<'r> {
         modules: Summary,
     ) -> Self {
         let results = RootResults {
-            summary: label_with_root(modules, options.verb, root.name.as_deref()),
+            summary: label_with_root(modules, options.command, root.name.as_deref()),
             locks: resolved.locks().usable.clone(),
             pending: 0,
             has_failed: false,
@@ -98,7 +112,7 @@ impl<'r> RootState<'r> {
     /// Adds further results for its modules.
     pub(crate) fn add_modules(&self, modules: Summary) {
         let summary = &mut self.results.borrow_mut().summary;
-        summary.merge(label_with_root(modules, self.options.verb, self.root.name.as_deref()));
+        summary.merge(label_with_root(modules, self.options.command, self.root.name.as_deref()));
         summary.modules.sort_by(|a, b| a.key.cmp(&b.key));
     }
 
@@ -226,11 +240,11 @@ impl<'r> RootState<'r> {
     fn with_context(&self, mut error: Diagnostic) -> Diagnostic {
         let lacks_registry = error.chain().any(|cause| cause.scope() == Some(&Scope::Host));
         // `lock` asks the registries unless a mirror is named.
-        if self.options.verb == LOCK_VERB && lacks_registry {
+        if self.options.command == RootCommand::Lock && lacks_registry {
             error = error.hint("without access to the registry, use a mirror with `--mirror DIR`");
         }
 
-        error.in_root(self.options.verb, self.root.name.as_deref())
+        error.in_root(self.options.command.verb(), self.root.name.as_deref())
     }
 
     /// Removes and returns the new locks, unless something failed or is unfinished.
@@ -361,8 +375,8 @@ impl RootResults {
 }
 
 /// Adds the root module's name to the results for its modules, if the run has several.
-fn label_with_root(modules: Summary, verb: &'static str, root: Option<&str>) -> Summary {
-    let label = |error: Diagnostic| error.in_root(verb, root);
+fn label_with_root(modules: Summary, command: RootCommand, root: Option<&str>) -> Summary {
+    let label = |error: Diagnostic| error.in_root(command.verb(), root);
     let outcome = |module: ModuleOutcome| ModuleOutcome {
         error: module.error.map(label),
         root: root.map(str::to_owned),
