@@ -2,10 +2,12 @@
 //! request.
 
 use std::collections::HashMap;
+use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::time::Instant;
 
 use bytes::Bytes;
+use lru::LruCache;
 use parking_lot::Mutex;
 
 use provender_foundation::address::Platform;
@@ -20,7 +22,7 @@ use crate::routing::routes::ProviderList;
 use crate::settings::BaseUrl;
 
 /// How many rendered documents are kept for each catalog.
-const MAX_DOCUMENTS: usize = 64;
+const MAX_DOCUMENTS: NonZeroUsize = NonZeroUsize::new(64).unwrap();
 
 /// Caches only the catalogs that exist, so that requests for unknown names take no memory.
 #[derive(Debug)]
@@ -46,7 +48,7 @@ pub(super) struct CachedCatalog {
     /// The entry with the latest stored use.
     pub(super) last_used: Option<EntryId>,
     view: PolicyView,
-    documents: Mutex<HashMap<DocumentKey, Bytes>>,
+    documents: Mutex<LruCache<DocumentKey, Bytes>>,
 }
 
 /// Identifies a rendered document within its catalog.
@@ -148,7 +150,7 @@ impl CachedCatalog {
             catalog: Arc::clone(&view.catalog),
             last_used,
             view,
-            documents: Mutex::default(),
+            documents: Mutex::new(LruCache::sparse(MAX_DOCUMENTS)),
         })
     }
 
@@ -164,12 +166,7 @@ impl CachedCatalog {
         }
 
         let bytes = render(&self.catalog)?;
-
-        let mut documents = self.documents.lock();
-        if documents.len() >= MAX_DOCUMENTS {
-            documents.clear();
-        }
-        documents.insert(key, bytes.clone());
+        self.documents.lock().put(key, bytes.clone());
 
         Ok(bytes)
     }

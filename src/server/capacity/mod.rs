@@ -14,11 +14,13 @@ mod maintenance;
 mod pull;
 
 use std::collections::{BTreeSet, HashMap};
+use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use futures_util::{FutureExt as _, StreamExt as _, stream};
+use lru::LruCache;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
@@ -37,9 +39,11 @@ const REUSE_PERIOD: Duration = Duration::from_secs(10);
 /// How long the page and the metrics wait for a measurement.
 const MEASURE_TIMEOUT: Duration = Duration::from_secs(3);
 const MAX_CONCURRENT_READS: usize = 16;
+/// Clients choose what is pulled, so the number of remembered sizes needs a limit.
+const MAX_REFUSED: NonZeroUsize = NonZeroUsize::new(1000).unwrap();
 
 /// The state that coordinates pulls, downloads and evictions.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Capacity {
     /// In bytes.
     limit: Option<u64>,
@@ -52,7 +56,7 @@ pub(super) struct Capacity {
     deleting: tokio::sync::Mutex<()>,
     shortage: Mutex<Option<Shortage>>,
     /// The sizes of the packages that did not fit, so that a retry fails without a download.
-    refused: Mutex<HashMap<EntryKey, u64>>,
+    refused: Mutex<LruCache<EntryKey, u64>>,
     /// The catalogs in which a pull or an eviction has failed.
     unfinished: Mutex<BTreeSet<CatalogId>>,
     needs_maintenance: Notify,
@@ -79,7 +83,22 @@ pub(super) struct Usage {
 impl Capacity {
     /// `limit` is in bytes.
     pub(super) fn new(limit: Option<u64>) -> Self {
-        Self { limit, ..Self::default() }
+        Self {
+            limit,
+            in_use: InUse::default(),
+            reserved: Mutex::default(),
+            deciding: tokio::sync::Mutex::default(),
+            deleting: tokio::sync::Mutex::default(),
+            shortage: Mutex::default(),
+            refused: Mutex::new(LruCache::sparse(MAX_REFUSED)),
+            unfinished: Mutex::default(),
+            needs_maintenance: Notify::default(),
+            measured: tokio::sync::Mutex::default(),
+            last_usage: Mutex::default(),
+            has_changed: AtomicBool::default(),
+            evictions: AtomicU64::default(),
+            evicted_bytes: AtomicU64::default(),
+        }
     }
 
     /// Keeps this server from evicting an entry while the guard exists.

@@ -17,9 +17,6 @@ use crate::capacity::in_use::{EntryKey, UseGuard};
 use crate::error::RequestError;
 use crate::state::ServerState;
 
-/// Clients choose what is pulled, so the number of remembered sizes needs a limit.
-const MAX_REFUSED: usize = 1000;
-
 /// A running pull of one entry. Its space stays reserved until it is dropped.
 pub(crate) struct Pull {
     state: Arc<ServerState>,
@@ -86,7 +83,7 @@ impl Pull {
         }
 
         if capacity.limit.is_some() {
-            capacity.refused.lock().remove(&self.key);
+            capacity.refused.lock().pop(&self.key);
 
             // Another server may have used the same space, or evicted this entry.
             if has_stored {
@@ -101,11 +98,7 @@ impl Pull {
     }
 
     fn remember_size(&self, size: u64) {
-        let mut refused = self.state.capacity.refused.lock();
-        if refused.len() >= MAX_REFUSED {
-            refused.clear();
-        }
-        refused.insert(self.key.clone(), size);
+        self.state.capacity.refused.lock().put(self.key.clone(), size);
     }
 }
 

@@ -2,10 +2,12 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
+use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
+use lru::LruCache;
 use parking_lot::Mutex;
 
 use provender_foundation::secret::sanitize_server_text;
@@ -14,7 +16,7 @@ use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Status};
 /// Clients choose the names that fail, so their number needs a limit.
 const MAX_FAILURES: usize = 100;
 const MAX_NOTICES: usize = 200;
-const MAX_LOGGED: usize = 4096;
+const MAX_LOGGED: NonZeroUsize = NonZeroUsize::new(4096).unwrap();
 /// How many versions or tags one line names.
 const MAX_NAMES: usize = 10;
 /// How long a line is not logged again.
@@ -37,13 +39,24 @@ pub(crate) struct Notice {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Attention(Arc<Shared>);
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct Shared {
-    /// The pulls that have failed.
+    /// The pulls that have failed. At the limit, the one that expires first is dropped, so that
+    /// many brief failures do not displace a lasting one.
     failures: Mutex<HashMap<(CatalogId, EntryId), Failure>>,
     /// The upstream changes that each catalog records. No list is empty.
     changes: Mutex<HashMap<CatalogId, Vec<Notice>>>,
-    logged: Mutex<HashMap<String, Instant>>,
+    logged: Mutex<LruCache<String, Instant>>,
+}
+
+impl Default for Shared {
+    fn default() -> Self {
+        Self {
+            failures: Mutex::default(),
+            changes: Mutex::default(),
+            logged: Mutex::new(LruCache::sparse(MAX_LOGGED)),
+        }
+    }
 }
 
 #[derive(Debug)]
@@ -181,12 +194,9 @@ impl Attention {
         if logged.get(&line).is_some_and(|time| time.elapsed() < LOG_INTERVAL) {
             return;
         }
-        if logged.len() >= MAX_LOGGED {
-            logged.clear();
-        }
 
         tracing::warn!("{line}");
-        logged.insert(line, Instant::now());
+        logged.put(line, Instant::now());
     }
 }
 

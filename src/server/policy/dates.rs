@@ -18,8 +18,6 @@ use provender_mirror::{Catalog, CatalogId, EntryId, Status};
 use crate::error::RequestError;
 use crate::policy::LivePolicy;
 
-/// How many dates are cached. They take about 20 MiB.
-const MAX_DATES: usize = 50_000;
 /// How many series are searched at once.
 const MAX_CONCURRENT_SERIES: usize = 8;
 /// The most dates that are requested at once in one series.
@@ -58,10 +56,14 @@ impl LivePolicy {
         }
     }
 
-    /// The upstream versions of a catalog whose dates were requested.
+    /// The upstream versions of a catalog whose dates were requested, in ascending order.
     pub(crate) fn dated_versions(&self, catalog: &CatalogId) -> Vec<EntryId> {
-        let dates = self.0.dates.read();
-        dates.keys().filter(|(id, _)| id == catalog).map(|(_, version)| version.clone()).collect()
+        let dates = self.0.dates.lock();
+        let keys = dates.iter().map(|(key, _)| key).filter(|(id, _)| id == catalog);
+
+        let mut versions: Vec<_> = keys.map(|(_, version)| version.clone()).collect();
+        versions.sort();
+        versions
     }
 
     /// Decides whether a version may be pulled. Fails if that depends on `date`, and `date` fails.
@@ -129,16 +131,11 @@ impl LivePolicy {
         catalog: &CatalogId,
         id: &EntryId,
     ) -> Option<Option<Timestamp>> {
-        self.0.dates.read().get(&(catalog.clone(), id.clone())).copied()
+        self.0.dates.lock().get(&(catalog.clone(), id.clone())).copied()
     }
 
     fn cache_date(&self, catalog: &Catalog, id: &EntryId, date: Option<Timestamp>) {
-        let mut dates = self.0.dates.write();
-        if dates.len() >= MAX_DATES {
-            dates.clear();
-        }
-        dates.insert((catalog.id.clone(), id.clone()), date);
-        drop(dates);
+        self.0.dates.lock().put((catalog.id.clone(), id.clone()), date);
 
         if catalog.get(id).is_some_and(|entry| entry.status != self.status(catalog, id, None)) {
             self.expire_views();

@@ -10,12 +10,13 @@ mod dates;
 mod files;
 mod rules;
 
-use std::collections::BTreeMap;
+use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use jiff::Timestamp;
-use parking_lot::RwLock;
+use lru::LruCache;
+use parking_lot::Mutex;
 use tokio::task::JoinSet;
 
 pub(crate) use files::PolicyFiles;
@@ -27,6 +28,9 @@ use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Status};
 use crate::policy::rules::provider_release;
 use crate::reload::{Reloadable, Stale};
 
+/// How many dates are cached. They take about 20 MiB.
+const MAX_DATES: NonZeroUsize = NonZeroUsize::new(50_000).unwrap();
+
 /// The current rules of a server. Clones share them.
 #[derive(Debug, Clone)]
 pub(crate) struct LivePolicy(Arc<Shared>);
@@ -35,7 +39,7 @@ pub(crate) struct LivePolicy(Arc<Shared>);
 struct Shared {
     rules: Reloadable<Rules>,
     /// The release dates of upstream versions. A value is `None` if the origin reports no date.
-    dates: RwLock<BTreeMap<(CatalogId, EntryId), Option<Timestamp>>>,
+    dates: Mutex<LruCache<(CatalogId, EntryId), Option<Timestamp>>>,
     /// Grows with each new rule or date that can change a status.
     generation: AtomicU64,
 }
@@ -53,7 +57,8 @@ impl LivePolicy {
     /// Fails if one of the files is invalid.
     pub(crate) fn load(files: PolicyFiles) -> Result<Self, Diagnostic> {
         let rules = Reloadable::load("rules", files.paths(), move || files.read())?;
-        let shared = Shared { rules, dates: RwLock::default(), generation: AtomicU64::default() };
+        let dates = Mutex::new(LruCache::sparse(MAX_DATES));
+        let shared = Shared { rules, dates, generation: AtomicU64::default() };
 
         Ok(Self(Arc::new(shared)))
     }

@@ -1,26 +1,27 @@
 //! The last good responses of upstreams.
 
-use std::collections::HashMap;
 use std::hash::Hash;
+use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures_util::future::BoxFuture;
+use lru::LruCache;
 use parking_lot::Mutex;
 
 use crate::error::RequestError;
 use crate::pull_through::tasks::{SharedTasks, Wait};
 
-const MAX_ENTRIES: usize = 1000;
+const MAX_ENTRIES: NonZeroUsize = NonZeroUsize::new(1000).unwrap();
 const MAX_REQUESTS: usize = 64;
 
-type Entries<K, V> = HashMap<K, Cached<V>>;
 type Fetch<V> = BoxFuture<'static, Result<V, RequestError>>;
 
 /// Caches responses, which stay fresh for a time to live. "Not found" is never cached.
 #[derive(Debug)]
-pub(super) struct ResponseCache<K, V> {
-    entries: Arc<Mutex<Entries<K, V>>>,
+pub(super) struct ResponseCache<K: Eq + Hash, V> {
+    /// Reading does not count as a use, so a full cache drops the oldest response.
+    entries: Arc<Mutex<LruCache<K, Cached<V>>>>,
     requests: SharedTasks<K, Result<Arc<V>, RequestError>>,
     ttl: Duration,
 }
@@ -31,13 +32,20 @@ struct Cached<V> {
     received: Instant,
 }
 
+impl<V> Cached<V> {
+    fn new(value: Arc<V>) -> Self {
+        Self { value, received: Instant::now() }
+    }
+}
+
 impl<K, V> ResponseCache<K, V>
 where
     K: Eq + Hash + Clone + Send + 'static,
     V: Send + Sync + 'static,
 {
     pub(super) fn new(ttl: Duration) -> Self {
-        Self { entries: Arc::default(), requests: SharedTasks::new(MAX_REQUESTS), ttl }
+        let entries = Arc::new(Mutex::new(LruCache::sparse(MAX_ENTRIES)));
+        Self { entries, requests: SharedTasks::new(MAX_REQUESTS), ttl }
     }
 
     /// Returns the cached response for `key` if it is fresh, and runs `fetch` otherwise. If that
@@ -53,21 +61,21 @@ where
 
     pub(super) fn fresh(&self, key: &K) -> Option<Arc<V>> {
         let entries = self.entries.lock();
-        let cached = entries.get(key)?;
+        let cached = entries.peek(key)?;
 
         (cached.received.elapsed() < self.ttl).then(|| Arc::clone(&cached.value))
     }
 
     fn last(&self, key: &K) -> Option<Arc<V>> {
-        self.entries.lock().get(key).map(|cached| Arc::clone(&cached.value))
+        self.entries.lock().peek(key).map(|cached| Arc::clone(&cached.value))
     }
 
     pub(super) fn insert(&self, key: K, value: V) {
-        insert(&mut self.entries.lock(), key, Arc::new(value));
+        self.entries.lock().put(key, Cached::new(Arc::new(value)));
     }
 
     pub(super) fn remove(&self, key: &K) {
-        self.entries.lock().remove(key);
+        self.entries.lock().pop(key);
     }
 
     /// Runs `fetch` in a shared task, which caches its response even if the caller stops waiting.
@@ -82,8 +90,8 @@ where
         let work = async move {
             let response = fetch.await.map(Arc::new);
             match &response {
-                Ok(value) => insert(&mut entries.lock(), key, Arc::clone(value)),
-                Err(error) if error.is_unknown_path() => drop(entries.lock().remove(&key)),
+                Ok(value) => drop(entries.lock().put(key, Cached::new(Arc::clone(value)))),
+                Err(error) if error.is_unknown_path() => drop(entries.lock().pop(&key)),
                 Err(_) => {}
             }
             response
@@ -91,18 +99,6 @@ where
 
         self.requests.run_within(task_key, wait, work).await?
     }
-}
-
-/// Inserts a response. If the cache is full, removes the oldest entry first.
-fn insert<K: Eq + Hash + Clone, V>(entries: &mut Entries<K, V>, key: K, value: Arc<V>) {
-    if entries.len() >= MAX_ENTRIES && !entries.contains_key(&key) {
-        let oldest = entries.iter().min_by_key(|(_, cached)| cached.received);
-        if let Some(oldest) = oldest.map(|(key, _)| key.clone()) {
-            entries.remove(&oldest);
-        }
-    }
-
-    entries.insert(key, Cached { value, received: Instant::now() });
 }
 
 #[cfg(test)]
@@ -119,10 +115,10 @@ mod tests {
         assert!(cache.get(0, Box::pin(async { Err(RequestError::not_found()) })).await.is_err());
         assert!(cache.entries.lock().is_empty());
 
-        for key in 0..MAX_ENTRIES + 10 {
+        for key in 0..MAX_ENTRIES.get() + 10 {
             assert_eq!(*cache.get(key, Box::pin(async move { Ok(key) })).await.unwrap(), key);
         }
-        assert_eq!(cache.entries.lock().len(), MAX_ENTRIES);
+        assert_eq!(cache.entries.lock().len(), MAX_ENTRIES.get());
     }
 
     #[tokio::test]

@@ -1,8 +1,9 @@
 //! A least-recently-used cache of rendered module documentation.
 
-use std::collections::VecDeque;
+use std::num::NonZeroUsize;
 use std::sync::Arc;
 
+use lru::LruCache;
 use parking_lot::Mutex;
 
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
@@ -16,7 +17,7 @@ use crate::page::module::sections::Documentation;
 use crate::pull_through::SharedTasks;
 use crate::state::ServerState;
 
-const MAX_ENTRIES: usize = 64;
+const MAX_ENTRIES: NonZeroUsize = NonZeroUsize::new(64).unwrap();
 const MAX_CACHED_BYTES: usize = 16 << 20;
 const MAX_CONCURRENT_READS: usize = 2;
 
@@ -38,37 +39,31 @@ struct Key {
 /// Caches only successful reads, so a repaired package shows at once.
 #[derive(Debug)]
 pub(crate) struct DocumentationCache {
-    /// The most recently used comes first.
-    entries: Mutex<VecDeque<(Key, Arc<Documentation>)>>,
+    entries: Mutex<LruCache<Key, Arc<Documentation>>>,
     reads: SharedTasks<Key, Outcome>,
 }
 
 impl Default for DocumentationCache {
     fn default() -> Self {
-        Self { entries: Mutex::default(), reads: SharedTasks::new(MAX_CONCURRENT_READS) }
+        Self {
+            entries: Mutex::new(LruCache::sparse(MAX_ENTRIES)),
+            reads: SharedTasks::new(MAX_CONCURRENT_READS),
+        }
     }
 }
 
 impl DocumentationCache {
     fn get(&self, key: &Key) -> Option<Arc<Documentation>> {
-        let mut entries = self.entries.lock();
-        let index = entries.iter().position(|(cached, _)| cached == key)?;
-
-        let (key, documentation) = entries.remove(index)?;
-        entries.push_front((key, Arc::clone(&documentation)));
-        Some(documentation)
+        self.entries.lock().get(key).cloned()
     }
 
     fn insert(&self, key: Key, documentation: Arc<Documentation>) {
         let mut entries = self.entries.lock();
-        entries.push_front((key, documentation));
-        entries.truncate(MAX_ENTRIES);
+        entries.put(key, documentation);
 
-        let mut bytes = 0;
-        entries.retain(|(_, documentation)| {
-            bytes += documentation.size();
-            bytes <= MAX_CACHED_BYTES
-        });
+        while entries.iter().map(|(_, cached)| cached.size()).sum::<usize>() > MAX_CACHED_BYTES {
+            entries.pop_lru();
+        }
     }
 }
 
@@ -142,7 +137,7 @@ mod tests {
 
     #[test]
     fn full_cache_drops_the_least_recently_used_entry() {
-        for (size, capacity) in [(1, MAX_ENTRIES), (MAX_CACHED_BYTES / 4, 4)] {
+        for (size, capacity) in [(1, MAX_ENTRIES.get()), (MAX_CACHED_BYTES / 4, 4)] {
             let mut documentation = Documentation::default();
             documentation.submodules.insert("a".repeat(size));
             let documentation = Arc::new(documentation);
