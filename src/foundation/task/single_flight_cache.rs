@@ -37,7 +37,9 @@ impl<K, V> Default for SingleFlightCache<K, V> {
 
 impl<K: Eq + Hash, V> SingleFlightCache<K, V> {
     /// The value for `key`. Calls `init` if there is none yet. If another task is computing it,
-    /// waits for that task, and calls `init` if it failed. Errors are not cached.
+    /// waits for that task, and calls `init` if it failed.
+    ///
+    /// Fails if `init` fails. Errors are not cached.
     pub async fn get_or_try_init<E, F>(&self, key: K, init: impl FnOnce() -> F) -> Result<Arc<V>, E>
     where
         F: Future<Output = Result<V, E>>,

@@ -62,8 +62,10 @@ pub struct BucketSettings {
 }
 
 impl BucketSettings {
-    /// Reads the user's settings for this kind of store. Fails like [`AwsProfile::selected`], or if
-    /// the file with Google's credentials cannot be used.
+    /// Reads the user's settings for this kind of store.
+    ///
+    /// Fails like [`AwsProfile::selected`], or if the file with Google's credentials cannot be
+    /// used.
     pub async fn load(kind: BucketKind, environment: &Environment) -> Result<Self, Diagnostic> {
         let settings = Self::default().with_variables(environment.iter());
 
@@ -195,8 +197,9 @@ impl fmt::Display for BucketLocation {
 }
 
 impl BucketLocation {
-    /// Creates a client for the whole bucket, without making a request. Fails if a setting is
-    /// invalid.
+    /// Creates a client for the whole bucket, without making a request.
+    ///
+    /// Fails if a setting is invalid.
     pub fn open(
         &self,
         settings: &BucketSettings,

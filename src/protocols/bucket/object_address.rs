@@ -53,8 +53,10 @@ pub enum InlineCredentials {
 }
 
 impl ObjectAddress {
-    /// Parses the URL after `s3::` or `gcs::`; `getter` is `s3` or `gcs`. Fails if the URL has no
-    /// bucket and path, or an invalid region or generation.
+    /// Parses the URL after `s3::` or `gcs::`; `getter` is `s3` or `gcs`.
+    ///
+    /// Fails if the URL is too long, lacks a bucket or path, or has an invalid region or
+    /// generation.
     pub fn parse(getter: &Getter, url: &Url) -> Result<Self, Diagnostic> {
         // The library panics if an address is too long for a request.
         if url.as_str().len() > MAX_URL_LEN {
@@ -150,6 +152,7 @@ impl ObjectAddress {
         self.endpoint.as_ref()
     }
 
+    /// Whether the object is in Google Cloud Storage, as opposed to an S3 store.
     pub fn is_gcs(&self) -> bool {
         self.location.kind == BucketKind::Google
     }

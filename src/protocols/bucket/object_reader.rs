@@ -56,7 +56,10 @@ impl fmt::Debug for ObjectReader {
 }
 
 impl ObjectReader {
-    /// Makes no request. The region and endpoint of the address override those of `settings`.
+    /// Creates a client without making a request. The region and endpoint of the address override
+    /// those of `settings`.
+    ///
+    /// Fails if a setting is invalid.
     pub fn open(
         address: ObjectAddress,
         settings: BucketSettings,
@@ -77,8 +80,10 @@ impl ObjectReader {
         self.address.location.to_string()
     }
 
-    /// Writes the object that the address names to a file. Fails if it exceeds `max_size` bytes.
-    /// Blocks while it writes.
+    /// Writes the object that the address names to a file. Blocks while it writes.
+    ///
+    /// Fails if the object is missing or exceeds `max_size` bytes, the transfer fails, or the file
+    /// cannot be written.
     pub async fn download(&self, to: &File, max_size: u64) -> Result<(), DiskError> {
         let version = self.address.version.clone();
         let options = GetOptions { version, ..GetOptions::default() };
@@ -86,6 +91,8 @@ impl ObjectReader {
     }
 
     /// Writes an object below the directory to a file. Blocks while it writes.
+    ///
+    /// Fails like [`Self::download`], with the listed size as the limit.
     pub async fn download_listed(&self, object: &ListedObject, to: &File) -> Result<(), DiskError> {
         self.download_key(&object.key, GetOptions::default(), to, object.size).await
     }
@@ -110,6 +117,8 @@ impl ObjectReader {
 
     /// Lists the objects below the directory, recursively. Stops after `limit + 1`, so that the
     /// caller can detect too many.
+    ///
+    /// Fails if a request fails, or the listing times out.
     pub async fn list(&self, limit: usize) -> Result<Vec<ListedObject>, DiskError> {
         let dir = &self.address.location.prefix;
         let mut listing = self.store.list(Some(dir)).take(limit + 1);

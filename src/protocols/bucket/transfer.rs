@@ -137,8 +137,10 @@ impl Uploader {
     }
 }
 
-/// Streams an object to `to`. Fails if it exceeds `max_size` bytes, or if the server is too slow
-/// for a period of `stall_timeout`. Blocks while it writes.
+/// Streams an object to `to`. Blocks while it writes.
+///
+/// Fails if the request or a write fails, the object exceeds `max_size` bytes, or the server is too
+/// slow for a period of `stall_timeout`.
 pub async fn download(
     store: &dyn ObjectStore,
     key: &Key,

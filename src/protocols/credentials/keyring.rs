@@ -38,7 +38,10 @@ impl Classify for KeyringError {
     }
 }
 
-/// The token for `host`; `None` without an entry. An entry without a token is an error.
+/// The token for `host`; `None` without an entry.
+///
+/// Fails with [`KeyringError::Unavailable`] if the keyring cannot be read. Also fails if the entry
+/// has no token.
 pub fn read_token(host: &Hostname) -> Result<Option<Secret>, KeyringError> {
     let text = match entry(host)?.get_password() {
         Ok(text) => text,
@@ -55,7 +58,9 @@ pub fn read_token(host: &Hostname) -> Result<Option<Secret>, KeyringError> {
     })
 }
 
-/// Stores the token for `host`. If that fails, the old token is deleted as well.
+/// Stores the token for `host`, replacing the old one.
+///
+/// Fails if no keyring is available, or it refuses the token. A refusal also deletes the old token.
 pub fn store_token(host: &Hostname, token: &Secret) -> Result<(), KeyringError> {
     let object = CredentialsResponse::new(Some(token)).render();
     let entry = entry(host)?;
@@ -69,6 +74,9 @@ pub fn store_token(host: &Hostname, token: &Secret) -> Result<(), KeyringError> 
 }
 
 /// Removes the token for `host`. Returns whether there was one.
+///
+/// Fails with [`KeyringError::Unavailable`] if the keyring cannot be reached or refuses the
+/// deletion.
 pub fn delete_token(host: &Hostname) -> Result<bool, KeyringError> {
     match entry(host)?.delete_credential() {
         Ok(()) => Ok(true),

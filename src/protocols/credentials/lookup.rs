@@ -66,7 +66,8 @@ struct Entry {
 
 impl Credentials {
     /// Collects the entries of variables and files. If two variables are for the same host, the
-    /// last in the environment is used. A variable replaces a `credentials` block, even if it is empty.
+    /// last in the environment is used. A variable replaces a `credentials` block, even if it is
+    /// empty.
     pub fn new(environment: &Environment, config: &CliConfig) -> Self {
         let blocks = config.credentials.iter().map(|(host, entry)| {
             let source = CredentialsSource::File(entry.location.clone());

@@ -23,6 +23,9 @@ const SHA256_ID_LEN: usize = 64;
 
 impl GitClient {
     /// Creates an empty repository for objects whose ids are as long as `sample`.
+    ///
+    /// Fails if the temporary directory cannot be created, or git is missing or cannot initialize
+    /// it.
     pub async fn create_repository(
         &self,
         sample: Option<&CommitId>,
@@ -39,6 +42,9 @@ impl GitClient {
     }
 
     /// The branches, tags and default branch of the repository of `source`.
+    ///
+    /// Fails if git cannot run, the source is not allowed, or the repository is unreachable,
+    /// missing or denies access.
     pub async fn list_refs(&self, source: &GitSource) -> Result<Refs, GitError> {
         let mut attempts = self.start_attempts(source).await?;
         loop {
@@ -52,6 +58,8 @@ impl GitClient {
     }
 
     /// Fetches `objects` and their history from `source`, unless `repository` already has them.
+    ///
+    /// Fails like [`Self::list_refs`], and if the server does not send one of the objects.
     pub async fn fetch_objects(
         &self,
         repository: &mut GitRepository,
@@ -78,6 +86,8 @@ impl GitClient {
 
 impl GitRepository {
     /// Adds the objects of a bundle. The repository must have the bundle's prerequisites.
+    ///
+    /// Fails if the bundle cannot be read, or git cannot index its pack.
     pub async fn add_bundle(&self, path: &Path) -> Result<(), GitError> {
         let path = path.to_owned();
         let pack =
@@ -89,6 +99,8 @@ impl GitRepository {
 
     /// Replaces all refs. `head` is `refs/heads/NAME` or a commit. Each branch also gets a
     /// remote-tracking ref, as in a clone. These are hidden from clients of this repository.
+    ///
+    /// Fails if the repository's files cannot be written.
     pub fn set_refs(
         &mut self,
         refs: &BTreeMap<String, CommitId>,
@@ -118,13 +130,17 @@ impl GitRepository {
         Ok(write_private(&dir.join("HEAD"), &head)?)
     }
 
-    /// Fails unless the repository has every object that is reachable from its refs.
+    /// Verifies that the repository is complete.
+    ///
+    /// Fails if an object that is reachable from its refs is missing, or git cannot run.
     pub async fn check_connectivity(&self) -> Result<(), GitError> {
         let arguments = ["fsck", "--no-progress", "--no-dangling", "--connectivity-only"];
         self.run(&arguments, String::new()).await.map(drop)
     }
 
     /// Whether all of `objects` are reachable from the `known` objects.
+    ///
+    /// Fails if the repository lacks one of the objects, or git cannot run.
     pub async fn leads_to<'o>(
         &self,
         known: impl IntoIterator<Item = &'o CommitId>,
@@ -136,6 +152,9 @@ impl GitRepository {
 
     /// Writes a bundle with the objects that all refs lead to, but not the `known` ones. The file
     /// exists until the next call.
+    ///
+    /// Fails if the bundle would be empty, a `known` object is missing, or git cannot write the
+    /// file.
     pub async fn write_bundle<'o>(
         &self,
         known: impl IntoIterator<Item = &'o CommitId>,
@@ -162,6 +181,8 @@ impl GitRepository {
     }
 
     /// The tags, each with the commit that it points to.
+    ///
+    /// Fails if git cannot read the refs.
     pub async fn peeled_tags(&self) -> Result<Refs, GitError> {
         let format = "--format=%(objectname) %(refname)%0a%(*objectname) %(refname)^{}";
         Ok(Refs::parse(&self.run(&["for-each-ref", format, "refs/tags"], String::new()).await?))

@@ -63,6 +63,9 @@ struct SizeCounter {
 impl GitClient {
     /// Writes the files of `source` with all submodules to the empty directory `dest`, and returns
     /// their commit.
+    ///
+    /// Fails if a repository cannot be cloned or lacks the ref or commit, or
+    /// [`GitCheckout::check_out`] fails.
     pub async fn fetch_module(
         &self,
         source: GitSource,
@@ -97,6 +100,7 @@ impl GitCheckout {
         }
     }
 
+    /// Sets what happens if a repository has git-lfs pointers in place of its large files.
     #[must_use]
     pub fn with_lfs_pointers(self, lfs_pointers: LfsPointers) -> Self {
         Self { lfs_pointers, ..self }
@@ -107,8 +111,10 @@ impl GitCheckout {
         self.pending.pop()
     }
 
-    /// Writes the files of `commit`, and queues its submodules. Fails if the package exceeds the
-    /// limits.
+    /// Writes the files of `commit`, and queues its submodules.
+    ///
+    /// Fails if the package exceeds the limits, git cannot write the files, a submodule has an
+    /// unsafe path or URL, or there are git-lfs pointers that this checkout does not accept.
     pub async fn check_out(
         &mut self,
         job: &CheckoutJob,

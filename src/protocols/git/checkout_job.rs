@@ -19,6 +19,7 @@ impl CheckoutJob {
         Self { source, submodule_path: None, depth: 0 }
     }
 
+    /// Whether the repository is a submodule, as opposed to the one that the source names.
     pub fn is_submodule(&self) -> bool {
         self.submodule_path.is_some()
     }

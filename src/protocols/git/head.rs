@@ -10,7 +10,8 @@ use crate::git::refs::{BRANCH_PREFIX, Head, parse_head};
 /// The maximum size of a file with one reference.
 const MAX_REF_BYTES: u64 = 4096;
 
-/// The commit in a fresh clone; `None` if `work_tree` has no `.git`, or its branch is packed. Blocks.
+/// The commit in a fresh clone; `None` if `work_tree` has no `.git`, or its branch is packed.
+/// Blocks.
 pub fn checked_out_commit(work_tree: &Path) -> Option<CommitId> {
     let read = |name: &str| {
         let bytes = fs::read_capped(&work_tree.join(".git").join(name), MAX_REF_BYTES).ok()?;

@@ -24,7 +24,8 @@ impl GitClient {
     /// Finds the `files` that are ignored and not tracked, unless their whole directory is ignored.
     /// `files` are relative to the absolute path `work_tree`, and need not exist.
     ///
-    /// Like `git check-ignore`, fails if no rule matches any of them.
+    /// Fails if git cannot read the checkout or, like `git check-ignore`, if no rule matches any
+    /// file.
     pub async fn ignored_files(
         &self,
         work_tree: &Path,
@@ -57,6 +58,8 @@ impl GitClient {
 
     /// The tracked files and submodules of the checkout at the absolute path `work_tree`, relative
     /// to it.
+    ///
+    /// Fails if git cannot run or cannot read the checkout's index.
     pub async fn tracked_files(&self, work_tree: &Path) -> Result<Vec<PathBuf>, GitError> {
         let checkout = WorkTree::new(self.create_empty_workspace().await?, work_tree)?;
         let files = checkout.tracked_files(work_tree).await?;

@@ -23,6 +23,8 @@ const WHOLE_HISTORY: &str = "--depth=2147483647";
 
 impl GitRepository {
     /// Looks for the commit to check out for `source`. Makes no requests.
+    ///
+    /// Fails if git cannot read the repository. A missing ref or commit is not an error.
     pub async fn look_up(&self, source: &GitSource) -> Result<CommitLookup, GitError> {
         let Some(tip) = self.find_commit(source).await? else {
             return Ok(CommitLookup::NoSuchRef);

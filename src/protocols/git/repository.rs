@@ -113,6 +113,9 @@ impl GitClient {
 
     /// The current commit of the source; `None` if only a clone can resolve it, as for short
     /// commits.
+    ///
+    /// Fails if git cannot run, the source is not allowed, or the repository is unreachable,
+    /// missing or denies access.
     pub async fn current_commit(&self, source: &GitSource) -> Result<Option<CommitId>, GitError> {
         let reference = source.reference.as_deref().unwrap_or("HEAD");
         // The commit of a tag is listed only if requested by name.

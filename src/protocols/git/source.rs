@@ -85,12 +85,17 @@ pub struct UrlCredentials {
 }
 
 impl GitSource {
-    /// Parses the URL of `module`. Fails if git or ssh could misread a part of it.
+    /// Parses the URL of `module`.
+    ///
+    /// Fails like [`Self::parse`].
     pub fn from_module(module: &SpecifiedModule) -> Result<Self, GitError> {
         Ok(Self { specified_by: module.specified_by, ..Self::parse(module.module.url())? })
     }
 
     /// Parses the URL of a module source.
+    ///
+    /// Fails if the URL or its query is malformed, git or ssh could misread a part of it, or it has
+    /// a parameter that only applies to archives.
     pub fn parse(url: &str) -> Result<Self, GitError> {
         let (address, query) = url.split_once('?').unwrap_or((url, ""));
         // The tools leave a fragment in the URL for git, which then finds no repository.
@@ -205,8 +210,8 @@ impl GitSource {
         is_public.then(|| self.url_with_user())
     }
 
-    /// The address as it was written, which for a submodule may be `USER@HOST:PATH`. A login that may
-    /// be a secret is left out.
+    /// The address as it was written, which for a submodule may be `USER@HOST:PATH`. A login that
+    /// may be a secret is left out.
     pub fn public_address(&self) -> Option<String> {
         let url = self
             .public_url()

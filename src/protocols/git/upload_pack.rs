@@ -25,6 +25,8 @@ pub enum WireProtocol {
 impl GitWorkspace {
     /// Runs `git upload-pack` on a client's request, or without one, lists refs or capabilities.
     /// Git reports failures to the client in its output. Dropping the stream ends git.
+    ///
+    /// Fails if git cannot be started.
     pub fn upload_pack(
         &self,
         protocol: WireProtocol,

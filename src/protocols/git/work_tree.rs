@@ -45,6 +45,8 @@ pub struct TrackedFile {
 
 impl GitClient {
     /// Opens the checkout at the absolute path `root`.
+    ///
+    /// Fails if git's settings cannot be read, or the temporary directory cannot be written.
     pub async fn open_work_tree(&self, root: &Path) -> Result<WorkTree, GitError> {
         WorkTree::new(self.create_workspace(None).await?, root)
     }
@@ -68,6 +70,8 @@ impl WorkTree {
     }
 
     /// The tracked files and submodules below the absolute path `dir`.
+    ///
+    /// Fails if git cannot run or cannot read the checkout's index.
     pub async fn tracked_files(&self, dir: &Path) -> Result<Vec<TrackedFile>, GitError> {
         let output = self.git(dir, &["ls-files", "-z", "-t", "--stage"], GitInput::Nothing).await?;
 
@@ -76,6 +80,8 @@ impl WorkTree {
     }
 
     /// The checked-out commit; `None` before the first one.
+    ///
+    /// Fails if `HEAD` is unreadable, or git cannot read the repository.
     pub async fn commit(&self) -> Result<Option<CommitId>, GitError> {
         self.copy_head()?;
 
@@ -86,6 +92,8 @@ impl WorkTree {
 
     /// The tracked files below the absolute path `dir` that differ from the checked-out commit. The
     /// paths are absolute.
+    ///
+    /// Fails if `HEAD` is unreadable, or git cannot read the repository.
     pub async fn changed_files(&self, dir: &Path) -> Result<Vec<PathBuf>, GitError> {
         self.copy_head()?;
 
@@ -109,6 +117,8 @@ impl WorkTree {
     }
 
     /// The URL of the remote `origin`, as it is written. It may contain a password.
+    ///
+    /// Fails if git cannot read the repository's configuration.
     pub async fn origin(&self) -> Result<Option<Secret>, GitError> {
         let mut entries = self.config().await?.into_iter();
         Ok(entries.find(|(key, _)| key == "remote.origin.url").map(|(_, url)| url))

@@ -176,6 +176,7 @@ pub struct AccessRules {
 }
 
 impl AccessRules {
+    /// Creates rules that know of no tokens and no named servers yet.
     pub fn new(purpose: DownloadPurpose, allowed: AllowedHosts) -> Self {
         Self { purpose, allowed, ..Self::default() }
     }
@@ -189,6 +190,7 @@ impl AccessRules {
         }
     }
 
+    /// What happens to the files that are downloaded under these rules.
     pub fn purpose(&self) -> DownloadPurpose {
         self.purpose
     }

@@ -139,8 +139,6 @@ pub struct AttemptTimeouts {
 impl Client {
     /// Creates a client with its own connection pools. Connects to nothing yet.
     ///
-    /// # Errors
-    ///
     /// Fails if a CA file, the client certificate or the user agent suffix is invalid.
     pub fn new(options: ClientOptions) -> Result<Self, HttpError> {
         let certificates = Arc::default();
@@ -307,7 +305,8 @@ impl Client {
         if self.uses_netrc { &self.inner.options.netrc_credentials } else { &[] }
     }
 
-    /// The time for the head of a response is the connect timeout plus the stall timeout.
+    /// The timeouts of one attempt. The head of a response gets the connect timeout plus the stall
+    /// timeout.
     pub fn timeouts(&self) -> AttemptTimeouts {
         let stall = self.inner.options.stall_timeout;
         AttemptTimeouts {

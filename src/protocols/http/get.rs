@@ -99,8 +99,6 @@ impl DocumentRequest<'_> {
 impl Client {
     /// Gets a document. After the last retry, any status is returned as a response.
     ///
-    /// # Errors
-    ///
     /// Fails if the URL or a redirect is not allowed, a network error outlasts the retries, or the
     /// body is larger than the request accepts.
     pub async fn get(&self, request: &DocumentRequest<'_>) -> Result<Response, HttpError> {
@@ -108,8 +106,6 @@ impl Client {
     }
 
     /// Like [`Self::get`], with another method and a body. The request must be idempotent.
-    ///
-    /// # Errors
     ///
     /// Fails like [`Self::get`], and if a file of the body cannot be read.
     pub async fn send(

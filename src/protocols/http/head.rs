@@ -17,6 +17,9 @@ use crate::http::retry::policy::RetryPolicy;
 impl Client {
     /// The size of the package at `url`, if its server announces it. Uses the same credentials as a
     /// download, and does not retry.
+    ///
+    /// Fails if the URL or a redirect is not allowed, or no response arrives. An error status gives
+    /// `None`.
     pub async fn content_length(
         &self,
         url: &Url,

@@ -37,6 +37,8 @@ fn form_encode(text: &str) -> String {
 
 impl Client {
     /// Sends a form and returns the response with any status. The client's login is masked in it.
+    ///
+    /// Fails if the URL is not allowed, no complete response arrives, or the body is too large.
     pub async fn post_form(&self, request: &PostRequest<'_>) -> Result<Response, HttpError> {
         origin::check_scheme(&request.url)?;
 

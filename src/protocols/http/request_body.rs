@@ -41,7 +41,7 @@ pub enum RequestBody {
 }
 
 impl RequestBody {
-    /// In bytes.
+    /// The length of the body in bytes.
     pub fn size(&self) -> u64 {
         match self {
             Self::Empty => 0,

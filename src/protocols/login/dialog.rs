@@ -19,8 +19,12 @@ pub trait LoginDialog: Send + Sync {
     /// Whether a person answers the questions, not a script.
     fn is_interactive(&self) -> bool;
     /// Asks for a line that is shown while it is typed.
+    ///
+    /// Fails if the input cannot be read, or ends before a line.
     fn prompt(&self, question: &str) -> io::Result<String>;
     /// Asks for a line that must not be shown.
+    ///
+    /// Fails if the input cannot be read, or ends before a line.
     fn prompt_secret(&self, question: &str) -> io::Result<Secret>;
     /// The lines of standard input from now on. The channel closes at the end of the input.
     fn stdin_lines(&self) -> mpsc::Receiver<Secret>;

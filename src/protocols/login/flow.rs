@@ -60,6 +60,10 @@ pub struct LoginOutcome {
 }
 
 /// Logs in and stores the token. Checks first that the storage works, so that no token is lost.
+///
+/// Fails if the token cannot be stored, the host is unreachable or offers no supported login, or
+/// the login is refused, cancelled or times out. Under `--offline`, only standard input can give a
+/// token.
 pub async fn log_in(
     auth: &AuthSession,
     request: &LoginRequest,

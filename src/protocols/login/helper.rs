@@ -21,7 +21,10 @@ pub struct InstalledHelper {
     pub config_file: Option<PathBuf>,
 }
 
-/// Links this program where the tool looks for helpers. Fails without a home directory.
+/// Links this program where the tool looks for helpers.
+///
+/// Fails if there is no home directory, another program has the helper's name, the link cannot be
+/// created, or its directory would hide the settings of `tofu`.
 pub fn install_as_helper(auth: &AuthSession) -> Result<InstalledHelper, Diagnostic> {
     let home = home_dir(&auth.environment);
     let dir = helper_install_dir(auth.tool, &auth.environment, home.as_deref());

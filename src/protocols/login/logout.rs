@@ -18,7 +18,10 @@ pub struct LogoutOutcome {
     pub remaining: Option<CredentialsSource>,
 }
 
-/// Deletes the stored token of `host`. Fails if the user has configured it by hand.
+/// Deletes the stored token of `host`.
+///
+/// Fails if the user has configured the token by hand, the credentials file cannot be edited, or
+/// the helper is missing or fails.
 pub async fn log_out(auth: &AuthSession, host: &Hostname) -> Result<LogoutOutcome, Diagnostic> {
     let context = &auth.login_context();
     let storage = TokenStorage::for_host(

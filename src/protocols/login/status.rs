@@ -32,6 +32,8 @@ pub struct AuthStatus {
 }
 
 /// The status of `hosts`. Without hosts, it covers all hosts in variables, files and the keyring.
+///
+/// Fails if the list of the keyring's hosts is needed and cannot be read.
 pub async fn auth_status(auth: &AuthSession, hosts: &[Hostname]) -> Result<AuthStatus, Diagnostic> {
     let credentials = auth.credentials();
 
@@ -72,7 +74,9 @@ pub(super) async fn host_status(host: Hostname, credentials: &Credentials) -> Ho
     }
 }
 
-/// The token that requests to `host` would use. Fails if there is none, or if the helper fails.
+/// The token that requests to `host` would use.
+///
+/// Fails if there is none, or if the helper fails.
 pub async fn auth_token(auth: &AuthSession, host: &Hostname) -> Result<Secret, Diagnostic> {
     let credentials = auth.credentials();
 

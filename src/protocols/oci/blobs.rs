@@ -28,6 +28,9 @@ const MAX_REDIRECTS: usize = 10;
 
 impl OciClient {
     /// Downloads a blob of at most `size` bytes into memory, and verifies its digest.
+    ///
+    /// Fails if the request fails or is refused, or the blob is missing, too large or has another
+    /// digest.
     pub async fn pull_bytes(
         &self,
         repository: &OciRepository,
@@ -48,6 +51,9 @@ impl OciClient {
     }
 
     /// Downloads a blob to `target`, and verifies its size and digest.
+    ///
+    /// Fails if the request fails or is refused, the blob is missing or has another size or digest,
+    /// or `target` cannot be written.
     pub async fn pull_file(
         &self,
         repository: &OciRepository,
@@ -104,7 +110,9 @@ impl OciClient {
         Ok(self.http.download(&request, target, &NoProgress).await?)
     }
 
-    /// Sends a `HEAD` request for the blob. Any status other than 200 or 404 is an error.
+    /// Whether the repository has the blob, according to a `HEAD` request.
+    ///
+    /// Fails if the request fails, or its status is neither 200 nor 404.
     pub async fn has_blob(
         &self,
         repository: &OciRepository,
@@ -122,6 +130,8 @@ impl OciClient {
     }
 
     /// Uploads a blob from memory.
+    ///
+    /// Fails if a request fails, or the registry refuses the login or the upload.
     pub async fn push_bytes(
         &self,
         repository: &OciRepository,
@@ -132,6 +142,8 @@ impl OciClient {
     }
 
     /// Uploads a file with this digest and size, unless the repository has it.
+    ///
+    /// Fails like [`Self::push_bytes`], and if the file cannot be read.
     pub async fn push_file(
         &self,
         repository: &OciRepository,

@@ -78,6 +78,7 @@ pub(super) struct OciRequest<'a> {
 }
 
 impl OciClient {
+    /// Creates a client with no cached authorizations. Makes no request.
     pub fn new(http: Client, retry: RetryPolicy, credentials: Arc<OciCredentialStore>) -> Self {
         Self { http, retry, credentials, auth_cache: Arc::default() }
     }
@@ -95,6 +96,8 @@ impl OciClient {
     }
 
     /// The tags of a repository; `None` if it does not exist.
+    ///
+    /// Fails if a request fails or is refused, a page is malformed, or there are too many tags.
     pub async fn list_tags(
         &self,
         repository: &OciRepository,
@@ -123,8 +126,9 @@ impl OciClient {
         Err(OciError::too_large(repository))
     }
 
-    /// The manifest with this digest; `None` if it does not exist. Fails if the content has another
-    /// digest.
+    /// The manifest with this digest; `None` if it does not exist.
+    ///
+    /// Fails like [`Self::pull_manifest`], and if the content has another digest.
     pub async fn pull_manifest_by_digest(
         &self,
         repository: &OciRepository,
@@ -143,6 +147,9 @@ impl OciClient {
 
     /// The manifest with this tag or digest; `None` if it does not exist. The digest is not
     /// verified.
+    ///
+    /// Fails if the request fails or is refused, or the manifest is too large. An invalid manifest
+    /// is not an error; the result marks it.
     pub async fn pull_manifest(
         &self,
         repository: &OciRepository,
@@ -179,6 +186,8 @@ impl OciClient {
 
     /// Stores a manifest, under a tag if there is one. The blobs and manifests that it refers to
     /// must exist already.
+    ///
+    /// Fails if the request fails, or the registry refuses the login or the manifest.
     pub async fn push_manifest(
         &self,
         repository: &OciRepository,
@@ -225,6 +234,8 @@ impl OciClient {
     }
 
     /// Deletes a manifest with all its tags. A missing manifest is not an error.
+    ///
+    /// Fails if the request fails, or the registry refuses the login or the deletion.
     pub async fn delete_manifest(
         &self,
         repository: &OciRepository,

@@ -26,11 +26,14 @@ impl OciMirrorLocation {
         &self.template
     }
 
+    /// The repository that holds the mirror's catalogs.
     pub fn catalogs(&self) -> &OciRepository {
         &self.catalogs
     }
 
-    /// The repository `PREFIX/NAME`. Fails if registries do not allow that name.
+    /// The repository `PREFIX/NAME`.
+    ///
+    /// Fails if registries do not allow that name.
     pub fn repository(&self, name: &str) -> Result<OciRepository, OciNameError> {
         let prefix = self.catalogs.name().strip_suffix(CATALOGS).unwrap_or_default();
         self.catalogs.with_name(&format!("{prefix}{name}"))

@@ -12,6 +12,7 @@ pub struct Deprecation {
 }
 
 impl Deprecation {
+    /// A deprecation with `reason` as its text for users.
     pub fn new(reason: &str) -> Self {
         Self { reason: reason.to_owned() }
     }

@@ -24,7 +24,9 @@ pub struct SignerFiles {
 }
 
 impl SignerFiles {
-    /// The remembered and the named signers. Fails if a file cannot be read.
+    /// The signers that this machine remembers, and those in the file that the user named.
+    ///
+    /// Fails if a file is unreadable or malformed.
     pub fn read(&self) -> Result<(KnownSigners, KnownSigners), Diagnostic> {
         let read = |file: &Option<KnownSignersFile>| match file {
             Some(file) => file.read(),
@@ -52,11 +54,14 @@ impl KnownSignersFile {
         Self::new(dir.join("signing-keys.txt"))
     }
 
+    /// Where the list is, or will be created.
     pub fn path(&self) -> &Path {
         &self.path
     }
 
     /// Reads the list, which must exist. Blocks.
+    ///
+    /// Fails if the file is missing, unreadable, too large or malformed.
     pub fn read_existing(&self) -> Result<KnownSigners, Diagnostic> {
         let bytes = fs::read_capped(&self.path, MAX_FILE_BYTES)?;
         let known = KnownSigners::parse(&String::from_utf8_lossy(&bytes));
@@ -72,7 +77,7 @@ impl KnownSignersFile {
 
     /// Reads the list; empty if the file does not exist. Blocks.
     ///
-    /// An unreadable file is an error, since otherwise any key would be trusted.
+    /// Fails if the file is unreadable or malformed, since otherwise any key would be trusted.
     pub fn read(&self) -> Result<KnownSigners, Diagnostic> {
         if !self.path.exists() {
             return Ok(KnownSigners::default());
@@ -81,6 +86,8 @@ impl KnownSignersFile {
     }
 
     /// Adds missing keys to the list; `None` if another process holds the lock. Blocks.
+    ///
+    /// Fails if the file is malformed, or cannot be read or written.
     pub fn try_add(&self, new: &KnownSigners) -> Result<Option<()>, Diagnostic> {
         let path = RootedPath::from_file(&self.path);
         let dir = path.unchecked().parent().filter(|dir| !dir.as_os_str().is_empty());

@@ -74,8 +74,6 @@ pub enum KeyExpiry {
 /// A damaged key is an error once it is reached. A signer with an expired key is returned only if
 /// no later key verifies the signature without being expired.
 ///
-/// # Errors
-///
 /// Fails if the signature is malformed or not valid at `now`, no usable key verifies it, a damaged
 /// key is reached, or the work limit is exceeded.
 pub fn verify_detached(

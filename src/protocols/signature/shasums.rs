@@ -123,8 +123,9 @@ impl Shasums {
         }
     }
 
-    /// The digest of the package that its source calls `filename`. Fails if `policy` refuses the
-    /// name, or if the document has no valid digest for it.
+    /// The digest of the package that its source calls `filename`.
+    ///
+    /// Fails if `policy` refuses the name, or if the document has no valid digest for it.
     pub fn digest_for(
         &self,
         id: &PackageId,
@@ -147,8 +148,6 @@ impl Shasums {
     }
 
     /// The digest of `filename`, from the first line with exactly this name.
-    ///
-    /// # Errors
     ///
     /// Fails if no line has this name, or its digest is not 64 hex digits.
     pub fn file_digest(&self, filename: &str) -> Result<Sha256Digest, ShasumsError> {

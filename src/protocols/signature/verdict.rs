@@ -17,9 +17,8 @@ pub enum Verdict {
     Signed {
         /// The id of the primary key, in 16 upper-case hex digits.
         key_id: String,
-        /// Whether the key or the signature had expired at the time of the check.
+        /// Whether the key had expired, or was not yet valid, at the time of the check.
         #[serde(default)]
-        /// Whether the signing key had expired at the time of the check.
         expired: bool,
     },
     /// Only a checksum from the source matched.

@@ -62,6 +62,7 @@ impl SigningPolicy {
 pub struct RevokedKeys(Arc<Mutex<BTreeSet<String>>>);
 
 impl RevokedKeys {
+    /// Marks the keys with these upper-case fingerprints as revoked, for all clones.
     pub fn extend(&self, fingerprints: impl IntoIterator<Item = String>) {
         self.lock().extend(fingerprints);
     }
@@ -71,7 +72,9 @@ impl RevokedKeys {
         self.lock().clone()
     }
 
-    /// Refuses a document signed by a revoked key.
+    /// Checks the signer of `checksums` against the revocations seen so far.
+    ///
+    /// Fails with [`SignatureError::Revoked`] if its key is among them.
     pub fn check(&self, checksums: VerifiedChecksums) -> Result<VerifiedChecksums, SignatureError> {
         match checksums.signer() {
             Some(signer) if self.lock().contains(&signer.fingerprint) => {
@@ -98,8 +101,6 @@ pub struct VerifiedChecksums {
 
 impl VerifiedChecksums {
     /// Verifies the signature of a document with the keys that the registry lists.
-    ///
-    /// # Errors
     ///
     /// Fails like [`verify_detached`], unless there are no keys and `policy` allows that.
     pub fn verify(

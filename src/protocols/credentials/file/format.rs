@@ -57,8 +57,6 @@ const CREDENTIALS: &str = "credentials";
 impl CredentialsFile {
     /// Reads the file. An empty file has no entries.
     ///
-    /// # Errors
-    ///
     /// Fails if the text is not a JSON object or is nested too deeply, or if `credentials` is
     /// repeated or is not an object.
     pub fn parse(bytes: &[u8]) -> Result<Self, CredentialsFileError> {

@@ -34,8 +34,6 @@ pub struct CredentialsHelper {
 impl CredentialsHelper {
     /// Finds the program for a `credentials_helper` block in `dirs`.
     ///
-    /// # Errors
-    ///
     /// Fails if none of `dirs` has `terraform-credentials-NAME`.
     pub fn find(setting: &HelperSetting, dirs: &[PathBuf]) -> Result<Self, Diagnostic> {
         let name = setting.name.clone();

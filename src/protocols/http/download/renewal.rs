@@ -14,6 +14,8 @@ use provender_foundation::diagnostic::Diagnostic;
 /// The source that named the URL of a download.
 pub trait UrlRenewal: fmt::Debug + Send + Sync {
     /// Requests the URL of the same package again, without using a cached response.
+    ///
+    /// Fails if the request fails, or the source no longer offers the same package.
     fn renew(&self) -> BoxFuture<'_, Result<Url, Diagnostic>>;
 }
 

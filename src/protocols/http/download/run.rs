@@ -20,8 +20,6 @@ impl Client {
     /// If the URL is refused, at the start or midway, the download continues at the URL from the
     /// request's `renewal`. That URL is renewed in turn only after it has made progress.
     ///
-    /// # Errors
-    ///
     /// Fails if the URL or a redirect is not allowed, a network error or an unexpected status
     /// outlasts the retries, the size is wrong, or `target` cannot be written. A wrong digest is
     /// not an error: the caller verifies it.

@@ -39,17 +39,18 @@ impl RetryPolicy {
         }
     }
 
-    /// For requests to a registry.
+    /// The policy for requests to a registry's API.
     pub fn for_registry(settings: &RetrySettings) -> Self {
         Self { base_delay: settings.retry_delay, ..Self::new(settings.registry_retries) }
     }
 
-    /// For downloads.
+    /// The policy for package downloads.
     pub fn for_packages(settings: &RetrySettings) -> Self {
         Self { base_delay: settings.retry_delay, ..Self::new(settings.package_retries) }
     }
 
-    /// The waits are half as long, because the host name may be misspelled.
+    /// The policy for service discovery. Its delays are half as long, because the hostname may be
+    /// misspelled.
     pub fn for_discovery(settings: &RetrySettings) -> Self {
         Self { base_delay: settings.retry_delay / 2, ..Self::new(settings.discovery_retries) }
     }

@@ -114,7 +114,9 @@ fn build_config(
     })
 }
 
-/// All certificates of a PEM file. Fails if it has none.
+/// All certificates of a PEM file.
+///
+/// Fails if the file is unreadable or malformed, or has no certificate.
 pub fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, HttpError> {
     let bytes = read_capped(path, MAX_CA_FILE_SIZE)?;
     let certificates = CertificateDer::pem_slice_iter(&bytes).collect::<Result<Vec<_>, _>>();
@@ -129,7 +131,10 @@ pub fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, Ht
     Ok(certificates)
 }
 
-/// The first private key of a PEM file. Errors leave out the details, which may be secret.
+/// The first private key of a PEM file.
+///
+/// Fails if the file is unreadable or has no unencrypted key. The error leaves out the parser's
+/// details, which may be secret.
 pub fn read_private_key(path: &Path) -> Result<PrivateKeyDer<'static>, HttpError> {
     let bytes = read_capped(path, MAX_CA_FILE_SIZE)?;
     PrivateKeyDer::from_pem_slice(&bytes)

@@ -75,9 +75,7 @@ impl Callback {
     /// Parses the query of a request to the callback's path. If a parameter is repeated, the first
     /// one counts.
     ///
-    /// # Errors
-    ///
-    /// Fails unless the query has the right `state`, and a `code` or `error`.
+    /// Fails if the query lacks the right `state`, or has neither a `code` nor an `error`.
     pub fn parse(query: &str, state: &OAuthState) -> Result<Self, CallbackError> {
         let first = |name: &str| -> Option<Cow<'_, str>> {
             let mut pairs = form_urlencoded::parse(query.as_bytes());
@@ -108,8 +106,6 @@ impl Callback {
 }
 
 /// Reads a URL that the user pasted from the address bar of a browser.
-///
-/// # Errors
 ///
 /// Fails if the text is not the `http` callback URL on loopback and `port`, or [`Callback::parse`]
 /// refuses its query.

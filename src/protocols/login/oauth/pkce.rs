@@ -23,9 +23,7 @@ impl PkceVerifier {
 
     /// Parses a verifier by the rules of section 4.1.
     ///
-    /// # Errors
-    ///
-    /// Fails unless the text has 43 to 128 characters, each an ASCII letter, a digit or one of
+    /// Fails if the text is not 43 to 128 characters, each an ASCII letter, a digit or one of
     /// `-._~`.
     pub fn parse(text: &str) -> Result<Self, PkceVerifierError> {
         let is_unreserved =

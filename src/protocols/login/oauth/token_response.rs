@@ -72,8 +72,6 @@ fn content_type_suffix(content_type: Option<&str>) -> String {
 impl TokenResponse {
     /// Parses a JSON or form-encoded response. `location` is its `Location` header.
     ///
-    /// # Errors
-    ///
     /// Fails if the status is not 2xx, or the body is malformed, reports an OAuth error, or has no
     /// usable token or an invalid expiry.
     pub fn parse(

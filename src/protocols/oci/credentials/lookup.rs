@@ -26,7 +26,7 @@ pub struct OciCredentialStore {
 }
 
 impl OciCredentialStore {
-    /// Reads no file yet.
+    /// Creates a store that reads its files only when a login is needed.
     pub fn new(settings: OciSettings, environment: &Environment) -> Self {
         let environment = environment.clone();
         Self {

@@ -80,8 +80,6 @@ impl DiscoveryClient {
     ///
     /// Status 404 is not an error: such a host offers no services.
     ///
-    /// # Errors
-    ///
     /// Fails if the request fails or the response is not a discovery document. Later calls return
     /// the same error.
     pub async fn services(&self, host: &Hostname) -> Result<Arc<Services>, Diagnostic> {

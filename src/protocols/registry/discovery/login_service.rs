@@ -139,8 +139,6 @@ impl LoginService {
     /// Reads the value. Relative endpoints are resolved against `base`, the final URL of the
     /// discovery document.
     ///
-    /// # Errors
-    ///
     /// Fails if the value is not an object, lacks `client` or an endpoint that its grant types
     /// need, or has invalid grant types, endpoints, ports or scopes.
     pub fn parse(value: &Value, base: &Url) -> Result<Self, LoginServiceError> {
@@ -171,8 +169,6 @@ impl LoginService {
 
     /// The login method for `host`: an authorization code if the host supports it, or a password
     /// for a single known host.
-    ///
-    /// # Errors
     ///
     /// Fails if the host offers neither.
     pub fn grant(&self, host: &Hostname) -> Result<Grant, LoginServiceError> {

@@ -106,8 +106,6 @@ impl Services {
 
     /// How to log in to the host, if it announces `login.v1`.
     ///
-    /// # Errors
-    ///
     /// Fails if [`LoginService::parse`] refuses the announced value.
     pub fn login(&self) -> Result<Option<LoginService>, LoginServiceError> {
         let value = self.login.as_ref();
@@ -125,10 +123,8 @@ impl Services {
     /// Parses a discovery document from the URL `base`: a single object, or `null` (facts/providers
     /// 1.10).
     ///
-    /// # Errors
-    ///
-    /// Fails for invalid JSON or any other kind of value. URLs are validated only when they are
-    /// used.
+    /// Fails if the JSON is invalid or is any other kind of value. URLs are validated only when
+    /// they are used.
     pub fn parse(host: Hostname, base: Url, document: &[u8]) -> Result<Self, JsonError> {
         let members: Option<BTreeMap<String, Value>> = json::from_slice(document)?;
         let members = members.unwrap_or_default();
@@ -150,8 +146,6 @@ impl Services {
     }
 
     /// The URL of `service`, with relative values resolved and the fragment dropped.
-    ///
-    /// # Errors
     ///
     /// Fails with exit code `NotFound` if the host does not offer it, and `Remote` if the URL is
     /// invalid.

@@ -115,6 +115,9 @@ impl ModuleRegistryClient {
     }
 
     /// All versions of `addr` in the listed order. Requested once per process.
+    ///
+    /// Fails if discovery or the request fails, the module does not exist, or the response is
+    /// malformed.
     pub async fn available_versions(
         &self,
         addr: &ModuleAddr,
@@ -125,6 +128,9 @@ impl ModuleRegistryClient {
 
     /// The location of a version's package. Requested once per process and tool, since `terraform`
     /// and `tofu` read different parts of the response (facts/modules 2.3).
+    ///
+    /// Fails if discovery or the request fails, the version does not exist, or the location is
+    /// missing, invalid or not allowed.
     pub async fn location(
         &self,
         addr: &ModuleAddr,
@@ -137,8 +143,6 @@ impl ModuleRegistryClient {
     }
 
     /// Requests the location again, because the known one was refused.
-    ///
-    /// # Errors
     ///
     /// Fails like [`Self::location`], and if the new location has another directory or checksum.
     pub async fn renew_location(
@@ -161,6 +165,9 @@ impl ModuleRegistryClient {
 
     /// When a version was published; `None` if the registry does not report it. Requested once per
     /// process.
+    ///
+    /// Fails if the request for the date or for the list of versions fails, or a response is
+    /// malformed.
     pub async fn published_at(
         &self,
         addr: &ModuleAddr,
@@ -171,6 +178,7 @@ impl ModuleRegistryClient {
         Ok(*self.publication_dates.get_or_try_init(key, fetch).await?)
     }
 
+    /// The client that finds each host's registry and supplies its token.
     pub fn discovery(&self) -> &DiscoveryClient {
         &self.api.discovery
     }

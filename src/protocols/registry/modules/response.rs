@@ -73,9 +73,7 @@ pub struct AvailableModuleVersions {
 impl AvailableModuleVersions {
     /// Parses a `versions` response. Returns `None` if it has no modules.
     ///
-    /// # Errors
-    ///
-    /// Fails for invalid JSON or a member of the wrong type. Invalid versions are skipped.
+    /// Fails if the JSON is invalid, or a member has the wrong type. Invalid versions are skipped.
     pub fn parse(body: &[u8]) -> Result<Option<Self>, JsonError> {
         let ModuleVersionsResponse { modules, warnings } = json::from_first_value(body)?;
         let Some(module) = modules.into_iter().next().flatten() else {
@@ -128,9 +126,7 @@ pub struct ModuleDownloadResponse {
 impl ModuleDownloadResponse {
     /// Parses the first JSON value of `body`, and ignores the rest.
     ///
-    /// # Errors
-    ///
-    /// Fails for invalid JSON or a member of the wrong type.
+    /// Fails if the JSON is invalid, or a member has the wrong type.
     pub fn parse(body: &[u8]) -> Result<Self, JsonError> {
         json::from_first_value(body)
     }

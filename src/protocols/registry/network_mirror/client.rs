@@ -75,6 +75,9 @@ impl NetworkMirrorClient {
     }
 
     /// The versions of `addr` on the mirror. Requested once per process.
+    ///
+    /// Fails with [`ProviderRegistryError::NotFound`] if the mirror lacks the provider. Also fails
+    /// if the request fails, or the index is malformed.
     pub async fn index(
         &self,
         addr: &ProviderAddr,
@@ -84,6 +87,9 @@ impl NetworkMirrorClient {
     }
 
     /// Looks up package `id` in its version document, which is requested once per process.
+    ///
+    /// Fails if the mirror lacks the version or the platform, the request fails, the document is
+    /// malformed, or the archive's URL is invalid or unsafe.
     pub async fn package(&self, id: &PackageId) -> Result<MirroredPackage, ProviderRegistryError> {
         let key = (id.addr.clone(), id.version.to_string());
         let fetch = || self.fetch_version_document(id);
@@ -103,6 +109,8 @@ impl NetworkMirrorClient {
 
     /// Requests a new URL for the archive of package `id`. The caller verifies the archive with the
     /// `hashes` of the first response, so only these can make a plain http URL acceptable.
+    ///
+    /// Fails like [`Self::package`].
     pub async fn renew_archive_url(
         &self,
         id: &PackageId,
@@ -236,7 +244,9 @@ pub fn mirror_host(base: &Url) -> Option<Hostname> {
     Hostname::lenient_display(&text).parse().ok()
 }
 
-/// Fails unless a mirror responded with status 200 for the document of this `description`.
+/// Checks a mirror's response for the document that `description` names in errors.
+///
+/// Fails if the status is not 200, or the body is a web page.
 pub fn require_mirror_success(
     response: &Response,
     description: &str,

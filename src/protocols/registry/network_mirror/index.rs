@@ -32,9 +32,7 @@ struct IndexEntry {}
 impl MirrorIndex {
     /// Reads the document. Text after its first value is ignored.
     ///
-    /// # Errors
-    ///
-    /// Fails for invalid JSON or a member of the wrong type. Invalid versions are skipped.
+    /// Fails if the JSON is invalid, or a member has the wrong type. Invalid versions are skipped.
     pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
         let IndexResponse { versions } = json::from_first_value(document)?;
 

@@ -50,9 +50,7 @@ impl ArchiveEntry {
 impl VersionDocument {
     /// Reads the document. Text after its first value is ignored.
     ///
-    /// # Errors
-    ///
-    /// Fails for invalid JSON, and for an archive without `url`. The tools would download the
+    /// Fails if the JSON is invalid, or an archive has no `url`. The tools would download the
     /// document itself instead, and fail to unpack it.
     pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
         json::from_first_value(document)

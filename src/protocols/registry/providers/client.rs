@@ -95,8 +95,6 @@ impl ProviderRegistryClient {
 
     /// All versions of `addr`. Requested once per process (facts/providers 2.13).
     ///
-    /// # Errors
-    ///
     /// Fails with `NotFound` if the provider does not exist. Also fails if discovery or the request
     /// fails, or the response is malformed.
     pub async fn available_versions(
@@ -108,8 +106,6 @@ impl ProviderRegistryClient {
     }
 
     /// Requests and validates the metadata of package `id`.
-    ///
-    /// # Errors
     ///
     /// Fails with `NotFound` if the provider or version is missing, with `NoPlatform` if only the
     /// platform is, and with `Unsupported` for its plugin protocols. A failed request and invalid
@@ -142,8 +138,6 @@ impl ProviderRegistryClient {
 
     /// Requests a new URL for the archive of package `id`, which was announced with `digest`.
     ///
-    /// # Errors
-    ///
     /// Fails like [`Self::package`], and if the registry now announces another archive (promise 3).
     pub async fn renew_download_url(
         &self,
@@ -161,6 +155,9 @@ impl ProviderRegistryClient {
     }
 
     /// When a version was published; `None` if the registry does not report it.
+    ///
+    /// Fails if the request for the date or for the list of versions fails, or a response is
+    /// malformed.
     pub async fn published_at(
         &self,
         addr: &ProviderAddr,
@@ -177,8 +174,6 @@ impl ProviderRegistryClient {
     }
 
     /// Fetches a SHA256SUMS document or its signature; `description` describes it in errors.
-    ///
-    /// # Errors
     ///
     /// Fails if the request does not succeed, or the document is too large.
     pub async fn fetch_document(

@@ -8,7 +8,9 @@ use crate::registry::providers::response::AvailableVersion;
 pub(crate) const SUPPORTED_PROTOCOLS: &str = ">= 5.0.0, < 7.0.0";
 
 /// Whether a package with these `protocols` can be used. An empty list is accepted; otherwise at
-/// least one entry must be supported. The error is the first entry that is not a version.
+/// least one entry must be supported.
+///
+/// Fails if an entry is not a version. The error is the first such entry.
 pub fn is_supported(protocols: &[String]) -> Result<bool, String> {
     let supported: VersionConstraints = SUPPORTED_PROTOCOLS.parse().expect("a valid constraint");
 

@@ -137,9 +137,7 @@ impl FromIterator<(Version, Platform)> for AvailableVersions {
 impl AvailableVersions {
     /// Parses a `versions` response. Invalid versions are counted and skipped.
     ///
-    /// # Errors
-    ///
-    /// Fails for invalid JSON or a member of the wrong type.
+    /// Fails if the JSON is invalid, or a member has the wrong type.
     pub fn parse(body: &[u8]) -> Result<Self, JsonError> {
         let VersionsResponse { versions, mut warnings } = json::from_first_value(body)?;
         let warning_count = warnings.len();
@@ -266,9 +264,7 @@ impl From<SigningKeys> for Vec<SigningKey> {
 impl PackageResponse {
     /// Parses the first JSON value of `body`. Missing fields are empty; the client validates them.
     ///
-    /// # Errors
-    ///
-    /// Fails for invalid JSON or a member of the wrong type.
+    /// Fails if the JSON is invalid, or a member has the wrong type.
     pub fn parse(body: &[u8]) -> Result<Self, JsonError> {
         json::from_first_value(body)
     }
