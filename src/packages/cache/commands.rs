@@ -86,11 +86,14 @@ pub struct CacheGcReport {
 }
 
 impl CacheDir {
+    /// Reports where the cache is, without reading it.
     pub fn location(self) -> CacheLocation {
         CacheLocation { directory: self.dir }
     }
 
     /// Lists the cached providers and modules with their sizes. Blocks.
+    ///
+    /// Fails if the cache's directories cannot be read.
     pub fn list(&self) -> Result<CacheListing, Diagnostic> {
         let contents = match &self.packages {
             Some(packages) => packages.contents()?,
@@ -102,6 +105,9 @@ impl CacheDir {
     }
 
     /// Hashes `jobs` entries at once, and deletes the damaged ones.
+    ///
+    /// Fails if the cache cannot be read, or an entry cannot be locked or deleted. Damaged entries
+    /// are findings in the report, not errors.
     pub async fn verify(&self, jobs: usize) -> Result<CacheVerifyReport, Diagnostic> {
         let verified = match &self.packages {
             Some(packages) => verify_cache(packages, jobs).await?,
@@ -116,6 +122,8 @@ impl CacheDir {
     }
 
     /// Deletes the entries that `request` selects, or only reports them in a dry run.
+    ///
+    /// Fails if the cache cannot be read, or its files cannot be deleted.
     pub async fn collect_garbage(
         &self,
         request: CacheGcRequest,

@@ -175,8 +175,9 @@ impl CacheEntry {
     /// Adds a package, its archive if it is new, its verdict and the hashes published with it.
     /// Unpacks the files unless they are already there unchanged. Blocks.
     ///
-    /// After a failure, the entry is still as usable as before. `file` still holds the archive if
-    /// it was not moved into the cache.
+    /// Fails if the archive is not a valid package, or the entry cannot be written. The entry is
+    /// then as usable as before, and `file` still holds the archive if it was not moved into the
+    /// cache.
     pub fn insert(
         &self,
         package: &VerifiedPackage,
@@ -218,6 +219,8 @@ impl CacheEntry {
     /// Adds the archive and its verification without unpacking it, for callers that only need the
     /// hashes. As in [`CacheEntry::insert`], `file` is taken when it is moved into the cache.
     /// Blocks.
+    ///
+    /// Fails if the archive is not a valid package, or the entry cannot be written.
     pub fn insert_archive(
         &self,
         package: &VerifiedPackage,

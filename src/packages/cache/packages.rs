@@ -178,6 +178,8 @@ impl PackageCache {
     /// Creates a cache in a new hidden directory in `dir`, which is created if it is missing. It is
     /// deleted with the last handle to the cache or one of its entries. Partial downloads stay in
     /// `dir`. Blocks.
+    ///
+    /// Fails if the directories cannot be created.
     pub fn temporary_in(dir: &Path) -> Result<Self, CacheError> {
         let temporary = TempDir::create_private_in(&RootedPath::new(dir))?;
         let cache = Self::open(temporary.path().unchecked())?;

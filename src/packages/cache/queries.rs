@@ -27,6 +27,8 @@ impl PackageCache {
 
     /// The platforms that these locked `hashes` of a provider cover, as far as the cache knows its
     /// packages. Blocks.
+    ///
+    /// Fails if the cache cannot be read.
     pub fn locked_platforms(
         &self,
         addr: &ProviderAddr,

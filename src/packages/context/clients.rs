@@ -66,7 +66,9 @@ impl Clients {
 
 impl RunContext<'_> {
     /// Builds the sources of providers and modules from the settings and the tool's CLI
-    /// configuration. Fails if a mirror that `purpose` needs is malformed or is a missing directory.
+    /// configuration.
+    ///
+    /// Fails like [`Self::package_sources`] and [`PackageSources::chain`].
     pub fn clients(&self, purpose: Purpose<'_>) -> Result<Clients, Diagnostic> {
         let sources = &self.package_sources(purpose)?;
         let Sources { providers, modules } = sources.build()?;
@@ -88,7 +90,7 @@ impl RunContext<'_> {
         })
     }
 
-    /// A git client for what is on this machine.
+    /// An offline git client, for repositories on this machine.
     pub fn local_git(&self) -> GitClient {
         GitClient {
             working_dir: self.dir.clone(),
@@ -142,7 +144,9 @@ impl RunContext<'_> {
     }
 
     /// Chooses where packages come from: the command line, then a configured mirror, then the
-    /// default of `purpose`. An invalid mirror setting is an error only if it would be used.
+    /// default of `purpose`.
+    ///
+    /// Fails if the configured mirror is malformed and would be used.
     pub fn source_kind(&self, purpose: Purpose<'_>) -> Result<SourceKind, Diagnostic> {
         let configured = self.settings.configured_mirror(&self.project);
         let configured = configured.map(|mirror| mirror.map(|setting| setting.value));
@@ -150,7 +154,11 @@ impl RunContext<'_> {
         purpose.source_kind(self.settings.source.as_ref(), configured)
     }
 
-    /// The first step of [`Self::clients`], for commands that need the parts.
+    /// Reads the CLI configuration, credentials and known signers from which sources are built.
+    /// This is the first step of [`Self::clients`].
+    ///
+    /// Fails if a mirror that `purpose` needs is malformed or is a missing directory, the HTTP
+    /// client cannot be built, or a list of signing keys is unreadable or malformed.
     pub fn package_sources(&self, purpose: Purpose<'_>) -> Result<PackageSources, Diagnostic> {
         let kind = self.source_kind(purpose)?;
         if let SourceKind::Mirror(MirrorLocation::Dir(dir), _) = &kind

@@ -13,7 +13,9 @@ impl RunContext<'_> {
         self.credentials_paths().credentials(self.environment, config)
     }
 
-    /// Reads the CLI configuration and prints its warnings. Fails if the HTTP client cannot be built.
+    /// Reads the CLI configuration and prints its warnings.
+    ///
+    /// Fails if the HTTP client cannot be built.
     pub fn auth_session(&self) -> Result<AuthSession, Diagnostic> {
         let config = self.cli_config();
         for warning in &config.warnings {

@@ -16,6 +16,8 @@ use crate::context::run_context::RunContext;
 
 impl RunContext<'_> {
     /// A client for requests that need no passwords.
+    ///
+    /// Fails if a CA file or the client certificate is unreadable or invalid.
     pub fn http_client(&self) -> Result<Client, Diagnostic> {
         self.build_http_client(Vec::new(), AccessRules::default())
     }

@@ -21,6 +21,9 @@ pub enum MirrorAccess {
 
 impl RunContext<'_> {
     /// The mirror that an argument names, or else `PROVENDER_MIRROR`, or else the project file.
+    ///
+    /// Fails if the location is malformed, or if `access` is `Write` and a project file in the
+    /// checkout names a mirror outside its repository (promise 2).
     pub fn mirror_location(
         &self,
         given: Option<&str>,
@@ -50,7 +53,8 @@ impl RunContext<'_> {
         Ok(Some(value))
     }
 
-    /// Whether a mirror replaces all other sources of `install`. Also true if its location is malformed.
+    /// Whether a mirror replaces all other sources of `install`. Also true if its location is
+    /// malformed.
     pub fn installs_from_mirror(&self) -> bool {
         matches!(self.source_kind(Purpose::Install), Ok(SourceKind::Mirror(..)) | Err(_))
     }
@@ -78,6 +82,8 @@ impl RunContext<'_> {
     }
 
     /// The context of the whole project, if a project file above `--chdir` names this mirror.
+    ///
+    /// Fails if a project file for that directory is invalid.
     pub fn project_of_mirror(&self, location: &MirrorLocation) -> Result<Option<Self>, Diagnostic> {
         let Some((text, file)) = self.project.mirror() else { return Ok(None) };
         let top = file.parent().unwrap_or(file);
@@ -88,8 +94,9 @@ impl RunContext<'_> {
         (is_above && is_named).then(|| self.for_search_in(top)).transpose()
     }
 
-    /// Like [`Self::mirror_location`], but fails if nothing names a mirror. `option` is the
-    /// command's option for it.
+    /// The mirror of a command that needs one. `option` is the command's option for it.
+    ///
+    /// Fails like [`Self::mirror_location`], and if nothing names a mirror.
     pub fn required_mirror(
         &self,
         given: Option<&str>,
@@ -103,8 +110,9 @@ impl RunContext<'_> {
         })
     }
 
-    /// Keeps temporary files on the disk of the mirror in `dir`, if that is safe. Fails if they
-    /// would be in the mirror.
+    /// Keeps temporary files on the disk of the mirror in `dir`, if that is safe.
+    ///
+    /// Fails if they would be in the mirror.
     pub fn choose_temp_dir_for_mirror(&self, dir: &Path) -> Result<(), Diagnostic> {
         let temp_dir = temp_dir(self.environment);
         if resolve(&temp_dir).starts_with(resolve(dir)) {

@@ -26,8 +26,9 @@ pub enum MirrorLocation {
 }
 
 impl MirrorLocation {
-    /// Parses `SCHEME://…` as a URL, and anything else as a directory relative to `base`. Fails for
-    /// a malformed URL or an unknown scheme.
+    /// Parses `SCHEME://…` as a URL, and anything else as a directory relative to `base`.
+    ///
+    /// Fails if the URL is malformed or has an unknown scheme.
     pub fn parse(text: &str, base: &Path) -> Result<Self, Diagnostic> {
         match text.split_once("://") {
             None => Ok(Self::Dir(base.join(text))),

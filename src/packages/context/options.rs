@@ -96,6 +96,7 @@ pub enum Recursion {
 }
 
 impl Recursion {
+    /// Converts the `--recursive` flag.
     pub fn on_if(is_recursive: bool) -> Self {
         if is_recursive { Self::On } else { Self::Off }
     }

@@ -124,6 +124,8 @@ impl PackageSources {
     }
 
     /// The mirror, or else the installation methods in the order that the tools use.
+    ///
+    /// Fails if the variable that may contain `-plugin-dir` has an open quote or a shell operator.
     pub fn chain(&self) -> Result<SourceChain, Diagnostic> {
         if let SourceKind::Mirror(location, _) = &self.kind {
             return Ok(self.mirror_chain(location));

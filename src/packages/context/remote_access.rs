@@ -63,6 +63,7 @@ impl RemoteAccess {
         RetryPolicy::for_packages(&RetrySettings::from_environment(&self.environment))
     }
 
+    /// The directory in which downloads create their temporary files.
     pub fn temp_dir(&self) -> &Path {
         self.temp.dir()
     }

@@ -57,8 +57,10 @@ pub struct SharedState {
 }
 
 impl<'e> RunContext<'e> {
-    /// Resolves the options and reads the project file. Fails if `--chdir` is not a directory, a
-    /// `--var-file` is missing, or the project file or a `PROVENDER_*` variable is invalid.
+    /// Resolves the options and reads the project file.
+    ///
+    /// Fails if `--chdir` is not a directory, a `--var-file` is missing, or the project file or a
+    /// `PROVENDER_*` variable is invalid.
     pub fn new(
         options: &RunOptions<'_>,
         environment: &'e Environment,
@@ -136,8 +138,9 @@ impl<'e> RunContext<'e> {
         Self { tool: choice.tool, chosen_by: choice.chosen_by, ..self.clone() }
     }
 
-    /// A copy of the context with the tool and the project files of the root module in `dir`. Fails
-    /// if one of these files is invalid.
+    /// A copy of the context with the tool and the project files of the root module in `dir`.
+    ///
+    /// Fails if one of these files is invalid.
     pub fn for_root(&self, dir: &Path, tool: ToolChoice) -> Result<Self, Diagnostic> {
         let project = self.settings.project_files.for_dir(dir)?;
         Ok(Self { project, ..self.with_tool(tool) })
@@ -195,6 +198,8 @@ impl<'e> RunContext<'e> {
     }
 
     /// Parses a provider address from an argument.
+    ///
+    /// Fails like [`ProviderRequest::parse`].
     pub fn parse_provider(&self, text: &str) -> Result<ProviderRequest, Diagnostic> {
         let request = ProviderRequest::parse(text, self.tool)?;
         self.warn_if_tool_is_assumed(request.addr.hostname());
@@ -202,6 +207,8 @@ impl<'e> RunContext<'e> {
     }
 
     /// Parses a module address from an argument.
+    ///
+    /// Fails if the address or its version constraint is malformed.
     pub fn parse_module(&self, text: &str) -> Result<ModuleRequest, Diagnostic> {
         let request = ModuleRequest::parse(text, self.tool)?;
         self.warn_if_tool_is_assumed(request.addr.hostname());
@@ -275,6 +282,7 @@ impl<'e> RunContext<'e> {
         self.settings.retry.stall_timeout
     }
 
+    /// Whether the run may use the network, which `--offline` forbids.
     pub fn is_online(&self) -> bool {
         self.settings.network_mode == NetworkMode::Online
     }

@@ -253,7 +253,9 @@ impl Settings {
         Ok(Some(Setting { value, origin }))
     }
 
-    /// The tool of the root module in `dir`. Fails if one of its project files is invalid.
+    /// The tool of the root module in `dir`.
+    ///
+    /// Fails if one of its project files is invalid.
     pub fn tool_for(&self, dir: &Path) -> Result<ToolChoice, Diagnostic> {
         let project = self.project_files.for_dir(dir)?;
         Ok(self.default_tool.with_project(&project).for_root_module(dir))
@@ -383,6 +385,8 @@ fn client_identity(options: &RunOptions<'_>, dir: &Path) -> Option<ClientIdentit
 }
 
 /// Parses platforms. Without any, returns the current one.
+///
+/// Fails if a text is not a valid `OS_ARCH`.
 pub fn parse_platforms(texts: &[String]) -> Result<BTreeSet<Platform>, Diagnostic> {
     if texts.is_empty() {
         return Ok(BTreeSet::from([Platform::current()]));

@@ -30,12 +30,16 @@ type OfferedVersion = (ModuleVersion, Option<Diagnostic>);
 /// A mirror that has the packages of all remote module sources.
 pub trait ModuleMirror: fmt::Debug + Send + Sync {
     /// The versions of a registry module.
+    ///
+    /// Fails if the mirror cannot be read or does not have the module.
     fn versions<'a>(
         &'a self,
         addr: &'a ModuleAddr,
     ) -> BoxFuture<'a, Result<Vec<OfferedVersion>, Diagnostic>>;
 
-    /// Why the mirror advises against versions of a registry module, by their normal form.
+    /// The reason for each deprecated version of a registry module, by normalized version.
+    ///
+    /// Fails if the mirror cannot be read.
     fn deprecations<'a>(
         &'a self,
         addr: &'a ModuleAddr,
@@ -43,6 +47,8 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
 
     /// The branches and tags of a repository. Annotated tags are peeled only if `source` is pinned
     /// to a commit, because that takes a copy of the repository.
+    ///
+    /// Fails if the mirror cannot be read or does not have the repository.
     fn refs<'a>(
         &'a self,
         source: &'a GitSource,
@@ -50,6 +56,8 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
     ) -> BoxFuture<'a, Result<Refs, Diagnostic>>;
 
     /// The package of a version, and the module's directory in it.
+    ///
+    /// Fails if the mirror cannot be read or does not offer the version.
     fn locate<'a>(
         &'a self,
         addr: &'a ModuleAddr,
@@ -57,6 +65,9 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
     ) -> BoxFuture<'a, Result<(MirroredRelease, PackageDir), ModuleFetchError>>;
 
     /// Writes the package of a version to the empty directory `dest`.
+    ///
+    /// Fails if the mirror does not offer the package, or the package cannot be read, verified or
+    /// unpacked.
     fn fetch_release<'a>(
         &'a self,
         release: &'a MirroredRelease,
@@ -65,6 +76,9 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
     ) -> BoxFuture<'a, Result<PackageIdentity, ModuleFetchError>>;
 
     /// Writes the package of any other source to the empty directory `dest`.
+    ///
+    /// Fails if the mirror does not offer the package, or the package cannot be read, verified or
+    /// unpacked.
     fn fetch_source<'a>(
         &'a self,
         module: &'a SpecifiedModule,

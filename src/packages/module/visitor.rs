@@ -23,13 +23,14 @@ use crate::report::module_span;
 pub trait ModuleVisitor {
     /// The result of fetching one module.
     type Module;
+    /// Why one call failed. Errors from resolving the call are converted to it.
     type Error: From<ModuleInstallError>;
 
     /// Reads the modules that are on disk, and returns the calls that need a package. `None` ends
     /// the walk.
     async fn next_calls(&mut self) -> Option<Vec<ModuleJob>>;
 
-    /// Obtains a package for all calls of a level that need it.
+    /// Obtains a package for all calls of a level that need it. Each call has its own result.
     async fn fetch(
         &self,
         calls: Vec<ResolvedModuleJob>,

@@ -37,8 +37,10 @@ impl<'l> LockedHashes<'l> {
         }
     }
 
-    /// Fails if a package does not match the lock file. `lock_match` is the result of comparing it,
-    /// `hashes` are the hashes of its archive, and `h1` is the hash of its directory.
+    /// Checks a package against the lock file. `lock_match` is the result of comparing it, `hashes`
+    /// are the hashes of its archive, and `h1` is the hash of its directory.
+    ///
+    /// Fails if the package does not match the lock file.
     pub fn check(
         self,
         lock_match: LockMatch,

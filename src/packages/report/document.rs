@@ -125,6 +125,7 @@ pub struct PackageRow {
 }
 
 impl PackageRow {
+    /// The row of kind `provider`. Its `key` is empty, since only module calls have one.
     pub fn from_provider(outcome: &PackageOutcome) -> Self {
         let (verdict, signed_by) = match &outcome.verdict {
             Some(Verdict::Signed { key_id, .. }) => (Some("signed"), Some(key_id.clone())),
@@ -174,6 +175,7 @@ pub struct ErrorRow {
 }
 
 impl ErrorRow {
+    /// Takes the message and the exit code of `error`, without its causes and hints.
     pub fn new(error: &Diagnostic) -> Self {
         let code = error.exit_code();
         Self { kind: code.kind(), exit_code: code.number(), message: error.to_string() }

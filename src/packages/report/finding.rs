@@ -156,6 +156,7 @@ impl FindingKind {
         self.spec().name
     }
 
+    /// The exit code that an unfixed problem of this kind causes.
     pub fn exit_code(self) -> ExitCode {
         self.spec().exit_code
     }
@@ -255,6 +256,7 @@ impl From<&PackageId> for FindingSubject {
 }
 
 impl Finding {
+    /// An unfixed problem without details. Methods such as [`Self::at`] add them.
     pub fn new(kind: FindingKind, subject: impl Into<FindingSubject>) -> Self {
         Self {
             kind,

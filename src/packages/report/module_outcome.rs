@@ -31,6 +31,7 @@ pub struct ModuleOutcome {
 }
 
 impl ModuleOutcome {
+    /// An outcome without an error or a root module. `source` must already be redacted.
     pub fn new(
         key: impl Into<String>,
         source: impl Into<String>,

@@ -49,6 +49,7 @@ pub struct PackageOutcome {
 }
 
 impl PackageOutcome {
+    /// An outcome without an error or a root module. `size` is in bytes.
     pub fn new(id: PackageId, action: Action, verdict: Option<Verdict>, size: Option<u64>) -> Self {
         Self {
             id,
@@ -200,6 +201,7 @@ impl Summary {
         self.packages.iter().filter(|outcome| outcome.action == action).count()
     }
 
+    /// The number of modules with this action. Provider packages do not count.
     pub fn count_modules(&self, action: Action) -> usize {
         let modules = self.modules.iter();
         modules.filter(|outcome| outcome.action == action).count()

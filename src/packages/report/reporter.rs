@@ -66,7 +66,7 @@ pub trait Reporter: Send + Sync {
     fn on_upload_start(&self, _size: u64) {}
     /// This many bytes of the upload have been sent so far.
     fn on_upload_progress(&self, _sent: u64) {}
-    /// For messages that are worth a line in a normal run.
+    /// Shows a message at normal verbosity.
     fn note(&self, text: &str);
     /// A message about one root module. A run over many prints only `for_all`, once.
     fn note_in_root(&self, text: &str, _for_all: Option<&str>) {

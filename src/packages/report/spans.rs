@@ -14,17 +14,17 @@ pub fn labelled_span(label: impl Display) -> Span {
     tracing::info_span!("package", %label)
 }
 
-/// `hashicorp/random`
+/// A span with a label such as `hashicorp/random`.
 pub fn provider_span(addr: &ProviderAddr) -> Span {
     labelled_span(format_args!("{}/{}", addr.namespace(), addr.ty()))
 }
 
-/// `hashicorp/random 3.6.0`
+/// A span with a label such as `hashicorp/random 3.6.0`.
 pub fn release_span(addr: &ProviderAddr, version: &Version) -> Span {
     labelled_span(format_args!("{}/{} {version}", addr.namespace(), addr.ty()))
 }
 
-/// `hashicorp/random 3.6.0 linux_amd64`
+/// A span with a label such as `hashicorp/random 3.6.0 linux_amd64`.
 pub fn package_span(PackageId { addr, version, platform }: &PackageId) -> Span {
     labelled_span(format_args!("{}/{} {version} {platform}", addr.namespace(), addr.ty()))
 }

@@ -109,7 +109,8 @@ impl VerifyReport {
         self.findings.iter().any(|finding| finding.fixability() == Fixability::Automatic)
     }
 
-    /// The findings to list. If nothing is installed, a single error replaces the `Missing` findings.
+    /// The findings to list. If nothing is installed, a single error replaces the `Missing`
+    /// findings.
     pub fn specific_findings(&self) -> impl Iterator<Item = &Finding> {
         let findings = self.findings.iter();
         findings

@@ -69,6 +69,7 @@ pub struct CachedModuleFetcher<'g> {
 }
 
 impl<'g> CachedModuleFetcher<'g> {
+    /// Creates a fetcher for one run. Without a `cache`, packages are reused only within the run.
     pub fn new(resolver: &'g ModuleResolver, cache: Option<&PackageCache>) -> Self {
         Self {
             resolver,
@@ -79,6 +80,7 @@ impl<'g> CachedModuleFetcher<'g> {
         }
     }
 
+    /// The resolver that downloads the packages that are not in the cache.
     pub fn resolver(&self) -> &'g ModuleResolver {
         self.resolver
     }
@@ -120,6 +122,8 @@ impl<'g> CachedModuleFetcher<'g> {
 
     /// Returns the package of a call for reading: in the cache, from an earlier use in this run, or
     /// in `scratch`. It may differ from the locked package; the caller has to compare them.
+    ///
+    /// Fails if the package cannot be located, downloaded or written to `scratch`.
     pub async fn fetch(
         &self,
         resolved: &ResolvedModuleJob,

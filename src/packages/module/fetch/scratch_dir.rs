@@ -24,6 +24,7 @@ pub struct ScratchDir {
 }
 
 impl ScratchDir {
+    /// Chooses `parent` as the location. Creates nothing yet.
     pub fn new(parent: &Path) -> Self {
         let parent = RootedPath::new(parent);
         Self { parent, dir: OnceCell::new(), count: AtomicUsize::new(0), cached: Mutex::default() }

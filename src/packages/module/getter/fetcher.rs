@@ -74,6 +74,9 @@ impl FetchedModule {
 impl ModuleFetcher {
     /// Fetches the whole package of `module` into the empty directory `dest`. If the source is a
     /// git branch, fetches the `locked` commit.
+    ///
+    /// Fails if the source is invalid or not allowed, it redirects too often, the download fails or
+    /// is forbidden by `--offline`, or the package cannot be unpacked within the limits.
     pub async fn fetch(
         &self,
         module: &SpecifiedModule,
@@ -204,6 +207,9 @@ impl ModuleFetcher {
 
     /// Downloads the archive of the http or bucket source `module` to a file next to `near`, and
     /// checks it against the `checksum` of the source.
+    ///
+    /// Fails if the source is invalid or not allowed, the download fails or is forbidden by
+    /// `--offline`, or the checksum differs.
     pub async fn fetch_archive(
         &self,
         module: &SpecifiedModule,
@@ -215,6 +221,9 @@ impl ModuleFetcher {
     }
 
     /// Unpacks `archive`, the archive of `module`, into the empty directory `dest`. Blocks.
+    ///
+    /// Fails if the URL names no supported archive format, the archive is damaged, unsafe or over
+    /// the limits, or `dest` cannot be written.
     pub fn unpack(
         &self,
         module: &RemoteModule,

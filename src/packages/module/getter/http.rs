@@ -386,8 +386,9 @@ fn verify_and_unpack(
     Ok(())
 }
 
-/// Fails with `ExitCode::Verification` if the file does not have the `expected` checksum. Reads
-/// nothing if there is none. Blocks.
+/// Compares a file with the `expected` checksum. Reads nothing if there is none. Blocks.
+///
+/// Fails if the file cannot be read, and with `ExitCode::Verification` if its checksum differs.
 pub fn verify_checksum(
     path: &Path,
     expected: Option<&ModuleChecksum>,

@@ -41,7 +41,9 @@ impl Subdir {
         }
     }
 
-    /// Like [`Self::find`], but does not block.
+    /// Finds the directory in the package in `root`, on the blocking pool.
+    ///
+    /// Fails like [`Self::find`].
     pub async fn locate(self, root: &Path) -> Result<PackageDir, ModuleFetchError> {
         let (Self::Literal(dir) | Self::Pattern(dir)) = &self;
         if dir.is_root() {
@@ -53,6 +55,9 @@ impl Subdir {
     }
 
     /// Finds the directory in the package in `root`. Blocks.
+    ///
+    /// Fails with [`ModuleFetchError::Subdir`] if no directory or more than one matches. Also fails
+    /// if a symlink leads out of the package.
     pub fn find(&self, root: &Path) -> Result<PackageDir, ModuleFetchError> {
         match self {
             Self::Literal(dir) if dir.to_path(root).is_dir() => check_inside(root, dir.clone()),
@@ -68,6 +73,9 @@ fn no_subdir(subdir: &PackageDir) -> ModuleFetchError {
 }
 
 /// Finds the only directory of the package in `root` that matches `pattern`. Blocks.
+///
+/// Fails with [`ModuleFetchError::Subdir`] if no directory or more than one matches. Also fails if
+/// a symlink leads out of the package.
 pub fn find_subdir(root: &Path, pattern: &PackageDir) -> Result<PackageDir, ModuleFetchError> {
     let ambiguous = |count| {
         let message = format!("the package has {count} directories that match `{pattern}`");

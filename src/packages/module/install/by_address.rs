@@ -33,8 +33,10 @@ pub struct InstallModuleRequest {
     pub dir: PathBuf,
 }
 
-/// Puts the files of the newest matching version into the directory. After a failure, the directory
-/// is unchanged.
+/// Puts the files of the newest matching version into the directory.
+///
+/// Fails if the directory is not empty, no allowed version matches, or the package cannot be
+/// fetched or written. The directory is then unchanged.
 pub async fn install_module(
     resolver: &ModuleResolver,
     fetcher: &ProviderFetcher<'_>,
@@ -65,7 +67,10 @@ pub async fn install_module(
 }
 
 /// Copies a module into `dir` as `init -from-module` does: the newest version, without names that
-/// start with a dot. `source` is not a relative path. A failed download leaves `dir` unchanged.
+/// start with a dot. `source` is not a relative path.
+///
+/// Fails if the module cannot be resolved, fetched or copied. A failed download leaves `dir`
+/// unchanged.
 pub async fn copy_module(
     resolver: &ModuleResolver,
     fetcher: &ProviderFetcher<'_>,

@@ -35,6 +35,8 @@ pub struct ModuleChanges {
 }
 
 impl ModuleChanges {
+    /// Classifies the changed `files` by whether they alter the configuration of a module in
+    /// `package`.
     pub fn new(files: FileChanges, package: &FileList) -> Self {
         let configuration: Vec<_> =
             package.names().filter(|name| is_configuration_file(name)).collect();
@@ -53,6 +55,7 @@ impl ModuleChanges {
         changed.iter().chain(removed).chain(added).map(String::as_str)
     }
 
+    /// Whether no file was changed, added or removed.
     pub fn is_empty(&self) -> bool {
         self.names().next().is_none()
     }
@@ -67,6 +70,7 @@ impl ModuleChanges {
         self.is_package_intact() && !self.names().any(is_configuration_file)
     }
 
+    /// Whether the installed module has files that its package lacks.
     pub fn has_added_files(&self) -> bool {
         !self.files.added.is_empty()
     }
@@ -146,8 +150,10 @@ pub struct ChangeFinder<'c> {
 }
 
 impl ChangeFinder<'_> {
-    /// Compares the directory `dir` with the package `locked`. Fails if there is no saved list, and
-    /// `call` is unknown or its package cannot be fetched.
+    /// Compares the directory `dir` with the package `locked`.
+    ///
+    /// Fails if the files cannot be read, or if there is no saved file list and `call` is unknown
+    /// or its package cannot be fetched.
     pub async fn find(
         &self,
         dir: &Path,
@@ -191,6 +197,9 @@ impl ChangeFinder<'_> {
     }
 
     /// Fetches and verifies the locked package, and returns its directory. Installs nothing.
+    ///
+    /// Fails with [`ModuleInstallError::LockMismatch`] if the source now has another package. Also
+    /// fails if the call cannot be resolved, or the package cannot be fetched or hashed.
     pub async fn fetch(
         &self,
         call: &UnresolvedCall,

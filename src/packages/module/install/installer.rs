@@ -84,6 +84,8 @@ struct NewModule {
 }
 
 impl<'i> ModuleInstaller<'i> {
+    /// Creates an installer that fetches up to `jobs` packages at once. It shares the cache and the
+    /// reporter of `fetcher`.
     pub fn new(
         resolver: &'i ModuleResolver,
         jobs: usize,
@@ -102,12 +104,16 @@ impl<'i> ModuleInstaller<'i> {
         }
     }
 
+    /// The resolver that selects the versions to install and locates their packages.
     pub fn resolver(&self) -> &'i ModuleResolver {
         self.module_fetcher.resolver()
     }
 
-    /// Installs the modules of `root`, from which `walk` has started. Failures of single modules are
-    /// in the outcomes.
+    /// Installs the modules of `root`, from which `walk` has started. Failures of single modules
+    /// are in the outcomes.
+    ///
+    /// Fails if the module manifest cannot be read or written, a changed module cannot be moved
+    /// aside, or the root module cannot be read again after that.
     pub async fn install(
         &self,
         root: &RootModule,
@@ -412,6 +418,8 @@ fn fingerprint_new_package(package: &RootedPath) -> Option<String> {
 }
 
 /// Starts a walk over the module tree of `root`, with the given values of its variables.
+///
+/// Fails if the root module cannot be read or contains no configuration files.
 pub fn start_walk(root: &RootModule) -> Result<ModuleWalk, Diagnostic> {
     let walk = ModuleWalk::start(root, &root.inputs())?;
     let is_empty =

@@ -101,9 +101,8 @@ struct RawRecord {
 impl ModulesManifest {
     /// Reads the contents of the file. An empty file is an empty manifest.
     ///
-    /// # Errors
-    ///
-    /// Fails for invalid JSON, a repeated key, or a record with an invalid directory or version.
+    /// Fails if the JSON is invalid, a key is repeated, or a record has an invalid directory or
+    /// version.
     pub fn parse(bytes: &[u8], tool: Tool) -> Result<Self, ModulesManifestError> {
         let mut manifest = Self::default();
         if bytes.is_empty() {

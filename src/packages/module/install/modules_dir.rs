@@ -253,6 +253,8 @@ impl ModulesDir {
     }
 
     /// Reads the module manifest. A missing one is empty.
+    ///
+    /// Fails if the file is unreadable, too large or malformed.
     pub fn read_manifest(&self, tool: Tool) -> Result<ModulesManifest, Diagnostic> {
         let path = self.manifest_path();
         if !path.checked_exists()? {
@@ -266,6 +268,8 @@ impl ModulesDir {
 
     /// Removes the record `key`, and the package that the tools install under that name. The
     /// directory in the record plays no part, since it may be anywhere (promise 2). Blocks.
+    ///
+    /// Fails if the manifest cannot be read or written, or the package cannot be deleted.
     pub fn uninstall(&self, key: &str) -> Result<(), Diagnostic> {
         let mut manifest = self.read_manifest(self.tool)?;
         manifest.remove(key);

@@ -76,6 +76,8 @@ pub fn module_lock_differs(changes: &[String]) -> Diagnostic {
 }
 
 /// Reads the module lock of a root module; `None` if there is none. Blocks.
+///
+/// Fails if the file cannot be read or parsed.
 pub fn read_module_lock(root: &RootModule) -> Result<Option<ModuleLock>, LockFileError> {
     let path = &root.lock_files.modules.current;
     let Some(file) = LockFileText::read(path, Some(&root.repository))? else {

@@ -32,6 +32,7 @@ pub struct DownloadedModule {
 }
 
 impl DownloadedModule {
+    /// Wraps the package in `root_dir` without reading its files.
     pub fn new(identity: PackageIdentity, root_dir: PathBuf) -> Self {
         Self { identity, root_dir, hash: Arc::default() }
     }
@@ -44,7 +45,7 @@ impl DownloadedModule {
         Self { identity, root_dir, hash: Arc::new(OnceCell::from(hashes)) }
     }
 
-    /// Reads the files only once, since thousands of calls can have the same package.
+    /// The hashes of the package. They are computed once, since thousands of calls can share it.
     pub async fn hash(&self) -> Result<&ModuleHashes, ModuleHashError> {
         let dir = self.root_dir.clone();
         self.hash.get_or_try_init(|| run_blocking(move || hash_module(&dir))).await
@@ -84,8 +85,8 @@ pub(crate) async fn check_installed_files(
 
 /// Whether the package installed in `dir`, whose files have `hash`, is the locked one.
 ///
-/// In a copy for a second use, a link to a hidden file leads nowhere, which changes the hash. Such a
-/// copy is compared with the complete package of another call.
+/// In a copy for a second use, a link to a hidden file leads nowhere, which changes the hash. Such
+/// a copy is compared with the complete package of another call.
 pub async fn is_locked_package(
     dir: &Path,
     hash: &ModuleHash,

@@ -37,7 +37,9 @@ pub(crate) async fn lookup_release(
 
 /// A mirror that can list the versions of a module.
 pub trait MirroredVersions: Sync {
-    /// The error is the text of a warning.
+    /// The versions of `addr` whose packages the mirror has and offers.
+    ///
+    /// Fails with the text of a warning if the module's catalog cannot be read.
     fn mirrored_versions(
         &self,
         addr: ModuleAddr,

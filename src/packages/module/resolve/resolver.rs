@@ -236,6 +236,9 @@ impl ModuleResolver {
 
     /// Selects the version that matches the constraints from those in the registry, or under
     /// `--offline` from those in the cache or mirror.
+    ///
+    /// Fails if the versions or a release date cannot be fetched, no version matches, or all
+    /// matching versions are denied or too new.
     pub async fn select_version(
         &self,
         addr: &ModuleAddr,
@@ -272,6 +275,8 @@ impl ModuleResolver {
     }
 
     /// The versions in the registry, or under `--offline` those in the cache or mirror.
+    ///
+    /// Fails if the registry or mirror cannot be queried or does not have the module.
     pub async fn available_versions(
         &self,
         addr: &ModuleAddr,
@@ -304,7 +309,10 @@ impl ModuleResolver {
         self.version_cache.get_or_try_init(addr.clone(), load).await
     }
 
-    /// Why the mirror or the registry advises against versions, by their normal form.
+    /// The reason for each version that the mirror or the registry deprecates, by normalized
+    /// version.
+    ///
+    /// Fails if the mirror cannot be read, or the registry cannot list the module's versions.
     pub async fn deprecations(
         &self,
         addr: &ModuleAddr,
@@ -320,6 +328,8 @@ impl ModuleResolver {
 
     /// The newest versions in `available` that constraints and rules allow. `locked` is the version
     /// that a lock file has, to which the minimum age does not apply.
+    ///
+    /// Fails like [`Self::check_release`].
     pub async fn select_latest(
         &self,
         addr: &ModuleAddr,
@@ -334,6 +344,8 @@ impl ModuleResolver {
     }
 
     /// The rule that blocks a version, if any.
+    ///
+    /// Fails if a minimum age applies and the request for the release date fails.
     pub async fn check_release(
         &self,
         addr: &ModuleAddr,
@@ -365,6 +377,9 @@ impl ModuleResolver {
     }
 
     /// The location of a version's package, and the module's directory in it.
+    ///
+    /// Fails if the registry or mirror cannot be queried, does not have the version, or returns an
+    /// invalid location.
     pub async fn locate(
         &self,
         addr: &ModuleAddr,
@@ -398,6 +413,8 @@ impl ModuleResolver {
 
     /// Like [`Self::fetch`], for the `origin` that [`Self::locate`] has returned for a version. If
     /// its URL is refused, asks the registry once more, because the URL may have expired.
+    ///
+    /// Fails like [`Self::fetch`], and if the registry gives no new URL for the same package.
     pub async fn fetch_release(
         &self,
         (addr, version): (&ModuleAddr, &ModuleVersion),
@@ -422,6 +439,8 @@ impl ModuleResolver {
 
     /// Fetches a package into the empty directory `dir`. For a git branch, fetches the `locked`
     /// commit.
+    ///
+    /// Fails like [`ModuleFetcher::fetch`], or if the mirror cannot supply the package.
     pub async fn fetch(
         &self,
         origin: &ModulePackageSource,

@@ -89,7 +89,10 @@ pub struct RefsCache(SingleFlightCache<RefsKey, Result<Arc<Refs>, Diagnostic>>);
 
 impl RefsCache {
     /// The branches and tags of a module's repository, from the resolver's mirror if it has one and
-    /// the repository is not local. Errors are cached too.
+    /// the repository is not local.
+    ///
+    /// Fails if a rule denies the source, or git or the mirror cannot list the refs. Later calls
+    /// return the same error.
     pub async fn get(
         &self,
         resolver: &ModuleResolver,

@@ -21,6 +21,9 @@ pub struct ListedModuleVersions {
 
 /// Lists the versions that match the requested constraints. Without constraints, it lists all
 /// versions, including prereleases.
+///
+/// Fails if the registry or mirror cannot be queried or does not have the module, or no version
+/// matches.
 pub async fn list_module_versions(
     resolver: &ModuleResolver,
     request: &ModuleRequest,

@@ -30,6 +30,8 @@ pub(crate) async fn lock_entry(
 
 /// The result of work in the cache. If the cache's disk fails, this prints a warning and returns
 /// `None`, and the package is obtained without the cache. A read-only cache needs no warning.
+///
+/// Fails if `result` has an error that is not about the disk, such as an invalid archive.
 pub fn tolerate_cache_error<T>(result: Result<T, CacheError>) -> Result<Option<T>, CacheError> {
     match result {
         Ok(value) => Ok(Some(value)),

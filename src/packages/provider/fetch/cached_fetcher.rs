@@ -52,7 +52,10 @@ impl AcquiredPackage {
         }
     }
 
-    /// Gives the cache the archive, but not its files. Blocks.
+    /// Adds the archive to the cache without unpacking it. Does nothing if the package has no cache
+    /// entry. Blocks.
+    ///
+    /// Fails if the archive is not a valid package, or the entry cannot be written.
     pub fn keep_archive(mut self) -> Result<(), CacheError> {
         let Some(entry) = &self.entry else { return Ok(()) };
         entry.insert_archive(&self.package, &self.published, &mut self.file).map(drop)
@@ -71,6 +74,9 @@ impl Drop for AcquiredPackage {
 impl CachedFetcher<'_> {
     /// Archives in the cache that may be the package. Empty if the package is not locked, or if the
     /// cache is shared.
+    ///
+    /// Fails if the cache reports an error that is not about the disk. A disk error counts as a
+    /// cache miss.
     pub async fn cached_digests(
         &self,
         id: &PackageId,
@@ -91,6 +97,9 @@ impl CachedFetcher<'_> {
 
     /// The package from the cache, if it matches a locked hash and the source accepts its cached
     /// verdict.
+    ///
+    /// Fails if the cache reports an error that is not about the disk. A disk error counts as a
+    /// cache miss.
     pub async fn lookup(
         &self,
         id: &PackageId,
@@ -146,6 +155,9 @@ impl CachedFetcher<'_> {
     ///
     /// The archive is in the cache if that is usable and trusted. Otherwise, and for packages from
     /// the repository, it is a temporary file beside `target`.
+    ///
+    /// Fails if the package cannot be downloaded or written, does not match its checksums, or
+    /// violates the policy for signatures or expired keys.
     pub async fn fetch(
         &self,
         meta: &PackageMeta,

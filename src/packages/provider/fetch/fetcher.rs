@@ -101,6 +101,9 @@ impl ProviderFetcher<'_> {
     ///
     /// The cache may contain packages that only this machine can download, and a registry can name
     /// them by digest. So if others will get the package, its server has to send the end of it.
+    ///
+    /// Fails if the package cannot be downloaded or written, does not match its checksums, or
+    /// violates the policy for signatures or expired keys.
     pub async fn fetch(
         &self,
         meta: &PackageMeta,
@@ -210,11 +213,17 @@ impl ProviderFetcher<'_> {
         })
     }
 
+    /// Applies the policies for signatures and expired keys to the verdict of `package`.
+    ///
+    /// Fails like [`Self::enforce_verdict`].
     pub fn enforce_signature_policy(&self, package: &VerifiedPackage) -> Result<(), PackageError> {
         self.enforce_verdict(package.id(), package.verdict())
     }
 
-    /// Rejects a verdict that is not good enough, and warns about expired keys.
+    /// Applies the policies for signatures and expired keys to `verdict`, which may log a warning.
+    ///
+    /// Fails with [`PackageError::Unsigned`] if a required signature is missing, and with
+    /// [`PackageError::ExpiredKey`] if the policy rejects an expired key.
     pub fn enforce_verdict(&self, id: &PackageId, verdict: &Verdict) -> Result<(), PackageError> {
         self.validate_verdict(verdict)?;
 

@@ -47,6 +47,8 @@ impl SeenSigners {
 }
 
 /// Like [`add_signers`], but only for providers that the file does not have yet.
+///
+/// Fails if the file is malformed, or cannot be read or written.
 pub async fn add_for_new_providers(
     file: &KnownSignersFile,
     mut new: KnownSigners,
@@ -56,6 +58,8 @@ pub async fn add_for_new_providers(
 }
 
 /// Adds signers to a file, and waits while another process writes to it.
+///
+/// Fails if the file is malformed, or cannot be read or written.
 pub async fn add_signers(file: &KnownSignersFile, new: &KnownSigners) -> Result<(), Diagnostic> {
     let try_add = || {
         let file = file.clone();

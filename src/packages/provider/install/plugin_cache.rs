@@ -51,6 +51,7 @@ pub struct StagedEntry {
 }
 
 impl StagedEntry {
+    /// The `h1:` hash that the entry's directory has once it is inserted.
     pub fn h1(&self) -> &PackageHash {
         &self.h1
     }
@@ -93,6 +94,9 @@ impl PluginCache {
 
     /// Locks the entry of package `id`, which need not exist, in the same way as the tool that owns
     /// the plugin cache; `None` if another process holds the lock.
+    ///
+    /// Fails if the lock file cannot be created or locked. If access is denied, succeeds without
+    /// locking.
     pub fn try_lock(&self, id: &PackageId) -> Result<Option<PluginCacheLock>, CacheError> {
         if self.tool == Tool::Terraform {
             return Ok(Some(PluginCacheLock { _lock: None }));
@@ -107,7 +111,7 @@ impl PluginCache {
         }
     }
 
-    /// What to do with package `id` during its download. An existing entry is probably right.
+    /// How to unpack package `id` during its download. Assumes that an existing entry can be kept.
     pub fn unpack_mode(&self, id: &PackageId) -> UnpackMode {
         if self.entries.contains(id) {
             UnpackMode::HashesOnly
@@ -118,6 +122,8 @@ impl PluginCache {
 
     /// Writes the files of a package beside its entry, unless the entry already has them. They are
     /// copied if the package `cache` has them, and unpacked otherwise.
+    ///
+    /// Fails if the archive is not a valid package, or the files cannot be written.
     pub fn stage(
         &self,
         package: &VerifiedPackage,
@@ -143,10 +149,10 @@ impl PluginCache {
         Ok(StagedEntry { id, h1, files: Some(files) })
     }
 
-    /// Makes staged files the entry, unless another process has been faster. The caller must hold
-    /// the lock of the entry. `cache` will remember the files.
+    /// Moves staged files into the entry, unless another process has already put the same files
+    /// there. The caller must hold the lock of the entry. `cache` will remember the files.
     ///
-    /// After a failure, the entry is unchanged.
+    /// Fails if the files cannot be moved into place. The entry is then unchanged.
     pub fn insert(
         &self,
         staged: StagedEntry,
@@ -174,6 +180,8 @@ impl PluginCache {
     /// Creates a link to the entry of package `id` in `providers_dir`, or a copy if links are not
     /// possible. Replaces the installed package, unless it already is such a link. `h1` is the hash
     /// of the entry.
+    ///
+    /// Fails if a copy is needed and cannot be written or does not have the hash `h1`.
     pub fn link(
         &self,
         id: &PackageId,

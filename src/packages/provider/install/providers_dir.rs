@@ -94,7 +94,10 @@ impl ProvidersDir {
         Self { hard_links: Some(hard_links), ..self }
     }
 
-    /// Replaces the package `id` with a copy if it is a symlink to files with the hash `h1`. Blocks.
+    /// Replaces the package `id` with a copy if it is a symlink to files with the hash `h1`.
+    /// Blocks.
+    ///
+    /// Fails if the copy cannot be written or does not have the hash `h1`.
     pub fn replace_symlink(&self, id: &PackageId, h1: &PackageHash) -> Result<(), CacheError> {
         let dir = self.dir(id);
         if dir.unchecked().is_symlink() {
@@ -201,6 +204,8 @@ impl ProvidersDir {
 
     /// Gives the plugin of package `id` its executable bit. If it belongs to another user or is
     /// behind a link (promise 2), a copy replaces the package. Blocks.
+    ///
+    /// Fails if that copy cannot be made.
     pub fn make_executable(&self, id: &PackageId) -> Result<(), CacheError> {
         let Some(plugin) = self.non_executable_plugin(id) else {
             return Ok(());
@@ -220,6 +225,8 @@ impl ProvidersDir {
 
     /// The `h1:` of the installed directory; `None` if it does not exist. Its files are not read if
     /// `cache` remembers them.
+    ///
+    /// Fails if the directory cannot be read or hashed.
     pub fn hash(
         &self,
         id: &PackageId,
@@ -235,6 +242,8 @@ impl ProvidersDir {
     }
 
     /// Unpacks a verified package next to its destination. Blocks, so call it on the blocking pool.
+    ///
+    /// Fails if the archive is not a valid package, or the files cannot be written.
     pub fn stage(&self, package: &VerifiedPackage) -> Result<StagedPackage, CacheError> {
         let staged = self.create_staging_dir(package.id())?;
         let h1 = package.unpack(staged.path())?.h1_directory;
@@ -245,6 +254,9 @@ impl ProvidersDir {
     /// packages, this creates a link to its directory, as `terraform` and `tofu` do
     /// (facts/providers 6.6). Otherwise, or if links are not possible, it copies the package.
     /// Blocks.
+    ///
+    /// Fails if the providers directory cannot be written, or the package changes while it is
+    /// copied.
     pub fn stage_unpacked(&self, package: &UnpackedPackage) -> Result<StagedPackage, CacheError> {
         let staged = self.create_staging_dir(package.id())?;
         let h1 = package.h1().clone();
@@ -265,6 +277,8 @@ impl ProvidersDir {
 
     /// Prepares the files of a package in the cache, or unpacks the package if `entry` has no files
     /// for it. Blocks.
+    ///
+    /// Fails like [`Self::stage`] if the package has to be unpacked.
     pub fn stage_cached(
         &self,
         package: &VerifiedPackage,
@@ -303,12 +317,15 @@ impl ProvidersDir {
 }
 
 impl StagedPackage {
+    /// The `h1:` hash that the package's directory has once it is installed.
     pub fn h1(&self) -> &PackageHash {
         &self.h1
     }
 
     /// Installs the package, in place of an older one. A link is replaced, never followed, since it
     /// may point to a cache that other root modules use. Blocks.
+    ///
+    /// Fails if the files cannot be copied from the cache or moved into place.
     pub fn install(self) -> Result<(), CacheError> {
         let target = self.providers_dir.dir(&self.id);
         let hard_links =

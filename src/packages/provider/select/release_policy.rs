@@ -33,6 +33,7 @@ impl ReleasePolicy {
         Self::new(ReleaseRules::none())
     }
 
+    /// Creates a policy with no recorded decisions. It warns about skipped releases.
     pub const fn new(rules: ReleaseRules) -> Self {
         Self {
             rules,
@@ -87,9 +88,10 @@ impl ReleasePolicy {
         }
     }
 
-    /// Fails if a package is too new, although its version is old enough or locked. `h1_hashes` are
-    /// its `h1:` hashes, or empty before it is fetched. They identify a locked package if the lock
-    /// files have no `zh:` hashes.
+    /// Applies the minimum age to one package. `h1_hashes` are its `h1:` hashes, or empty before it
+    /// is fetched. They identify a locked package if the lock files have no `zh:` hashes.
+    ///
+    /// Fails if the package is too new, although its version is old enough or locked.
     pub fn check_package(
         &self,
         meta: &PackageMeta,

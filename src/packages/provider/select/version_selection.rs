@@ -103,9 +103,11 @@ const MAX_REJECTED: usize = 1000;
 /// How many releases may be refused for being too new. Each needs a request for its date.
 const MAX_HELD_BACK: usize = 100;
 
-/// Chooses among `candidates`, which are sorted from newest to oldest. `check_release` says whether a
-/// release may be chosen. It is only called as long as more versions are needed, because it may
+/// Chooses among `candidates`, which are sorted from newest to oldest. `check_release` says whether
+/// a release may be chosen. It is only called as long as more versions are needed, because it may
 /// have to request a date.
+///
+/// Fails if `check_release` fails, with its first error.
 pub async fn select_latest<'v, V, R, E>(
     candidates: impl IntoIterator<Item = &'v V>,
     latest: LatestVersions,
@@ -150,12 +152,14 @@ where
 }
 
 impl<V> VersionSelection<V> {
+    /// The newest chosen version; `None` if no candidate was eligible.
     pub fn newest(&self) -> Option<&V> {
         self.versions.first()
     }
 
-    /// The versions, which may be none. Warns of newer releases that are refused, and fails if that
-    /// leaves nothing.
+    /// The chosen versions, which may be none. Warns about newer releases that are blocked.
+    ///
+    /// Fails if releases were blocked and no version was chosen.
     pub fn into_versions(self, warnings: Warnings) -> Result<Vec<V>, Box<BlockedRelease>> {
         let (denied, mut held_back): (Vec<_>, Vec<_>) =
             self.rejected.into_iter().partition(BlockedRelease::is_denied);
@@ -228,6 +232,9 @@ impl<'a> VersionCandidates<'a> {
     }
 
     /// The newest version that constraints and rules allow, by the tools' rule for prereleases.
+    ///
+    /// Fails if no version matches, all matching versions are denied or too new, or the request for
+    /// a release date fails.
     pub async fn select_newest(
         &self,
         constraints: &VersionConstraints,
@@ -269,7 +276,10 @@ impl<'a> VersionCandidates<'a> {
         matches!(self.source.package_meta(&id).await, Err(SourceError::Unsupported(_)))
     }
 
-    /// Why the rules do not allow a version.
+    /// The rule that blocks a version, if any. The minimum age does not apply to the locked
+    /// version.
+    ///
+    /// Fails if a minimum age applies and the request for the release date fails.
     pub async fn check_release(
         &self,
         version: &Version,
@@ -281,7 +291,9 @@ impl<'a> VersionCandidates<'a> {
     }
 }
 
-/// Why `policy` does not allow a version that no lock file has.
+/// The rule of `policy` that blocks a version that no lock file has, if any.
+///
+/// Fails if a minimum age applies and the request for the release date fails.
 pub async fn check_provider_release(
     source: &dyn PackageSource,
     policy: &ReleasePolicy,

@@ -19,6 +19,8 @@ pub struct ListedVersions {
 
 /// Lists the versions that match the requested constraints. Without constraints, it lists all
 /// versions, including prereleases.
+///
+/// Fails if the source cannot be queried or does not have the provider, or no version matches.
 pub async fn list_versions(
     source: &dyn PackageSource,
     request: &ProviderRequest,

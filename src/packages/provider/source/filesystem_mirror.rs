@@ -52,6 +52,8 @@ impl FilesystemMirrorSource {
     }
 
     /// The versions of `addr` in the directory, which may be none. Blocks.
+    ///
+    /// Fails if the mirror's directory is missing or unreadable.
     pub fn read_versions(&self, addr: &ProviderAddr) -> Result<AvailableVersions, SourceError> {
         let packages = find_packages(&self.root, addr)?;
         Ok(packages.into_iter().map(|package| (package.version, package.platform)).collect())

@@ -13,6 +13,7 @@ use provender_foundation::version::Version;
 
 use crate::provider::tree_entry::{TargetKind, TreeEntry, dir_entries};
 
+/// An archive or an unpacked directory of a provider in a filesystem mirror.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LocalPackage {
     pub version: Version,

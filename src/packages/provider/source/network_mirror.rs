@@ -31,7 +31,7 @@ pub struct NetworkMirrorSource {
 }
 
 impl NetworkMirrorSource {
-    /// `trust` decides which of the mirror's hashes may be locked.
+    /// Creates a source whose `trust` decides which of the mirror's hashes may be locked.
     pub fn new(client: NetworkMirrorClient, trust: HashTrust) -> Self {
         Self { client: Arc::new(client), trust }
     }

@@ -48,6 +48,8 @@ pub struct DownloadUrl {
 /// An archive in a mirror or an OCI registry. `Display` gives its location, without secrets.
 pub trait StoredArchive: fmt::Debug + fmt::Display + Send + Sync {
     /// Writes the archive to the empty `file`. Returns the digest and the size of what was written.
+    ///
+    /// Fails if the archive cannot be fetched intact, or `file` cannot be written.
     fn copy_to<'a>(
         &'a self,
         file: &'a TempFile,

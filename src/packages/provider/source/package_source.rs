@@ -31,18 +31,26 @@ pub enum MirrorUse {
 /// Lists the versions of providers and describes their packages. Does not download packages.
 pub trait PackageSource: Send + Sync + fmt::Debug {
     /// The versions of a provider, oldest first.
+    ///
+    /// Fails if the source cannot be queried, or lacks the provider; see
+    /// [`SourceError::is_not_found`].
     fn available_versions<'a>(
         &'a self,
         addr: &'a ProviderAddr,
     ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>>;
 
     /// Where package `id` is and how to verify it.
+    ///
+    /// Fails if the source cannot be queried, lacks the package (see
+    /// [`SourceError::is_not_found`]), or its metadata is invalid or not authentic.
     fn package_meta<'a>(
         &'a self,
         id: &'a PackageId,
     ) -> BoxFuture<'a, Result<PackageMeta, SourceError>>;
 
     /// When a version was released; `None` if that is not known here.
+    ///
+    /// Fails if the source cannot be queried, or its response is invalid.
     fn release_date<'a>(
         &'a self,
         _addr: &'a ProviderAddr,
@@ -52,6 +60,8 @@ pub trait PackageSource: Send + Sync + fmt::Debug {
     }
 
     /// Why this source does not offer a version; `None` if the version is not denied there.
+    ///
+    /// Fails if the source cannot be queried, or its response is invalid.
     fn denial_reason<'a>(
         &'a self,
         _addr: &'a ProviderAddr,
@@ -70,7 +80,8 @@ pub trait PackageSource: Send + Sync + fmt::Debug {
         trust_source: &TrustSource,
     ) -> bool;
 
-    /// Whether the installation methods take `addr` from a mirror. Only a chain of methods says yes.
+    /// Whether the installation methods take `addr` from a mirror. Only a chain of methods says
+    /// yes.
     fn mirror_use<'a>(&'a self, _addr: &'a ProviderAddr) -> BoxFuture<'a, MirrorUse> {
         async { MirrorUse::Never }.boxed()
     }

@@ -128,8 +128,6 @@ impl Classify for AuthenticationError {
 /// Checks a package against all checksums and sizes from its source. Blocks if an `h1:` hash has to
 /// be computed.
 ///
-/// # Errors
-///
 /// Fails if a digest, hash or size differs from `expectation`, the source's documents omit the
 /// package or contradict each other, or the archive cannot be hashed.
 pub fn authenticate(

@@ -27,6 +27,8 @@ pub struct UnpackedPackage {
 impl UnpackedPackage {
     /// Accepts the directory `path` for package `id` if it contains the plugin. Blocks, and reads
     /// all files.
+    ///
+    /// Fails if the plugin is missing, or the directory cannot be read or hashed.
     pub fn open(id: PackageId, path: PathBuf) -> Result<Self, Diagnostic> {
         if find_plugin(&path, id.addr.ty())?.is_none() {
             let dir = path.user_display();
@@ -50,6 +52,7 @@ impl UnpackedPackage {
         &self.path
     }
 
+    /// The `h1:` hash that the directory had when it was opened.
     pub fn h1(&self) -> &PackageHash {
         &self.h1
     }

@@ -84,6 +84,7 @@ impl VerifiedPackage {
         }
     }
 
+    /// The provider, version and platform that the archive was verified for.
     pub fn id(&self) -> &PackageId {
         &self.package.id
     }
@@ -97,11 +98,12 @@ impl VerifiedPackage {
         self.package.digest
     }
 
-    /// In bytes.
+    /// The size of the zip file in bytes.
     pub fn size(&self) -> u64 {
         self.package.size
     }
 
+    /// Whether a signature, only a checksum, or nothing authenticated the archive.
     pub fn verdict(&self) -> &Verdict {
         &self.verdict
     }
