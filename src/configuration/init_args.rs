@@ -69,7 +69,9 @@ impl VariableArg {
     }
 
     /// The values in the arguments that the environment adds to the tools' `init`. Their other
-    /// flags are ignored. Fails with the name of a variable that cannot be split into words.
+    /// flags are ignored.
+    ///
+    /// Fails if a variable cannot be split into words. The error is its name.
     pub(crate) fn from_environment(environment: &Environment) -> Result<Vec<Self>, &'static str> {
         let parse_flag = |(flag, value): (String, String)| match flag.as_str() {
             "var" => Self::parse(&value),
@@ -81,8 +83,10 @@ impl VariableArg {
 }
 
 /// The directories of `-plugin-dir` in the arguments that the environment adds to `init`
-/// (facts/providers 6.10). Relative ones start from the root module. Fails with the name of a
-/// variable that cannot be split into words, if one of the variables contains `-plugin-dir`.
+/// (facts/providers 6.10). Relative ones start from the root module.
+///
+/// Fails if one of the variables contains `-plugin-dir` and any of them cannot be split into words.
+/// The error is the name of the latter.
 pub fn plugin_dirs(environment: &Environment) -> Result<Vec<PathBuf>, &'static str> {
     let has_flag =
         |name: &&str| environment.get(name).is_some_and(|args| args.contains("-plugin-dir"));

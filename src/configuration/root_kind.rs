@@ -40,6 +40,8 @@ impl RootModule {
     }
 
     /// Reads the unit; `None` if the root module is not one. Blocks.
+    ///
+    /// Fails if the unit's own file is unreadable or invalid.
     pub fn read_unit(&self) -> Result<Option<Unit>, ScanError> {
         let RootKind::Unit(environment) = &self.kind else {
             return Ok(None);

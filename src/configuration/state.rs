@@ -127,8 +127,6 @@ fn invalid_state_error(path: &Path, problem: &str) -> Diagnostic {
 ///
 /// An old format, encryption and legacy provider addresses only cause warnings.
 ///
-/// # Errors
-///
 /// Fails if the file is unreadable, too large or outside of `read_root`, or has invalid JSON or an
 /// invalid provider address.
 pub fn read_state_providers(
@@ -209,6 +207,9 @@ pub fn read_workspace_providers(root: &RootModule) -> Option<BTreeMap<ProviderAd
 
 /// The state files that the tools may read with this `backend`, or with the one that `init` has
 /// saved. `None` stands for a state that is not in the repository.
+///
+/// Fails if the selected workspace is unknown, or the file with the saved backend is unreadable,
+/// invalid or behind a symlink.
 pub fn state_files(
     root: &RootModule,
     backend: Option<&StateLocation>,

@@ -75,7 +75,8 @@ impl UnreadPart {
         Self { kind, reason, location: location.clone() }
     }
 
-    /// `false` if it is understood, and lacks a value that the user can supply.
+    /// Whether the part may belong to a newer release of the tools. Otherwise it lacks a value that
+    /// the user can supply.
     pub fn is_not_understood(&self) -> bool {
         matches!(self.reason, UnreadReason::NotUnderstood(_))
     }

@@ -3,6 +3,9 @@
 use std::time::Duration;
 
 /// Parses `500ms`, `30s`, `10m`, `2h`, `90d` or `2w`. Only `0` needs no unit.
+///
+/// Fails if the unit is missing or unknown, or the number is not a `u32`. The error describes the
+/// expected form.
 pub fn parse_duration(text: &str) -> Result<Duration, String> {
     if text == "0" {
         return Ok(Duration::ZERO);

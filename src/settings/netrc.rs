@@ -30,9 +30,7 @@ pub struct NetrcEntry {
 
 /// Reads the file in `NETRC`, or `~/.netrc` (`_netrc` on Windows). A missing file has no entries.
 ///
-/// # Errors
-///
-/// An unreadable file or an unknown keyword is an error.
+/// Fails if the file is unreadable or has an unknown keyword.
 pub fn read_netrc(environment: &Environment) -> Result<Vec<NetrcEntry>, Diagnostic> {
     let explicit = environment.non_empty(environment::NETRC);
     read(explicit.map(PathBuf::from).or_else(|| default_netrc_path(environment)))

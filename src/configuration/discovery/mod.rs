@@ -106,8 +106,9 @@ pub struct DiscoveredRootModules {
 }
 
 impl DiscoveredRootModules {
-    /// Fails if a directory cannot be read, or a stack is not generated. For checks, which must
-    /// cover everything.
+    /// Requires that the search has covered everything, as checks must.
+    ///
+    /// Fails if a directory could not be read, or a stack is not generated.
     pub fn require_complete(mut self) -> Result<Self, Diagnostic> {
         self.take_unreadable().map_or(Ok(self), Err)
     }
@@ -139,8 +140,8 @@ impl DiscoveredRootModules {
 }
 
 /// Finds the root modules at and below the top. Hidden directories (whose names begin with a dot),
-/// other worktrees and links to directories are left out. Configuration that is only reachable through a link and
-/// directories that cannot be read are reported. Blocks.
+/// other worktrees and links to directories are left out. Configuration that is only reachable
+/// through a link and directories that cannot be read are reported. Blocks.
 pub fn find_root_modules(
     search: &RootModuleSearch,
 ) -> Result<DiscoveredRootModules, RootSearchError> {

@@ -61,6 +61,8 @@ pub struct LockFileText {
 
 impl LockFileText {
     /// Reads the file, if it exists. `read_root` is its repository, unless the user named the file.
+    ///
+    /// Fails if the file is unreadable or too large, or `read_root` refuses its path.
     pub fn read(path: &Path, read_root: Option<&ReadRoot>) -> Result<Option<Self>, DiskError> {
         // A link through `/proc` does not count as a missing file, because it may lead to a file in
         // another process (promise 3).

@@ -50,18 +50,19 @@ impl LockFiles {
         Self { providers: path(LOCK_FILE_NAME), modules: path(MODULE_LOCK_NAME) }
     }
 
+    /// The provider lock file, then the module lock file.
     pub fn both(&self) -> [&LockFilePath; 2] {
         [&self.providers, &self.modules]
     }
 
-    /// Whether either file that applies exists.
+    /// Whether the provider lock file or the module lock file exists.
     pub fn any_exists(&self) -> bool {
         self.both().into_iter().any(LockFilePath::exists)
     }
 }
 
 impl LockFilePath {
-    /// Whether the file that applies exists.
+    /// Whether the file at [`Self::current`] exists.
     pub fn exists(&self) -> bool {
         self.current.exists()
     }

@@ -152,9 +152,8 @@ struct WaitingCall {
 impl ModuleWalk {
     /// Reads the root module with its `inputs`, and queues its calls.
     ///
-    /// # Errors
-    ///
-    /// Fails only if the root module itself is unreadable or invalid.
+    /// Fails if the root module itself is unreadable or invalid. The walk collects the failures of
+    /// its calls.
     pub fn start(root: &RootModule, inputs: &ModuleInputs) -> Result<Self, ScanError> {
         let mut walk = Self {
             root_dir: root.dir.clone(),

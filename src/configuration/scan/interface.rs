@@ -46,8 +46,9 @@ impl ModuleInterface {
     /// The tool whose rules apply. OpenTofu reads the files of both tools.
     pub const TOOL: Tool = Tool::Tofu;
 
-    /// Reads the contents of one directory's files, by name. Blocks. Fails only if no thread can
-    /// be started.
+    /// Reads the contents of one directory's files, by name. Blocks.
+    ///
+    /// Fails if no thread can be started. Invalid files are not an error.
     pub fn parse(files: BTreeMap<String, Vec<u8>>) -> io::Result<Self> {
         with_large_stack(move || Self::parse_files(files))
     }

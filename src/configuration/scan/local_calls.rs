@@ -106,7 +106,9 @@ impl LocalCalls {
 }
 
 /// The sources that the module in `directory` calls with either tool, except computed ones. `None`
-/// if it has no configuration. Evaluates nothing, and fails only if no tool can use the module.
+/// if it has no configuration. Evaluates nothing.
+///
+/// Fails if the module is unreadable or invalid, unless one of the tools can use it.
 pub fn literal_call_sources(directory: &Path) -> Result<Option<BTreeSet<String>>, ScanError> {
     let mut sources: Option<BTreeSet<String>> = None;
     let mut failure = None;

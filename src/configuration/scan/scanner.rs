@@ -64,8 +64,6 @@ pub struct Declarations {
 /// Scans the module in `directory`, including the test files of a root module, but not the modules
 /// that it calls. Variables have their defaults, and symlinks are not restricted.
 ///
-/// # Errors
-///
 /// Fails if the directory cannot be read, or one of its configuration files is unreadable or
 /// invalid.
 pub fn scan_module(
@@ -150,8 +148,9 @@ impl ParsedModule {
         with_large_stack(|| scanner.parse(&files)).map_err(unreadable)?
     }
 
-    /// Evaluates the module calls with these inputs. Fails if a call is invalid; an unknown source
-    /// is not an error.
+    /// Evaluates the module calls with these inputs.
+    ///
+    /// Fails if a call is invalid; an unknown source is not an error.
     pub(crate) fn scan(&self, inputs: &ModuleInputs) -> Result<ModuleScan, ScanError> {
         self.in_scope(inputs, |scope| self.scan_in(scope))?
     }

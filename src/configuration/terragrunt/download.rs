@@ -21,7 +21,7 @@ pub struct UnitDownload {
     pub other_edits: OtherEdits,
 }
 
-/// When something else than the unit's files and its generated files may change the download.
+/// When a hook or an unknown part of a unit may change the downloaded files.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum OtherEdits {
     #[default]

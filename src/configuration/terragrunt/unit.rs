@@ -47,7 +47,9 @@ pub struct UnknownPart {
 }
 
 impl Unit {
-    /// Reads the unit in `dir`. Fails only if its own file is unreadable or invalid.
+    /// Reads the unit in `dir`.
+    ///
+    /// Fails if its own file is unreadable or invalid. Problems in other files are not an error.
     pub(crate) fn read(
         dir: &Path,
         repository: &ReadRoot,

@@ -20,7 +20,9 @@ pub struct DirPattern {
 }
 
 impl DirPattern {
-    /// Ignores a leading `./` and a trailing `/`. The error is a reason for use after a colon.
+    /// Parses a glob. Ignores a leading `./` and a trailing `/`.
+    ///
+    /// Fails if the rest is empty or not a valid glob. The error is a reason for use after a colon.
     pub fn parse(text: &str) -> Result<Self, String> {
         let path = text.trim_start_matches("./").trim_end_matches('/');
         if path.is_empty() {

@@ -68,6 +68,7 @@ impl Hostname {
         BACKEND_ALIASES.contains(&self.for_comparison())
     }
 
+    /// All names for which [`Self::is_backend_alias`] holds.
     pub fn backend_aliases() -> impl Iterator<Item = Self> {
         BACKEND_ALIASES.into_iter().flat_map(str::parse)
     }

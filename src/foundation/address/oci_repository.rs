@@ -112,7 +112,9 @@ fn is_component(text: &str) -> bool {
         && text.split(is_allowed).all(is_separator)
 }
 
-/// The tag of a version, with `_` instead of `+`. Fails if the result is not a valid tag.
+/// The tag of a version, with `_` instead of `+`.
+///
+/// Fails if the result is not a valid tag.
 pub fn version_to_tag(version: &str) -> Result<String, OciNameError> {
     let tag = version.replace('+', "_");
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
@@ -173,7 +175,9 @@ impl RepositoryTemplate {
         is_separated
     }
 
-    /// Fills in the placeholders. Fails if the result is not a valid repository.
+    /// Fills in the placeholders.
+    ///
+    /// Fails if the result is not a valid repository.
     pub fn repository(&self, addr: &ProviderAddr) -> Result<OciRepository, OciNameError> {
         let values = [addr.hostname().for_comparison(), addr.namespace(), addr.ty()];
 

@@ -40,6 +40,9 @@ impl PathPattern {
     }
 
     /// Parses any spelling of a source. The error is a reason for use after a colon.
+    ///
+    /// Fails if `text` has a subdirectory, a query or a version, or is not a valid glob for
+    /// `HOST/PATH` or a URL.
     pub fn parse(text: &str) -> Result<Self, String> {
         let path = text.split_once("://").map_or(text, |(_, rest)| rest);
         if text.contains('?') || path.contains("//") {

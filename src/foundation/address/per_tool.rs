@@ -10,8 +10,10 @@ pub struct PerTool<T> {
 }
 
 impl<T> PerTool<T> {
-    /// Parses an address for both tools. Fails only if both refuse it: only Terraform allows `_` in
-    /// the namespaces of providers.
+    /// Parses an address for both tools.
+    ///
+    /// Fails if both refuse it. They can disagree, since only Terraform allows `_` in the
+    /// namespaces of providers.
     pub fn parse<E>(parse: impl Fn(Tool) -> Result<T, E>) -> Result<Self, E> {
         match (parse(Tool::Terraform), parse(Tool::Tofu)) {
             (Err(error), Err(_)) => Err(error),

@@ -51,7 +51,9 @@ impl Platform {
         &self.0.arch
     }
 
-    /// Parses an argument. Refuses `macos_arm64`, since packages for macOS are published as
+    /// Parses a command-line argument.
+    ///
+    /// Fails if it is not `OS_ARCH`, or if the system is `macos`, whose packages are published as
     /// `darwin`.
     pub fn parse_argument(text: &str) -> Result<Self, PlatformError> {
         let platform: Self = text.parse()?;

@@ -22,6 +22,7 @@ impl Tool {
     /// Both tools, Terraform first.
     pub const ALL: [Self; 2] = [Self::Terraform, Self::Tofu];
 
+    /// OpenTofu for Terraform, and Terraform for OpenTofu.
     #[must_use]
     pub fn other(self) -> Self {
         match self {

@@ -63,8 +63,6 @@ impl Classify for DirectoryHashError {
 /// Every entry of the central directory counts under its raw name. A duplicate name is listed
 /// twice, both times with the content of the last entry.
 ///
-/// # Errors
-///
 /// Fails if the file cannot be read, is not a valid zip archive, exceeds a limit, or has an entry
 /// that cannot be extracted.
 pub fn hash_zip(path: &Path) -> Result<PackageHash, ArchiveError> {
@@ -74,8 +72,6 @@ pub fn hash_zip(path: &Path) -> Result<PackageHash, ArchiveError> {
 }
 
 /// Computes the `h1:` hash of a directory (facts/providers 4.4).
-///
-/// # Errors
 ///
 /// Fails if the tree cannot be read or is too large, or has a special file or a name that cannot be
 /// hashed.

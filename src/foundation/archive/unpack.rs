@@ -35,8 +35,6 @@ pub struct PackageContents {
 /// Validates and hashes the archive of a provider of type `ty` like [`unpack()`], but writes
 /// nothing.
 ///
-/// # Errors
-///
 /// Fails if the archive is unreadable or corrupt, exceeds a limit, has unsafe or colliding names,
 /// or lacks the plugin.
 pub fn inspect(path: &Path, ty: &str) -> Result<PackageContents, ArchiveError> {
@@ -57,10 +55,7 @@ pub(crate) fn inspect_archive(
 /// Files keep their executable bit, and the plugin always gets one. After an error `dest` may
 /// contain part of the package, so unpack into a temporary directory and rename it.
 ///
-/// # Errors
-///
-/// Fails for every archive that [`inspect`] refuses, and if `dest` is not empty or cannot be
-/// written.
+/// Fails if [`inspect`] would refuse the archive, or `dest` is not empty or cannot be written.
 pub fn unpack(path: &Path, dest: &RootedPath, ty: &str) -> Result<PackageContents, ArchiveError> {
     unpack_archive(&ZipReader::open(path)?, dest, ty)
 }

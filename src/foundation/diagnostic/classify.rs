@@ -17,7 +17,7 @@ pub struct Classification {
 }
 
 impl Classification {
-    /// See [`Diagnostic::with_permanence`].
+    /// Sets whether a later run will fail in the same way; see [`Diagnostic::with_permanence`].
     #[must_use]
     pub fn with_permanence(self, is_permanent: bool) -> Self {
         Self { is_permanent, ..self }

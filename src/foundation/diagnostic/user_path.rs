@@ -19,6 +19,7 @@ pub fn shorten_paths_in(working_dir: &Path) {
 /// Use [`Path::display`] where the path must work from any directory: in files, in the arguments
 /// of programs, and in settings for the user to copy.
 pub trait UserDisplay {
+    /// Displays the path, relative to the directory of [`shorten_paths_in`] if it is inside that.
     fn user_display(&self) -> UserPath<'_>;
 }
 

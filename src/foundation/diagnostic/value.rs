@@ -53,7 +53,7 @@ pub struct Location {
 }
 
 impl Location {
-    /// A whole line, without its text.
+    /// The location of `line` in `file`, without a column or a snippet.
     pub fn new(file: impl AsRef<Path>, line: usize) -> Self {
         Self { file: file.as_ref().into(), line, column: None, is_external: false, snippet: None }
     }

@@ -17,7 +17,10 @@ pub(crate) fn copy_hashed(from: &Path, to: &File) -> Result<(Sha256Digest, u64),
     hash_package(from, to).map_err(DiskError::wrap("copy", from))
 }
 
-/// Like `copy_hashed`, on the blocking pool.
+/// Copies the file `from` into `to` on the blocking pool. Returns its SHA-256 and its size in
+/// bytes.
+///
+/// Fails if `from` is unreadable or larger than 8 GiB, or `to` cannot be written.
 pub async fn copy_hashed_to(from: &Path, to: &TempFile) -> Result<(Sha256Digest, u64), DiskError> {
     let target = to.file().try_clone().map_err(DiskError::wrap("write", to.path()))?;
     let from = from.to_owned();
@@ -36,6 +39,8 @@ pub(super) fn copy_file(from: &Path, to: &Path) -> Result<(), DiskError> {
 
 /// Fills the new file `to` with the content of `from`. Shares blocks if the file system supports
 /// it.
+///
+/// Fails if `from` is unreadable or not a regular file, or `to` cannot be written.
 pub fn copy_into(from: &Path, to: &TempFile) -> Result<(), DiskError> {
     let mut source = open_file(from).map_err(DiskError::wrap("read", from))?;
     if system::share_blocks(source.get_ref(), to.file()) {

@@ -11,10 +11,10 @@ const SYSTEM_DIRS: [&str; 2] = ["/dev", "/proc"];
 /// Every user can create files there.
 const SHARED_MEMORY_DIR: &str = "/dev/shm";
 
-/// Reads the file at `path`, which may have at most `max_size` bytes.
+/// Reads the file at `path`, but never more than `max_size` + 1 bytes of it.
 ///
-/// Never reads more than `max_size` + 1 bytes. Refuses pipes and devices, which someone could put
-/// in place of a file to make the read wait forever.
+/// Fails if the file is missing, unreadable or larger than `max_size` bytes
+/// (`ErrorKind::FileTooLarge`), or [`open_file`] refuses it as a pipe or device.
 pub fn read_capped(path: &Path, max_size: u64) -> Result<Vec<u8>, DiskError> {
     read(path, max_size).map_err(DiskError::wrap("read", path))
 }
@@ -35,6 +35,9 @@ fn is_system_path(path: &Path) -> bool {
 
 /// Opens a file and limits reading to its reported size, so that size limits hold. A symlink may
 /// point to a system file, which reports no size and may never end.
+///
+/// Fails if the file cannot be opened, or is a pipe or device, which could make a read wait
+/// forever. System paths such as `/dev/stdin` may be pipes or devices.
 pub fn open_file(path: &Path) -> io::Result<io::Take<File>> {
     let metadata = checked_metadata(path)?;
     Ok(File::open(path)?.take(metadata.len()))

@@ -53,6 +53,8 @@ impl ReadBuffer {
     }
 
     /// Adds the rest of `reader` to `hasher`.
+    ///
+    /// Fails if `reader` does. An interrupted read is retried.
     pub fn hash(&mut self, reader: impl Read, hasher: &mut impl Digest) -> io::Result<()> {
         let update = |chunk: &[u8]| {
             hasher.update(chunk);

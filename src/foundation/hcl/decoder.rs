@@ -89,9 +89,10 @@ impl<T: Into<String>> From<T> for HclMessage {
     }
 }
 
-/// Scans `text` and decodes its body with `read`. Fails on a syntax error, or if `read` adds a
-/// problem. `conflict_hint` is shown for an unresolved merge conflict. Accepts a byte order mark,
-/// both kinds of line ends and comments.
+/// Scans `text` and decodes its body with `read`. `conflict_hint` is shown for an unresolved merge
+/// conflict. Accepts a byte order mark, both kinds of line ends and comments.
+///
+/// Fails if the text has a syntax error, `read` adds a problem, or no thread can be started.
 pub fn read_hcl_file<T: Send>(
     text: &str,
     conflict_hint: Hint,

@@ -6,11 +6,13 @@ use std::ops::Range;
 use crate::hcl::lexer::{Lexer, TokenKind};
 use crate::hcl::structure::scan;
 
-/// The bytes of the expression of each argument in a file, by the line of its name, from 1.
+/// The byte range of each argument's expression in a file, keyed by the line of the argument's
+/// name. Lines are counted from 1.
 pub struct Arguments(BTreeMap<usize, Range<usize>>);
 
 impl Arguments {
-    /// An invalid file has no arguments. `file` may start with a byte order mark.
+    /// Finds the arguments in the text `file`, including those in blocks; none if it is invalid.
+    /// The text may start with a byte order mark.
     pub fn scan(file: &str) -> Self {
         let text = file.strip_prefix('\u{feff}').unwrap_or(file);
         let line_ends: Vec<usize> = text.match_indices('\n').map(|(offset, _)| offset).collect();

@@ -57,14 +57,17 @@ impl Number {
         number.to_binary().map(|_| number)
     }
 
+    /// The sum; `None` if the tools may round it or an operand, as they do with `0.1`.
     pub fn checked_add(self, other: Self) -> Option<Self> {
         Self::from_binary(self.to_binary()? + other.to_binary()?)
     }
 
+    /// The difference; `None` if the tools may round it or an operand.
     pub fn checked_sub(self, other: Self) -> Option<Self> {
         Self::from_binary(self.to_binary()? - other.to_binary()?)
     }
 
+    /// The product; `None` if the tools may round it or an operand, or would print `-0`.
     pub fn checked_mul(self, other: Self) -> Option<Self> {
         let product = self.to_binary()?.checked_mul(other.to_binary()?)?;
         Self::quotient(product, 1 << DECIMALS, self.0 < 0 || other.0 < 0)
@@ -104,16 +107,19 @@ impl Number {
         (self.0 != 0).then_some(Self(-self.0))
     }
 
+    /// Rounds down to an integer: `-1.5` becomes `-2`.
     #[must_use]
     pub fn floor(self) -> Self {
         Self(self.0 - self.0.rem_euclid(ONE))
     }
 
+    /// Rounds up to an integer: `-1.5` becomes `-1`.
     #[must_use]
     pub fn ceil(self) -> Self {
         Self(-Self(-self.0).floor().0)
     }
 
+    /// The number without its sign. Cannot overflow.
     #[must_use]
     pub fn abs(self) -> Self {
         Self(self.0.abs())

@@ -13,9 +13,7 @@ use crate::hcl::lexer::{Lexer, MAX_DEPTH, SyntaxError, Token, TokenKind};
 
 /// Parses a text that consists of one expression, apart from whitespace, empty lines and comments.
 ///
-/// # Errors
-///
-/// Returns the first syntax error. Text after the expression is one, and so is a text longer than
+/// Fails if the text has a syntax error, continues after the expression, or is longer than
 /// `MAX_HCL_BYTES`.
 pub fn parse_expression(text: &str) -> Result<Expression, SyntaxError> {
     if text.len() as u64 > MAX_HCL_BYTES {
@@ -36,9 +34,7 @@ pub fn parse_expression(text: &str) -> Result<Expression, SyntaxError> {
 /// Parses the whole text as a template, like strings in the JSON syntax. As in the tools, a byte
 /// order mark is not part of it.
 ///
-/// # Errors
-///
-/// Returns the first syntax error in an interpolation or directive.
+/// Fails if an interpolation or directive has a syntax error.
 pub fn parse_template(text: &str) -> Result<Expression, SyntaxError> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     Parser::new(Lexer::for_template(text)).bare_template()

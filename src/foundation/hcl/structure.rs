@@ -49,8 +49,6 @@ pub struct Block<'t> {
 /// Parses the structure of a file, and stops at the first syntax error. Expressions are only
 /// tokenised, so an invalid one is not always an error.
 ///
-/// # Errors
-///
 /// Fails if the text is not a sequence of arguments and blocks. The error has the byte offset.
 pub fn scan(text: &str) -> Result<Body<'_>, SyntaxError> {
     let lexer = Lexer::new(text);

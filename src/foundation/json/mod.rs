@@ -78,6 +78,8 @@ pub(super) fn truncate(text: &impl ToString) -> String {
 }
 
 /// For `deserialize_with`: reads `null` as the default value, as Go does.
+///
+/// Fails if the value is neither `null` nor a valid `T`.
 pub fn null_as_default<'de, D, T>(deserializer: D) -> Result<T, D::Error>
 where
     D: Deserializer<'de>,
@@ -87,6 +89,8 @@ where
 }
 
 /// For `deserialize_with`: reads any invalid value as `None`, where the tools ignore it too.
+///
+/// Fails if the input is not valid JSON.
 pub fn invalid_as_none<'de, D, T>(deserializer: D) -> Result<Option<T>, D::Error>
 where
     D: Deserializer<'de>,
@@ -98,9 +102,7 @@ where
 /// Compact JSON as Go writes it: characters that could end a script or a line are escaped
 /// (facts/login 4.3).
 ///
-/// # Panics
-///
-/// If `value` has a map whose keys are not strings.
+/// Panics if `value` has a map whose keys are not strings.
 pub fn to_go_string(value: &(impl Serialize + ?Sized)) -> String {
     escape_like_go(&serde_json::to_string(value).expect("keys are strings"))
 }

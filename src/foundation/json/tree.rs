@@ -113,6 +113,8 @@ impl Serialize for JsonTree {
 }
 
 /// The members of the object in `text`, in order and with repeated keys. Values stay unparsed.
+///
+/// Fails if `text` does not start with a valid JSON object.
 pub fn json_members(text: &[u8]) -> Result<Vec<(String, &RawValue)>, serde_json::Error> {
     serde_json::Deserializer::from_slice(text).deserialize_map(MembersVisitor)
 }

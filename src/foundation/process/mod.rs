@@ -53,7 +53,8 @@ pub fn replace_with(mut command: std::process::Command) -> Diagnostic {
     foreground::start_error(&command, &error)
 }
 
-/// Other systems cannot replace a process, so this one waits for `command`.
+/// Runs `command` and exits with its status, since this system cannot replace a process. Returns
+/// only if it cannot start.
 #[cfg(not(unix))]
 pub fn replace_with(command: std::process::Command) -> Diagnostic {
     run_and_exit(command, |_| None)
@@ -76,11 +77,13 @@ pub fn raise_open_file_limit() {
     }
 }
 
-/// Other systems have no such limit.
+/// Does nothing, since this system has no soft limit on open files.
 #[cfg(not(unix))]
 pub fn raise_open_file_limit() {}
 
 /// The path of this program.
+///
+/// Fails if the system does not report it, as on Linux without `/proc`.
 pub fn current_program() -> Result<std::path::PathBuf, Diagnostic> {
     std::env::current_exe().map_err(|error| {
         ExitCode::Local.error("cannot determine the path of this program").caused_by(&error)
@@ -97,12 +100,17 @@ pub struct ProcessTree {
 
 impl ProcessTree {
     /// Starts `command` in its own process group.
+    ///
+    /// Fails if the program cannot be started, or [`kill_all`] has been called
+    /// (`ErrorKind::Interrupted`).
     pub fn spawn(command: &mut Command) -> io::Result<Self> {
         own_group(command);
         Self::spawn_in_foreground(command)
     }
 
     /// Starts `command` in the process group of this program, so that it can use the terminal.
+    ///
+    /// Fails if [`Self::spawn`] would.
     pub fn spawn_in_foreground(command: &mut Command) -> io::Result<Self> {
         let mut running = running();
         let running = running.as_mut().ok_or(io::ErrorKind::Interrupted)?;

@@ -19,8 +19,6 @@ thread_local! {
 /// Runs `work` on a thread with a large stack and waits for it. Uses the current thread if its
 /// stack is large enough. Panics are propagated.
 ///
-/// # Errors
-///
 /// Fails if the thread cannot be started.
 pub fn with_large_stack<T: Send>(work: impl FnOnce() -> T + Send) -> io::Result<T> {
     if HAS_LARGE_STACK.get() {

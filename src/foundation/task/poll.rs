@@ -11,8 +11,10 @@ pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The number of checks before the user is informed, which take about a second.
 pub(crate) const POLLS_BEFORE_NOTICE: usize = 20;
 
-/// Runs the closures that `poll` returns on the blocking pool, until one returns a value or fails.
-/// Calls `on_wait` once if that takes longer than a second. Dropping the future ends the wait.
+/// Runs the closures that `poll` returns on the blocking pool, until one returns a value. Calls
+/// `on_wait` once if that takes longer than a second. Dropping the future ends the wait.
+///
+/// Fails if a closure does. There is no timeout.
 pub async fn poll_until_ready<T, E, L>(poll: impl Fn() -> L, on_wait: impl FnOnce()) -> Result<T, E>
 where
     T: Send + 'static,

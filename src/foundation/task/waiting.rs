@@ -17,13 +17,13 @@ enum Rank {
     Other,
 }
 
-/// A wait. It ends when this is dropped.
+/// Records what the program is waiting for, until it is dropped. [`Self::longest`] reports it.
 #[derive(Debug)]
 #[must_use]
 pub struct Waiting((Rank, u64));
 
 impl Waiting {
-    /// `text` is a phrase without secrets, such as `waiting for example.com`.
+    /// Starts a wait. `text` is a phrase without secrets, such as `waiting for example.com`.
     pub fn new(text: impl Into<String>) -> Self {
         Self::start(Rank::Other, text.into())
     }

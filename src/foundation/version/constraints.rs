@@ -60,6 +60,7 @@ impl VersionConstraints {
         Self { terms: vec![term] }
     }
 
+    /// Whether there are no terms, as for a requirement without `version`.
     pub fn is_empty(&self) -> bool {
         self.terms.is_empty()
     }

@@ -37,7 +37,7 @@ impl LatestVersions {
     /// Only the newest version.
     pub const ONE: Self = Self { count: NonZeroUsize::MIN, per: VersionGrouping::All };
 
-    /// The newest `count` versions of all.
+    /// Selects the newest `count` versions overall, without grouping them.
     pub fn new(count: NonZeroUsize) -> Self {
         Self { count, per: VersionGrouping::All }
     }

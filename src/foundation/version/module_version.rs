@@ -44,11 +44,12 @@ impl ModuleVersion {
         self.numbers[..fixed] == other.numbers[..fixed]
     }
 
+    /// Whether it has a prerelease part, such as `rc1` in `1.2.0-rc1`.
     pub fn is_prerelease(&self) -> bool {
         !self.pre.is_empty()
     }
 
-    /// At least three numbers.
+    /// The numbers, starting with the major version. There are at least three.
     pub fn numbers(&self) -> &[u64] {
         &self.numbers
     }

@@ -68,6 +68,7 @@ impl Version {
         &self.0.build
     }
 
+    /// Whether it has a prerelease part, such as `rc1` in `1.2.0-rc1`.
     pub fn is_prerelease(&self) -> bool {
         !self.0.pre.is_empty()
     }

@@ -68,6 +68,7 @@ impl VersionTag {
         is_version.then(|| Self { text: text.to_owned(), span, version })
     }
 
+    /// The version in the tag, parsed for comparison.
     pub fn version(&self) -> &ModuleVersion {
         &self.version
     }

@@ -27,12 +27,14 @@ pub(super) struct ChunkReader {
 }
 
 impl ChunkReader {
-    /// `range` is in bytes from the start of the file.
+    /// A reader for `range`, which is in bytes from the start of `file`.
     pub(super) fn new(file: File, range: Range<u64>) -> Self {
         Self { file: Arc::new(file), unread: range, returned: VecDeque::new() }
     }
 
-    /// `None` at the end of the range or of the file.
+    /// Reads the next chunk; `None` at the end of the range or of the file.
+    ///
+    /// Fails if the file cannot be read at that offset.
     pub(super) async fn next_chunk(&mut self) -> io::Result<Option<Bytes>> {
         if self.unread.is_empty() {
             return Ok(None);

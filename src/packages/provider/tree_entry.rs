@@ -56,6 +56,8 @@ impl TreeEntry {
 
 /// The entries of `dir` below `root`, sorted by name; empty if `dir` does not exist. The root has
 /// to exist. Blocks.
+///
+/// Fails if the path has a symlink below its root, or the directory cannot be listed.
 pub(super) fn dir_entries(root: &RootedPath, dir: &Path) -> Result<Vec<TreeEntry>, DiskError> {
     let dir = root.join(dir);
     if dir != *root && !dir.checked_exists()? {

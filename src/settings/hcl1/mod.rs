@@ -38,8 +38,6 @@ pub(crate) const MAX_BYTES: u64 = 4 << 20;
 /// Parses a text in either syntax. It is JSON if its first non-blank character is `{` (facts/login
 /// 6.2).
 ///
-/// # Errors
-///
 /// Fails if the text is too long, is not UTF-8, or has a syntax error. The error has the line and
 /// column.
 pub fn parse(bytes: &[u8]) -> Result<Body, SyntaxError> {

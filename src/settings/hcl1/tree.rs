@@ -65,6 +65,7 @@ impl ValueKind {
         }
     }
 
+    /// The elements if the value is a list. A single value is not converted.
     pub fn as_list(&self) -> Option<&[Value]> {
         if let Self::List(values) = self { Some(values) } else { None }
     }

@@ -28,14 +28,17 @@ pub enum ReleaseName {
 }
 
 impl ReleaseName {
+    /// Names a provider's release, for all of its platforms.
     pub fn provider(addr: &ProviderAddr, version: &Version) -> Self {
         Self::Provider(addr.clone(), version.clone())
     }
 
+    /// Names a registry module's release.
     pub fn module(addr: &ModuleAddr, version: &ModuleVersion) -> Self {
         Self::Module(addr.clone(), version.clone())
     }
 
+    /// The host of the release's origin registry.
     pub fn hostname(&self) -> &Hostname {
         match self {
             Self::Provider(addr, _) => addr.hostname(),
@@ -83,6 +86,7 @@ pub enum AgeScope {
 }
 
 impl BlockedRelease {
+    /// A blocked release with an empty `needed_by`. It is boxed for use as an error.
     pub fn new(name: ReleaseName, reason: BlockReason) -> Box<Self> {
         Box::new(Self { name, reason, needed_by: BTreeSet::new() })
     }
@@ -114,7 +118,7 @@ impl BlockReason {
         ))
     }
 
-    /// See [`BlockedRelease::until`].
+    /// When the release reaches the minimum age. `None` if waiting does not unblock it.
     pub fn until(&self) -> Option<Timestamp> {
         match self {
             Self::TooNew { until, .. } => Some(*until),

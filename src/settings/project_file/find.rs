@@ -35,7 +35,10 @@ pub struct ProjectFiles {
 }
 
 impl ProjectFiles {
-    /// Only the file that the user named. `home` is the user's home directory.
+    /// Reads the file that the user named, which then applies to every directory. No other file is
+    /// searched for. `home` is the user's home directory.
+    ///
+    /// Fails if the file is missing, unreadable, too large or invalid.
     pub fn named(path: PathBuf, home: Option<&Path>) -> Result<Self, Diagnostic> {
         let mut files = Self::default();
         files.run.push(LoadedProjectFile::read(path, home)?);
@@ -43,6 +46,8 @@ impl ProjectFiles {
     }
 
     /// The files of the repository around `dir`. Outside of a repository, those in `dir` and below.
+    ///
+    /// Fails if a file that applies to `dir` is unreadable, too large or invalid.
     pub fn discover(dir: &Path, home: Option<&Path>) -> Result<Self, Diagnostic> {
         let top = find_repository_root(dir, home).unwrap_or_else(|| canonical(dir));
         let files = Self { top: Some(top), ..Self::default() };
@@ -60,8 +65,9 @@ impl ProjectFiles {
         &self.run
     }
 
-    /// The settings of `dir`, or those of the run if `dir` is outside of the repository. Fails if a
-    /// file in `dir` or above is invalid. Blocks.
+    /// The settings of `dir`, or those of the run if `dir` is outside of the repository. Blocks.
+    ///
+    /// Fails if a file in `dir` or above is unreadable, too large or invalid.
     pub fn for_dir(&self, dir: &Path) -> Result<ProjectSettings, Diagnostic> {
         let dir = canonical(dir);
         let Some(top) = self.top.as_ref().filter(|top| dir.starts_with(top)) else {

@@ -20,6 +20,8 @@ pub struct LoadedProjectFile {
 
 impl LoadedProjectFile {
     /// Reads the file that the user named.
+    ///
+    /// Fails if it is missing, unreadable, too large or invalid.
     pub fn read(path: PathBuf, home: Option<&Path>) -> Result<Self, Diagnostic> {
         let mut links = path.ancestors().filter(|ancestor| ancestor.is_symlink());
         if let Some(repository_root) =

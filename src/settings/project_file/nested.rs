@@ -50,7 +50,7 @@ impl ProjectSettings {
         lists.rfind(|platforms| !platforms.is_empty())
     }
 
-    /// The nearest `recursive`.
+    /// The value of `recursive` in the nearest file that sets it; `false` if none does.
     pub fn is_recursive(&self) -> bool {
         self.files.iter().rev().find_map(|loaded| loaded.file.recursive).unwrap_or(false)
     }

@@ -44,9 +44,8 @@ const WILDCARD_MESSAGE: &str =
 impl ProjectFile {
     /// Parses the text of a project file. `path` is only used in messages.
     ///
-    /// # Errors
-    ///
-    /// Fails for invalid syntax or values, merge conflicts, and unknown blocks or arguments.
+    /// Fails if the text has invalid syntax or values, a merge conflict, or an unknown block or
+    /// argument.
     pub fn parse(text: &str, path: &str) -> Result<Self, HclFileError> {
         read_hcl_file(
             text,
@@ -296,7 +295,7 @@ fn read_releases(text: &str) -> Result<ReleasePattern, HclMessage> {
     })
 }
 
-/// The length is limited, because each denied version gets a copy of the reason.
+/// Why a `deprecate` block is invalid; `None` if it is valid.
 fn deprecation_problem(releases: &ReleasePattern, reason: Option<&str>) -> Option<&'static str> {
     if matches!(releases, ReleasePattern::Path(_)) {
         Some("`deprecate` needs the address of a provider or a registry module, not a path")
@@ -307,6 +306,7 @@ fn deprecation_problem(releases: &ReleasePattern, reason: Option<&str>) -> Optio
     }
 }
 
+/// Reads a `reason`. Its length is limited, because each denied version gets a copy of it.
 fn read_reason(text: &str) -> Result<String, HclMessage> {
     const MAX_LEN: usize = 1000;
 

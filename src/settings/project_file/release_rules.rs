@@ -89,7 +89,7 @@ impl ReleaseRules {
         self.rules.is_empty() && self.age == AgeRules::none()
     }
 
-    /// The blocks of all files.
+    /// The rules of all project files, one for each block.
     pub fn blocks(&self) -> impl Iterator<Item = &Rule> {
         self.files().flat_map(|file| &file.rules)
     }
@@ -114,7 +114,7 @@ impl ReleaseRules {
         self.blocks().any(|rule| rule.action == RuleAction::Deprecate)
     }
 
-    /// Only the blocks.
+    /// The same rules without minimum ages and cutoff dates.
     #[must_use]
     pub fn without_age_limits(&self) -> Self {
         let nested = self.nested.iter().map(Self::without_age_limits).collect();
@@ -123,9 +123,7 @@ impl ReleaseRules {
 
     /// Applies the rules to one version of a provider.
     ///
-    /// # Errors
-    ///
-    /// Fails if a version of a provider is denied.
+    /// Fails if the version is denied. Its age is not checked.
     pub fn check_provider(
         &self,
         addr: &ProviderAddr,
@@ -137,9 +135,7 @@ impl ReleaseRules {
 
     /// Applies the rules to one version of a registry module.
     ///
-    /// # Errors
-    ///
-    /// Fails if a version of a module is denied.
+    /// Fails if the version is denied. Its age is not checked.
     pub fn check_module(
         &self,
         addr: &ModuleAddr,
@@ -150,8 +146,6 @@ impl ReleaseRules {
     }
 
     /// Applies the rules to the module of a call. A registry module without a `version` passes.
-    ///
-    /// # Errors
     ///
     /// Fails if it is denied.
     pub fn check_call(
@@ -169,8 +163,6 @@ impl ReleaseRules {
     }
 
     /// Applies the rules to a repository or an archive that is not a registry's download location.
-    ///
-    /// # Errors
     ///
     /// Fails if it is denied.
     pub fn check_source(&self, package: &str) -> Result<(), Diagnostic> {

@@ -38,9 +38,8 @@ fn conflict_hint() -> Hint {
 impl ModuleLock {
     /// Parses the text of a module lock.
     ///
-    /// # Errors
-    ///
-    /// Fails for invalid syntax or values, merge conflicts, and unknown blocks or arguments.
+    /// Fails if the text has invalid syntax or values, a merge conflict, or an unknown block or
+    /// argument.
     pub fn parse(text: &str) -> Result<Self, HclFileError> {
         read_hcl_file(text, conflict_hint(), |body, problems| {
             let mut reader = Reader { lock: Self::default(), problems };

@@ -44,15 +44,16 @@ impl Locks {
     ///
     /// Invalid UTF-8 is only allowed in comments, and the caller may replace it beforehand.
     ///
-    /// # Errors
-    ///
-    /// Fails for invalid syntax, merge conflicts and invalid `provider` blocks, including
-    /// constraints that are not in canonical form.
+    /// Fails if the text has invalid syntax, a merge conflict or an invalid `provider` block, such
+    /// as one whose constraints are not in canonical form.
     pub fn parse(text: &str, tool: Tool) -> Result<Self, HclFileError> {
         Self::parse_with(text, tool, NonCanonicalConstraints::Reject)
     }
 
-    /// Like [`Self::parse`], with a choice about `constraints`.
+    /// Like [`Self::parse`], but `non_canonical` decides how to read `constraints` that are invalid
+    /// or not in canonical form.
+    ///
+    /// Fails if the text has invalid syntax, a merge conflict or an invalid `provider` block.
     pub fn parse_with(
         text: &str,
         tool: Tool,

@@ -78,6 +78,7 @@ impl CallKey {
         format!("{self}.{name}").parse()
     }
 
+    /// The names of the calls from the root module down, joined by dots.
     pub fn as_str(&self) -> &str {
         &self.0
     }

@@ -22,11 +22,13 @@ impl Getter {
     const KNOWN: [Self; 8] =
         [Self::Http, Self::Https, Self::Git, Self::Hg, Self::S3, Self::Gcs, Self::Oci, Self::File];
 
+    /// The getter with this case-sensitive name, or else [`Self::Unknown`].
     pub fn from_name(name: &str) -> Self {
         let known = Self::KNOWN.into_iter().find(|getter| getter.name() == name);
         known.unwrap_or_else(|| Self::Unknown(name.to_owned()))
     }
 
+    /// The name as written before `::`, e.g. `git`.
     pub fn name(&self) -> &str {
         match self {
             Self::Http => "http",
@@ -41,6 +43,7 @@ impl Getter {
         }
     }
 
+    /// Whether it is `http` or `https`. Git over HTTP does not count.
     pub fn is_http(&self) -> bool {
         matches!(self, Self::Http | Self::Https)
     }

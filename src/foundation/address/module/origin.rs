@@ -1,6 +1,7 @@
 //! [`Origin`]: who has written the source of a module call.
 
-/// Decides what the source of a call may reach (promises 5 and 6).
+/// Who wrote the source of a call. This decides whether it may name local paths and use the user's
+/// logins (promises 5 and 6).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Origin {
     /// The user, in a module on this machine's disk. Only such a source may name a local path.

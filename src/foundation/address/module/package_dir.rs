@@ -45,6 +45,7 @@ impl PackageDir {
         self.0.contains(Self::WILDCARDS)
     }
 
+    /// The path with `/` between its parts; `.` for the package itself.
     pub fn as_str(&self) -> &str {
         &self.0
     }

@@ -43,6 +43,7 @@ impl ModulePattern {
         })
     }
 
+    /// Whether each part is `*` or equals that of `addr`, ignoring case.
     pub fn matches(&self, addr: &ModuleAddr) -> bool {
         let names = [
             (&self.namespace, addr.namespace()),

@@ -44,6 +44,7 @@ impl ModuleAddr {
         &self.target_system
     }
 
+    /// The module with the same namespace, name and target system in another registry.
     #[must_use]
     pub fn with_hostname(&self, hostname: &Hostname) -> Self {
         Self { hostname: hostname.clone(), ..self.clone() }

@@ -88,8 +88,9 @@ impl RemoteModule {
         !matches!(getter, Getter::Unknown(_)) && (getter != Getter::Oci || tool == Tool::Tofu)
     }
 
-    /// Parses an address that must already have a scheme. Shorthands and absolute paths are
-    /// refused.
+    /// Parses an address that must already have a scheme.
+    ///
+    /// Fails if `text` is a shorthand or an absolute path, or [`Self::parse`] refuses it.
     pub fn parse_url(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
         let SplitSource { package, .. } = subdir::split(text);
         if go_url::scheme(split_forced_getter(&package).1).is_none() {

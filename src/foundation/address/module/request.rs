@@ -20,6 +20,8 @@ impl ModuleRequest {
     }
 
     /// Parses `ADDRESS[@CONSTRAINT]` with the default host of `tool`.
+    ///
+    /// Fails if the address is not that of a registry module, or the constraint is invalid.
     pub fn parse(text: &str, tool: Tool) -> Result<Self, Diagnostic> {
         let (address, constraints) = match text.split_once('@') {
             Some((address, constraints)) => (address, Some(constraints)),

@@ -53,8 +53,6 @@ pub struct RegistryModule {
 impl ModuleSource {
     /// Classifies and normalises the `source` of a call without `version`.
     ///
-    /// # Errors
-    ///
     /// Fails if `text` is empty, or is not a local path, a registry address or a valid remote
     /// source.
     pub fn parse(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
@@ -74,9 +72,7 @@ impl ModuleSource {
 
     /// Parses the `source` of a call with `version`, which must be a registry address.
     ///
-    /// # Errors
-    ///
-    /// Fails for a local path, and for any other text that is not
+    /// Fails if `text` is a local path, or anything else that is not
     /// `[HOST/]NAMESPACE/NAME/SYSTEM[//SUBDIR]` with valid parts.
     pub fn parse_versioned(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
         if Self::is_local(text) {
@@ -129,8 +125,6 @@ impl ModuleSource {
     }
 
     /// The module's directory in its package, which is the package itself for local modules.
-    ///
-    /// # Errors
     ///
     /// Fails if the subdirectory leaves the package.
     pub fn directory(&self) -> Result<PackageDir, OutsidePackageError> {

@@ -88,9 +88,7 @@ impl ProviderAddr {
     /// Parses only the full canonical form, which is what `Display` prints. Accepts every address
     /// that either tool can install, so it suits addresses that we have stored.
     ///
-    /// # Errors
-    ///
-    /// Refuses everything that [`Self::from_parts`] refuses, and every other spelling of a valid
+    /// Fails if [`Self::from_parts`] refuses the parts, or `text` is another spelling of a valid
     /// address.
     pub fn parse_canonical(text: &str) -> Result<Self, ProviderAddrError> {
         let addr = match text.split('/').collect::<Vec<_>>()[..] {
@@ -107,8 +105,9 @@ impl ProviderAddr {
         Self::parse(text, tool)?.require_canonical(text)
     }
 
-    /// Parses `[HOST/][NAMESPACE/]TYPE` with the defaults of `tool`. Refuses built-in and legacy
-    /// addresses.
+    /// Parses `[HOST/][NAMESPACE/]TYPE` with the defaults of `tool`.
+    ///
+    /// Fails if the address is invalid, built in or in the legacy namespace.
     pub fn parse(text: &str, tool: Tool) -> Result<Self, ProviderAddrError> {
         match ProviderSource::parse(text, tool)? {
             ProviderSource::Installable(addr) => Ok(addr),
@@ -131,10 +130,8 @@ impl ProviderAddr {
     /// Accepts types that begin with `terraform-`, because a source address of one part can refer
     /// to such a provider (facts/providers 12.3).
     ///
-    /// # Errors
-    ///
-    /// Refuses invalid parts, punycode hosts, the legacy namespace and the built-in provider of
-    /// `terraform.io`.
+    /// Fails if a part is invalid, the host is in punycode, the namespace is the legacy one, or the
+    /// address is the built-in provider of `terraform.io`.
     pub fn from_parts(host: &str, namespace: &str, ty: &str) -> Result<Self, ProviderAddrError> {
         let text = format!("{host}/{namespace}/{ty}");
         let ty = parse_type(&text, ty)?;
@@ -180,7 +177,8 @@ impl ProviderAddr {
         Some(Self::from_normalized_parts(hostname, namespace, ty))
     }
 
-    /// The same provider on `backend_host` if its host is an alias of that, and otherwise itself.
+    /// Replaces the host with `backend_host` if it is a [backend
+    /// alias](Hostname::is_backend_alias). Other addresses are unchanged.
     #[must_use]
     pub fn resolve_alias(&self, backend_host: Option<&Hostname>) -> Self {
         match backend_host {
@@ -247,10 +245,9 @@ impl ProviderSource {
     /// Parses a `source` string or a command-line address (without `@`) with the defaults of
     /// `tool`: `[HOST/][NAMESPACE/]TYPE` (facts/providers 12.1 to 12.5).
     ///
-    /// # Errors
-    ///
-    /// Fails for more than three parts, an empty or invalid part, or a type with a reserved prefix.
-    /// If several parts are invalid, the type is reported first, then the namespace, then the host.
+    /// Fails if there are more than three parts, a part is empty or invalid, or the type has a
+    /// reserved prefix. If several parts are invalid, the type is reported first, then the
+    /// namespace, then the host.
     pub fn parse(text: &str, tool: Tool) -> Result<Self, ProviderAddrError> {
         let parts: Vec<&str> = text.split('/').collect();
         if parts.iter().any(|part| part.is_empty()) {

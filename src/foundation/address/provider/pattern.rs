@@ -29,10 +29,8 @@ pub(crate) enum PatternPart<T> {
 impl ProviderPattern {
     /// Parses `[HOST/]NAMESPACE/TYPE`. The host defaults to the default one of `tool`.
     ///
-    /// # Errors
-    ///
-    /// Fails unless there are two or three parts, each a valid name or `*`, and no name follows a
-    /// `*`.
+    /// Fails if there are not two or three parts, a part is neither a valid name nor `*`, or a name
+    /// follows a `*`.
     pub fn parse(text: &str, tool: Tool) -> Result<Self, ProviderPatternError> {
         let parts: Vec<&str> = text.split('/').collect();
         let (host, namespace, ty) = match parts[..] {
@@ -69,6 +67,7 @@ impl ProviderPattern {
         Ok(())
     }
 
+    /// Whether each part is `*` or equals that of `addr`.
     pub fn matches(&self, addr: &ProviderAddr) -> bool {
         self.host.matches(addr.hostname())
             && self.namespace.matches(addr.namespace())

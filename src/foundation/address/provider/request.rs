@@ -17,8 +17,6 @@ pub struct ProviderRequest {
 impl ProviderRequest {
     /// Parses `ADDRESS[@CONSTRAINT]` with the default host of `tool`.
     ///
-    /// # Errors
-    ///
     /// Fails if the address or the constraint is invalid, or if the address is that of a module or
     /// of a provider without packages.
     pub fn parse(text: &str, tool: Tool) -> Result<Self, Diagnostic> {

@@ -47,8 +47,6 @@ pub enum ChecksumSource {
 impl ChecksumSource {
     /// Parses `HEX`, `KIND:HEX` or `file:URL`.
     ///
-    /// # Errors
-    ///
     /// Fails if the algorithm is unknown, or the value is not a digest in hex digits.
     pub fn parse(text: &str) -> Result<Self, Diagnostic> {
         match text.split_once(':') {
@@ -128,6 +126,8 @@ impl ModuleChecksum {
 
     /// Hashes a file with this checksum's algorithm, and returns lower-case hexadecimal digits.
     /// Blocks.
+    ///
+    /// Fails if the file is unreadable or not a regular file.
     pub fn digest_file(&self, path: &Path) -> io::Result<String> {
         let file = open_file(path)?;
         match self.algorithm {

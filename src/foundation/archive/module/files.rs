@@ -64,12 +64,17 @@ pub(super) struct ModuleFiles {
     repository: Option<PathBuf>,
 }
 
-/// Fails if the package in `dir` exceeds the limits (promise 8). Blocks.
+/// Checks the package in `dir` against the default limits (promise 8). Blocks.
+///
+/// Fails if it has too many files or bytes, or cannot be listed.
 pub fn check_size(dir: &Path) -> Result<(), ModuleFilesError> {
     ModuleFiles::list(dir, ModuleLimits::default()).map(drop)
 }
 
-/// Like [`check_size`], but also fails if git would take a part of it for a repository (promise 1).
+/// Checks that the package in `dir` is safe to install. Blocks.
+///
+/// Fails if [`check_size`] would, or git would take a part of the package for a repository (promise
+/// 1).
 pub fn check_installable(dir: &Path) -> Result<(), ModuleFilesError> {
     ModuleFiles::list(dir, ModuleLimits::default())?.reject_repository(dir)
 }

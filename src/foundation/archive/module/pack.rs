@@ -27,6 +27,8 @@ const PLACEHOLDER_PREFIX: &str = "provender: unresolved symbolic link to ";
 
 /// Packs the files below `dir` into `out`. Returns the names of links that could not be
 /// followed. Blocks.
+///
+/// Fails if the module has no files, or [`PackedFiles::select`] or [`PackedFiles::write`] fails.
 pub fn pack_module(
     dir: &Path,
     out: impl Write,
@@ -50,6 +52,9 @@ pub struct PackedFiles(pub(super) BTreeMap<String, PackedFile>);
 
 impl PackedFiles {
     /// The files below `dir` that `filter` accepts. Links to other files are not followed. Blocks.
+    ///
+    /// Fails if the tree cannot be read, exceeds `limits`, or has a name that is not allowed in an
+    /// archive.
     pub fn select(
         dir: &Path,
         limits: ModuleLimits,
@@ -71,7 +76,9 @@ impl PackedFiles {
         links.map(|(name, _)| name.clone()).collect()
     }
 
-    /// Writes the archive. Blocks.
+    /// Writes the files to `out` as a zip archive with fixed timestamps. Blocks.
+    ///
+    /// Fails if a file cannot be read, or `out` cannot be written.
     pub fn write(&self, out: impl Write) -> Result<(), Diagnostic> {
         let mut out = DeferredErrorWriter { writer: io::BufWriter::new(out), result: Ok(()) };
         let mut archive = ZipWriter::new_stream(&mut out);

@@ -39,8 +39,6 @@ static XZ_LOCK: Mutex<()> = Mutex::new(());
 /// Unpacks the archive at `path` into the empty directory `dest`. Blocks, so call it on the
 /// blocking pool.
 ///
-/// # Errors
-///
 /// Fails if the archive is unreadable, corrupt or empty, exceeds `limits` or has an unsafe entry,
 /// or if a write fails. `dest` may then contain some of the files.
 pub fn unpack_module(

@@ -24,8 +24,10 @@ pub struct ModuleWriter<'d> {
 }
 
 impl<'d> ModuleWriter<'d> {
-    /// Fails if `dest` or one of its parents below the root is a symlink. Only files and
-    /// directories are created below it, so that one check is enough.
+    /// A writer for the directory `dest`. It creates only files and directories, so one check for
+    /// symlinks is enough.
+    ///
+    /// Fails if `dest` or one of its parents below the root is a symlink.
     pub fn new(dest: &'d RootedPath, limits: ModuleLimits) -> Result<Self, ModuleArchiveError> {
         let dest = dest.checked().map_err(|error| write_error(&error.path)(error.source))?;
         Ok(Self { dest, limits, entries: 0, bytes: 0, files: 0 })
@@ -36,6 +38,8 @@ impl<'d> ModuleWriter<'d> {
     }
 
     /// Counts an entry of any kind, or a parent directory without an entry of its own.
+    ///
+    /// Fails if the package now has more entries than the limit.
     pub fn count_entry(&mut self) -> Result<(), ModuleArchiveError> {
         self.entries += 1;
         if self.entries > self.limits.entries {
@@ -127,6 +131,8 @@ impl<'d> ModuleWriter<'d> {
     }
 
     /// Counts content against the size limit.
+    ///
+    /// Fails if the total now exceeds it.
     pub fn add_bytes(&mut self, count: u64) -> Result<(), ModuleArchiveError> {
         self.bytes = self.bytes.saturating_add(count);
         if self.bytes > self.limits.bytes {
@@ -136,7 +142,9 @@ impl<'d> ModuleWriter<'d> {
         Ok(())
     }
 
-    /// Fails if the package had no file.
+    /// Ends the package, after its last entry.
+    ///
+    /// Fails with [`ModuleArchiveError::Empty`] if no file was created.
     pub fn finish(self) -> Result<(), ModuleArchiveError> {
         if self.files == 0 {
             return Err(ModuleArchiveError::Empty);

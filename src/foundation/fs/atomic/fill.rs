@@ -13,6 +13,8 @@ use crate::fs::path::rooted::RootedPath;
 use crate::fs::tree::directory::TempDir;
 
 /// Whether `dir` is empty or missing.
+///
+/// Fails if `dir` cannot be listed, e.g. for lack of permission.
 pub fn is_empty_or_missing(dir: &Path) -> Result<bool, DiskError> {
     match fs::read_dir(dir) {
         Ok(mut entries) => Ok(entries.next().is_none()),
@@ -24,6 +26,8 @@ pub fn is_empty_or_missing(dir: &Path) -> Result<bool, DiskError> {
 
 /// Creates a temporary directory for [`fill_dir`]. It is inside `dir` if that exists, since `dir`
 /// may be a mount point or the working directory; otherwise it is next to `dir`.
+///
+/// Fails if the directory or one of its parents cannot be created.
 pub fn create_staging_dir(dir: &Path) -> Result<TempDir, DiskError> {
     if dir.is_dir() {
         return TempDir::create_beside(&RootedPath::new(dir).join("staged"));
@@ -33,6 +37,9 @@ pub fn create_staging_dir(dir: &Path) -> Result<TempDir, DiskError> {
 
 /// Moves everything in `from`, a directory in `staged`, to `dir`. If `dir` is missing, it appears
 /// with all its contents at once; otherwise the entries are moved one by one.
+///
+/// Fails if a move or the sync fails, e.g. because `dir` already has one of the names. Entries that
+/// were moved before stay in `dir`.
 pub fn fill_dir(staged: &TempDir, from: &RootedPath, dir: &Path) -> Result<(), DiskError> {
     if !staged.path().unchecked().starts_with(dir) {
         // Unlike `move_into_place`, this never replaces what somebody has created in the meantime.

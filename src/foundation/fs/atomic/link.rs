@@ -9,6 +9,9 @@ use crate::fs::tree::directory::TempDir;
 
 /// Creates the symbolic link `link` to the directory `target`, and replaces what is there.
 /// Creates missing parents of `link`.
+///
+/// Fails if a parent below the root is a symlink, or the link cannot be created or moved into
+/// place.
 pub fn link_dir(target: &Path, link: &RootedPath) -> Result<(), DiskError> {
     // If the process is killed, the link in our temporary directory is found and removed later.
     let staging = TempDir::create_beside(link)?;

@@ -30,6 +30,9 @@ pub enum Durability {
 ///
 /// [`Durability::Synced`] syncs the new name. The contents are synced by whoever has written them,
 /// as [`TempFile::persist`](crate::fs::TempFile::persist) does.
+///
+/// Fails if a parent below either root is a symlink, the paths are on different file systems,
+/// `from` is a file and `to` a directory, or the system refuses a rename, a removal or the sync.
 pub fn move_into_place(
     from: &RootedPath,
     to: &RootedPath,
@@ -59,8 +62,10 @@ pub fn move_into_place(
     }
 }
 
-/// Moves everything in `from` to the directory `to`, one entry after another and unsynced. Fails if
-/// `to` already has one of the names.
+/// Moves everything in `from` to the directory `to`, one entry after another and unsynced.
+///
+/// Fails if `to` already has one of the names, either path has a symlink below its root, or an
+/// entry cannot be moved. Entries that were moved before stay in `to`.
 pub fn move_entries(from: &RootedPath, to: &RootedPath) -> Result<(), DiskError> {
     let dir = to.checked()?;
     let read_error = || DiskError::wrap("read the directory", from.unchecked());
@@ -77,6 +82,8 @@ pub fn move_entries(from: &RootedPath, to: &RootedPath) -> Result<(), DiskError>
 }
 
 /// Writes `file` to the disk. Succeeds if its file system cannot do that, as on some network shares.
+///
+/// Fails if the system reports a write error, such as a full disk.
 pub fn sync_file(file: &File) -> io::Result<()> {
     system::sync(file)
 }

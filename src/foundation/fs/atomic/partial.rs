@@ -34,6 +34,8 @@ impl TempFile {
     /// Opens the partial download with this digest next to `target`, or an empty file. If it is
     /// dropped before it is moved into place, it is kept for the next run, unless the complete file
     /// is small or [`discard`](TempFile::discard) was called.
+    ///
+    /// Fails if a parent below the root is a symlink, or the file cannot be opened or created.
     pub fn resume_beside(target: &RootedPath, digest: Sha256Digest) -> Result<Self, DiskError> {
         match Self::try_resume_beside(target, digest)? {
             Some(file) => Ok(file),
@@ -43,6 +45,8 @@ impl TempFile {
 
     /// Like [`Self::resume_beside`], but returns `None` if another process is writing to the same
     /// file.
+    ///
+    /// Fails if [`Self::resume_beside`] would.
     pub fn try_resume_beside(
         target: &RootedPath,
         digest: Sha256Digest,

@@ -21,6 +21,8 @@ const UNLOCKED_MAX_AGE: Duration = Duration::from_secs(24 * 60 * 60);
 
 impl TempDir {
     /// Like [`Self::create_private_in`], and removes what killed runs left in `dir`.
+    ///
+    /// Fails if `dir` or the new directory cannot be created. A failed cleanup is only logged.
     pub fn create_scratch_in(dir: &Path) -> Result<Self, DiskError> {
         let dir = RootedPath::new(dir);
         if let Err(error) = remove_stale_temps(&dir) {
@@ -37,6 +39,8 @@ impl TempDir {
 /// A temporary file is in use while its owner holds the lock on it. If it cannot be locked, it
 /// counts as in use for a day. Partial downloads are kept for a week, so that another run can
 /// continue them. Leftovers that cannot be removed are only logged.
+///
+/// Fails if a parent below the root is a symlink, or `dir` is missing or cannot be listed.
 pub fn remove_stale_temps(dir: &RootedPath) -> Result<usize, DiskError> {
     dir.check_no_symlink_parents()?;
 
@@ -61,6 +65,9 @@ pub fn remove_stale_temps(dir: &RootedPath) -> Result<usize, DiskError> {
 
 /// Like [`remove_stale_temps`], but also searches the directories below `dir`, up to `levels`
 /// levels.
+///
+/// Fails if a parent below the root is a symlink, or a directory cannot be listed. A missing `dir`
+/// is not an error.
 pub fn remove_stale_temps_below(dir: &RootedPath, levels: usize) -> Result<(), DiskError> {
     if levels == 0 || !dir.unchecked().symlink_metadata().is_ok_and(|metadata| metadata.is_dir()) {
         return Ok(());

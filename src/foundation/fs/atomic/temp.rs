@@ -35,9 +35,7 @@ impl TempFile {
     /// Creates an empty file next to `target` that everyone can read (mode 0644). Creates missing
     /// parents.
     ///
-    /// # Errors
-    ///
-    /// Fails if a parent directory or the file cannot be created.
+    /// Fails if a parent below the root is a symlink, or a parent or the file cannot be created.
     pub fn create_beside(target: &RootedPath) -> Result<Self, DiskError> {
         target.create_parents()?;
 
@@ -48,6 +46,8 @@ impl TempFile {
 
     /// Like [`Self::create_beside`], but only this user can read the file until it is moved into
     /// place.
+    ///
+    /// Fails if [`Self::create_beside`] would.
     pub fn create_hidden_beside(target: &RootedPath) -> Result<Self, DiskError> {
         target.create_parents()?;
 
@@ -58,6 +58,8 @@ impl TempFile {
     }
 
     /// Creates an empty file next to `target` that only its owner can read (mode 0600).
+    ///
+    /// Fails if a parent below the root is a symlink, or the directory is missing or not writable.
     pub fn create_private_beside(target: &RootedPath) -> Result<Self, DiskError> {
         target.check_no_symlink_parents()?;
         Self::create(parent_or_current_dir(target.unchecked()), ReadableBy::Owner)
@@ -104,6 +106,7 @@ impl TempFile {
         self.inner.path()
     }
 
+    /// The open file, for reading and writing.
     pub fn file(&self) -> &File {
         self.inner.as_file()
     }
@@ -119,7 +122,8 @@ impl TempFile {
 
     /// Moves the file to `target`, and replaces what is there.
     ///
-    /// After a failure, the target is unchanged and the temporary file is removed.
+    /// Fails if the file cannot be synced or moved; the target is then unchanged. Syncing the
+    /// directory can also fail, after the move.
     pub fn persist(self, target: &RootedPath, durability: Durability) -> Result<(), DiskError> {
         if durability == Durability::Synced {
             self.sync(target)?;
@@ -133,6 +137,8 @@ impl TempFile {
     /// Like a synced [`Self::persist`], but returns `false` and removes the file if `target` is a
     /// regular file. That is one atomic step on all file systems with exclusive renames or hard
     /// links.
+    ///
+    /// Fails if [`Self::persist`] would.
     pub fn persist_new(mut self, target: &RootedPath) -> Result<bool, DiskError> {
         let path = target.unchecked();
         target.check_no_symlink_parents()?;

@@ -17,7 +17,8 @@ use crate::fs::system;
 /// Writes a temporary file next to the target, then renames it. Readers therefore see either the old
 /// or the new bytes. A symbolic link at `path` is replaced, not followed.
 ///
-/// After a failure, the old file is unchanged.
+/// Fails if a parent below the root is a symlink, or the new file cannot be written or renamed; the
+/// old file is then unchanged. Syncing the directory can also fail, after the rename.
 pub fn write_atomically(
     path: &RootedPath,
     bytes: &[u8],
@@ -28,6 +29,9 @@ pub fn write_atomically(
 
 /// Writes and syncs several files, each atomically. That is much faster than one after the other,
 /// since the first sync writes all of them to the disk.
+///
+/// Fails if [`write_atomically`] would for one of the files. None is replaced until all are
+/// written, but a failed rename does not undo the earlier ones.
 pub fn write_all_atomically(files: &[(RootedPath, &[u8])]) -> Result<(), DiskError> {
     let written = files.iter().map(|(path, bytes)| Ok((write_beside(path, bytes)?, path)));
     let written: Vec<_> = written.collect::<Result<_, DiskError>>()?;
@@ -58,6 +62,8 @@ fn existing_file(path: &RootedPath) -> Option<Metadata> {
 
 /// Like [`write_atomically`], but only the owner can read the file (mode 0600). Used for
 /// credentials.
+///
+/// Fails if [`write_atomically`] would, or the directory is missing.
 pub fn write_atomically_private(
     path: &RootedPath,
     bytes: &[u8],

@@ -34,8 +34,6 @@ impl FcntlLock {
     /// thread holds the lock. If the file system does not support locks, this logs a warning and
     /// the lock counts as held.
     ///
-    /// # Errors
-    ///
     /// Fails if the file cannot be opened or created, or the system reports another error while
     /// locking it.
     pub fn try_exclusive(path: &RootedPath) -> Result<Option<Self>, DiskError> {

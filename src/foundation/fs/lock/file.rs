@@ -26,17 +26,25 @@ impl FileLock {
     /// program (`cancel_lock_waits`).
     ///
     /// If the file system does not support locks, this logs a warning and the lock counts as held.
+    ///
+    /// Fails if `path` has a symlink below its root, the file cannot be opened or locked, or the
+    /// wait is cancelled (`ErrorKind::Interrupted`).
     pub fn exclusive(path: &RootedPath, on_wait: impl FnOnce()) -> Result<Self, DiskError> {
         Self::acquire(open_lock_file(path)?, File::try_lock, path, on_wait)
     }
 
     /// Like [`FileLock::exclusive`], but other processes can hold a shared lock at the same time.
+    ///
+    /// Fails if [`FileLock::exclusive`] would.
     pub fn shared(path: &RootedPath, on_wait: impl FnOnce()) -> Result<Self, DiskError> {
         Self::acquire(open_lock_file(path)?, File::try_lock_shared, path, on_wait)
     }
 
     /// Like [`FileLock::exclusive`], but writes nothing. If the file is missing, no other process
     /// can hold the lock, so this succeeds without one.
+    ///
+    /// Fails if `path` has a symlink below its root, an existing file cannot be opened or locked,
+    /// or the wait is cancelled.
     pub fn exclusive_read_only(
         path: &RootedPath,
         on_wait: impl FnOnce(),
@@ -75,6 +83,8 @@ impl FileLock {
     }
 
     /// Like [`FileLock::exclusive`], but returns `None` instead of waiting.
+    ///
+    /// Fails if `path` has a symlink below its root, or the file cannot be opened or locked.
     pub fn try_exclusive(path: &RootedPath) -> Result<Option<Self>, DiskError> {
         let file = open_lock_file(path)?;
         Ok(interpret_try_lock(file.try_lock(), path.unchecked())?

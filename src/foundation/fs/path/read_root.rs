@@ -264,8 +264,10 @@ impl ReadRoot {
         path.strip_prefix(&self.dir).unwrap_or(path)
     }
 
-    /// Follows all links in `path`. Fails if the target is outside, or if a link leads to a state
-    /// file or to a directory with internal data.
+    /// Follows all links in `path`.
+    ///
+    /// Fails if the target is missing or outside the root, or if a link leaves its package or leads
+    /// to a state file or to a directory with internal data.
     pub fn resolve(&self, path: &Path) -> Result<PathBuf, ReadRootError> {
         let ResolvedPath { target, links, .. } = ResolvedPath::resolve(path)?;
 
@@ -310,7 +312,9 @@ impl ReadRoot {
         resolved_path.starts_with(package)
     }
 
-    /// Reads a file of at most `max_size` bytes. Fails if `path` leads outside.
+    /// Reads a file of at most `max_size` bytes.
+    ///
+    /// Fails if [`Self::resolve`] refuses `path`, or the file is unreadable or too large.
     pub fn read_capped(&self, path: &Path, max_size: u64) -> Result<Vec<u8>, ReadRootError> {
         let path = self.resolve(path)?;
         match self.overlay.as_ref().and_then(|texts| texts.get(&path)) {

@@ -26,6 +26,8 @@ pub struct ResolvedPath {
 }
 
 impl ResolvedPath {
+    /// Makes `path` absolute and resolves its symlinks. The target does not have to exist.
+    ///
     /// Fails if a symlink is in `/proc`, or if the symlinks loop or are too long.
     pub fn resolve(path: &Path) -> io::Result<Self> {
         let path = std::path::absolute(path)?;
@@ -117,7 +119,9 @@ fn is_parent(part: &Path) -> bool {
     part.components().eq([Component::ParentDir])
 }
 
-/// Resolves the symlinks in `path`. Fails if the target is missing or a symlink is in `/proc`.
+/// Resolves the symlinks in `path`.
+///
+/// Fails if the target is missing, or [`ResolvedPath::resolve`] refuses a symlink.
 pub fn real_path(path: &Path) -> io::Result<PathBuf> {
     let target = ResolvedPath::resolve(path)?.target;
     path.metadata().map(|_| target)
@@ -126,6 +130,9 @@ pub fn real_path(path: &Path) -> io::Result<PathBuf> {
 /// Resolves the links in `path`, which is absolute or relative to `base`, as the tools do for the
 /// module manifest (facts/modules 3.2). The result uses `/`, and is relative unless `path` or one
 /// of its links is absolute. `base` itself is `.`.
+///
+/// Fails if the target is missing or its path is not UTF-8, a symlink is in `/proc`, or the
+/// symlinks loop.
 pub fn resolve_links(base: &Path, path: &str) -> io::Result<String> {
     if canonicalize_without_links(&base.join(path)).is_some() {
         return Ok(to_slash_string(&crate::fs::normalize_path(Path::new(path))));

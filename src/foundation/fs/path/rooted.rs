@@ -80,7 +80,7 @@ impl RootedPath {
         self.with_path(self.path.join(relative))
     }
 
-    /// Converts a path that was found below this one.
+    /// Gives `descendant`, a plain path that starts with this one, the same root.
     #[must_use]
     pub fn join_descendant(&self, descendant: &Path) -> Self {
         self.join(descendant.strip_prefix(&self.path).unwrap_or(descendant))
@@ -97,8 +97,9 @@ impl RootedPath {
         &self.path
     }
 
-    /// The plain path, for writing to it or below it right away. Fails if any component below the
-    /// root is a link.
+    /// The plain path, for writing to it or below it right away.
+    ///
+    /// Fails if any component below the root is a link or `..`.
     pub fn checked(&self) -> Result<&Path, DiskError> {
         self.check_no_symlinks()?;
         Ok(&self.path)
@@ -114,29 +115,37 @@ impl RootedPath {
         self.path.file_name()
     }
 
-    /// Creates a file that does not exist yet, in a directory that does. Fails if a parent below
-    /// the root is a link.
+    /// Creates a file that does not exist yet, in a directory that does.
+    ///
+    /// Fails if a parent below the root is a symlink, or the file exists or cannot be created.
     pub fn create_new(&self) -> Result<File, DiskError> {
         self.check_no_symlink_parents()?;
         File::create_new(&self.path).map_err(DiskError::wrap("create", &self.path))
     }
 
     /// Creates or overwrites a file in a private directory; unlike `write_atomically`, in place and
-    /// without syncing. Fails if any component below the root is a link.
+    /// without syncing.
+    ///
+    /// Fails if any component below the root is a link.
     #[cfg(all(test, unix))]
     pub(crate) fn write(&self, bytes: impl AsRef<[u8]>) -> Result<(), DiskError> {
         fs::write(self.checked()?, bytes).map_err(DiskError::wrap("write", &self.path))
     }
 
-    /// Creates a symbolic link to the directory `target`, in a directory that exists. Fails if a
-    /// parent below the root is a link.
+    /// Creates a symbolic link to the directory `target`, in a directory that exists.
+    ///
+    /// Fails if a parent below the root is a symlink, the path exists, or the link cannot be
+    /// created.
     pub fn symlink_to_dir(&self, target: &Path) -> Result<(), DiskError> {
         self.check_no_symlink_parents()?;
         system::symlink_dir(target, &self.path)
             .map_err(DiskError::wrap("create a link at", &self.path))
     }
 
-    /// Removes an empty directory. Fails if any component below the root is a link.
+    /// Removes an empty directory.
+    ///
+    /// Fails if the path has a symlink below its root, or the directory is missing, is not empty or
+    /// cannot be removed.
     pub fn remove_empty_dir(&self) -> Result<(), DiskError> {
         fs::remove_dir(self.checked()?).map_err(DiskError::wrap("remove", &self.path))
     }
@@ -156,8 +165,9 @@ impl RootedPath {
         Some(self.with_path(self.path.parent()?.to_owned()))
     }
 
-    /// Fails if there is a link or `..` between the root and the path. Does not check the last
-    /// component.
+    /// Checks the directories between the root and the last component. They may be missing.
+    ///
+    /// Fails if one of them is a link or inaccessible, or the path has `..` below the root.
     pub fn check_no_symlink_parents(&self) -> Result<(), DiskError> {
         for dir in self.intermediate_dirs()? {
             // Nothing can be below a missing directory.
@@ -168,7 +178,9 @@ impl RootedPath {
         Ok(())
     }
 
-    /// Whether the path exists. Fails if it or a parent below the root is a link.
+    /// Whether the path exists.
+    ///
+    /// Fails if it or a parent below the root is a link, `..` or inaccessible.
     pub fn checked_exists(&self) -> Result<bool, DiskError> {
         self.check_no_symlink_parents()?;
         exists_as_non_symlink(&self.path)
@@ -180,7 +192,9 @@ impl RootedPath {
         matches!(self.checked_exists(), Ok(true))
     }
 
-    /// Fails if any component below the root is a link or `..`. The root itself may be a link.
+    /// Checks that the path cannot lead out of its root. The root itself may be a link.
+    ///
+    /// Fails if any component below the root is a link, `..` or inaccessible.
     pub fn check_no_symlinks(&self) -> Result<(), DiskError> {
         if self.path != self.root {
             self.checked_exists()?;

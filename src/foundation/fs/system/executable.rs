@@ -10,13 +10,13 @@ use crate::fs::system;
 
 /// Whether the file at `path` has an executable bit. Follows links. Always true on systems without
 /// executable bits.
+///
+/// Fails if the file is missing or inaccessible.
 pub fn is_executable(path: &Path) -> Result<bool, DiskError> {
     system::is_executable(path).map_err(DiskError::wrap("access", path))
 }
 
 /// Makes the file at `path` executable for everyone who can read it.
-///
-/// # Errors
 ///
 /// Fails if the path has a symlink below its root, or the mode cannot be changed.
 pub fn make_executable(path: &RootedPath) -> Result<(), DiskError> {
@@ -26,6 +26,8 @@ pub fn make_executable(path: &RootedPath) -> Result<(), DiskError> {
 
 /// Creates a new file. An untrusted archive determines only the executable bit; the user's umask
 /// determines everything else.
+///
+/// Fails if `path` already exists, or its directory is missing or not writable.
 pub fn create_new_file(path: &Path, is_executable: bool) -> io::Result<File> {
     let mut options = OpenOptions::new();
     options.write(true).create_new(true);

@@ -7,6 +7,8 @@ use crate::fs::error::DiskError;
 
 /// Makes `link` a symbolic link to `program` on Unix, and a copy elsewhere. Replaces another file
 /// of that name. Several processes may do the same at once.
+///
+/// Fails if the directory of `link` is missing or not writable, or the old file cannot be replaced.
 pub fn link_program(program: &Path, link: &Path) -> Result<(), DiskError> {
     if is_current(program, link) {
         return Ok(());

@@ -8,6 +8,8 @@ use crate::fs::system;
 
 /// Creates `path` and its missing parents. Only their owner can access the new directories (mode
 /// 0700). Existing directories keep their mode.
+///
+/// Fails if a directory cannot be created, e.g. because a file has its name.
 pub fn create_private_dir_all(path: &Path) -> Result<(), DiskError> {
     let mut builder = DirBuilder::new();
     builder.recursive(true);

@@ -288,6 +288,8 @@ pub(crate) fn mount_point(path: &Path) -> &Path {
 }
 
 /// The absolute path, with all links followed.
+///
+/// Fails if a component is missing or inaccessible, or the links loop.
 #[expect(clippy::disallowed_methods, reason = "this is the replacement")]
 pub fn canonicalize(path: impl AsRef<Path>) -> io::Result<PathBuf> {
     let path = path.as_ref();

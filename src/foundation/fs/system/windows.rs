@@ -48,7 +48,7 @@ pub(crate) fn inherit_access(_model: &Path, _path: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// The standard library has no function for this.
+/// Always `None`: the standard library cannot query the free space of a disk.
 pub fn available_space(_dir: &Path) -> Option<u64> {
     None
 }
@@ -214,8 +214,10 @@ pub(crate) fn name_to_bytes(name: &OsStr) -> Option<&[u8]> {
     name.to_str().map(str::as_bytes)
 }
 
-/// Without the prefix `\\?\` of the standard library: `git` does not understand it, and such a path
-/// does not start with the plain path of its parent.
+/// The absolute path, with all links followed. It lacks the prefix `\\?\` of the standard library:
+/// `git` does not understand it, and such a path does not start with the plain path of its parent.
+///
+/// Fails if a component is missing or inaccessible, or the links loop.
 #[expect(clippy::disallowed_methods, reason = "this is the replacement")]
 pub fn canonicalize(path: impl AsRef<Path>) -> io::Result<PathBuf> {
     let path = path.as_ref().canonicalize()?;

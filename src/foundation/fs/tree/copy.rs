@@ -88,7 +88,11 @@ impl CopyOptions {
 }
 
 /// Copies everything below `from` to the empty directory `to`. Returns the most expensive method
-/// that was needed. Refuses pipes and devices.
+/// that was needed.
+///
+/// Fails if an entry cannot be read or created, or is a pipe, a device or a symlink that `options`
+/// does not allow, or if `to` has a symlink below its root. `to` may then contain some of the
+/// files.
 pub fn copy_tree(
     from: &Path,
     to: &RootedPath,
@@ -106,6 +110,8 @@ pub fn copy_tree(
 
 /// Like [`copy_tree()`] with plain copies and preserved symlinks, but returns the digest and size
 /// of what was read.
+///
+/// Fails if [`copy_tree()`] would, or the tree exceeds 8 GiB or 256 levels.
 pub fn copy_tree_hashed(from: &Path, to: &RootedPath) -> Result<TreeDigest, DiskError> {
     let options = CopyOptions::new(&[CopyMethod::Copy], Symlinks::Preserve);
     let mut hasher = TreeHasher::new();

@@ -27,7 +27,9 @@ pub struct TreeDigest {
     pub bytes: u64,
 }
 
-/// Hashes the tree below `dir`. Fails for pipes and devices, and beyond 8 GiB or 256 levels.
+/// Hashes the tree below `dir`.
+///
+/// Fails if an entry is unreadable, a pipe or a device, or the tree exceeds 8 GiB or 256 levels.
 pub fn hash_tree(dir: &Path) -> Result<TreeDigest, DiskError> {
     let mut hasher = TreeHasher::new();
     for entry in walk(dir, TreeHasher::LIMITS) {

@@ -14,6 +14,8 @@ use crate::fs::path::rooted::RootedPath;
 use crate::fs::system;
 
 /// Creates `path` and its missing parents.
+///
+/// Fails if `path` has a symlink below its root, or a directory cannot be created.
 pub fn create_dir_all(path: &RootedPath) -> Result<(), DiskError> {
     path.create_all()
 }
@@ -21,6 +23,8 @@ pub fn create_dir_all(path: &RootedPath) -> Result<(), DiskError> {
 /// Removes what is at `path`: a directory with its contents, a file, or a link (not its target).
 ///
 /// Succeeds if the path does not exist.
+///
+/// Fails if a parent below the root is a symlink, or an entry cannot be removed.
 pub fn remove_dir_all(path: &RootedPath) -> Result<(), DiskError> {
     path.check_no_symlink_parents()?;
     remove_all(path.unchecked())
@@ -60,12 +64,16 @@ pub struct TempDir {
 
 impl TempDir {
     /// Creates an empty directory next to `target`. Creates missing parents.
+    ///
+    /// Fails if a parent below the root is a symlink, or a directory cannot be created.
     pub fn create_beside(target: &RootedPath) -> Result<Self, DiskError> {
         target.create_parents()?;
         Self::create(&temp_builder(), parent_or_current_dir(target.unchecked()))
     }
 
     /// Creates an empty directory in `dir` that only its owner can access (mode 0700), for secrets.
+    ///
+    /// Fails if `dir` has a symlink below its root, or a directory cannot be created.
     pub fn create_private_in(dir: &RootedPath) -> Result<Self, DiskError> {
         create_dir_all(dir)?;
         let mut builder = temp_builder();
@@ -90,6 +98,8 @@ impl TempDir {
     }
 
     /// Moves the directory to `target`, which it replaces. Nothing is synced.
+    ///
+    /// Fails if [`move_into_place()`] does. The temporary directory is then removed.
     pub fn persist(self, target: &RootedPath) -> Result<(), DiskError> {
         move_into_place(&self.path, target, Durability::Unsynced)?;
         self.keep();

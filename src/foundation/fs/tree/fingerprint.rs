@@ -46,6 +46,8 @@ pub struct FileFingerprint {
 
 impl FileFingerprint {
     /// The fingerprint of the file at `path`. Does not follow links.
+    ///
+    /// Fails if `path` is missing, inaccessible or not a regular file.
     pub fn read(path: &Path) -> Result<Self, DiskError> {
         let read_metadata = || Self::from_metadata(&fs::symlink_metadata(path)?);
         read_metadata().map_err(DiskError::wrap("access", path))
@@ -87,6 +89,8 @@ impl FileFingerprint {
 }
 
 /// The fingerprints of all files below `dir`, by relative path with `/`.
+///
+/// Fails if the tree cannot be listed, or contains a symlink, a pipe or a device.
 pub fn fingerprint_files(dir: &Path) -> Result<BTreeMap<String, FileFingerprint>, DiskError> {
     let mut fingerprints = BTreeMap::new();
     for entry in walk(dir, WalkLimits::default()) {
@@ -102,6 +106,8 @@ pub fn fingerprint_files(dir: &Path) -> Result<BTreeMap<String, FileFingerprint>
 
 /// One fingerprint for `dir` and everything below it, except for `.git`. Reads no file, and follows
 /// no symlink. It differs for a copy, and cannot be computed before the files exist.
+///
+/// Fails if a directory cannot be listed, or an entry is inaccessible or disappears meanwhile.
 pub fn fingerprint_tree(dir: &Path) -> Result<Sha256Digest, DiskError> {
     let mut bytes = Vec::new();
     append_fingerprint(&mut bytes, dir)?;
@@ -134,6 +140,8 @@ fn append_fingerprint(bytes: &mut Vec<u8>, path: &Path) -> Result<(), DiskError>
 }
 
 /// The relative paths of all directories below `dir`.
+///
+/// Fails if `dir` or a directory below it cannot be listed.
 pub fn list_dirs_recursively(dir: &Path) -> Result<BTreeSet<String>, DiskError> {
     let mut dirs = BTreeSet::new();
     for entry in walk(dir, WalkLimits::default()) {
@@ -152,6 +160,8 @@ pub fn wait_for_clock_tick() {
 }
 
 /// Calls [`backdate_files`], and returns the fingerprints of the files.
+///
+/// Fails if [`backdate_files`] or [`fingerprint_files`] does.
 pub fn backdate_and_fingerprint(
     dir: &RootedPath,
 ) -> Result<BTreeMap<String, FileFingerprint>, DiskError> {
@@ -161,6 +171,8 @@ pub fn backdate_and_fingerprint(
 
 /// Dates all files below `dir` back by a few seconds. Any later write then changes a file's
 /// fingerprint. Files whose time cannot be set keep it.
+///
+/// Fails if `dir` has a symlink below its root, or the tree cannot be listed.
 pub fn backdate_files(dir: &RootedPath) -> Result<(), DiskError> {
     let dir = dir.checked()?;
 

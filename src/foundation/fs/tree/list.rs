@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 use crate::fs::error::DiskError;
 
 /// The names of the entries in `dir`, in any order. Names that are not Unicode are skipped.
+///
+/// Fails if `dir` is missing or cannot be listed.
 pub fn file_names(dir: &Path) -> Result<Vec<String>, DiskError> {
     let read_error = || DiskError::wrap("read the directory", dir);
     let mut names = Vec::new();
@@ -18,6 +20,8 @@ pub fn file_names(dir: &Path) -> Result<Vec<String>, DiskError> {
 
 /// The names and paths of all entries in `dir`, sorted. A name that is not Unicode has replacement
 /// characters, so that it is reported as unknown instead of overlooked.
+///
+/// Fails if `dir` is missing or cannot be listed.
 pub fn sorted_entries(dir: &Path) -> Result<Vec<(String, PathBuf)>, DiskError> {
     let read_error = || DiskError::wrap("read the directory", dir);
     let mut entries = Vec::new();

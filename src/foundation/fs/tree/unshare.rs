@@ -12,6 +12,9 @@ use crate::fs::tree::walk::{WalkLimits, metadata, walk};
 /// program that runs from such a file is not disturbed.
 ///
 /// Follows no symlink, and skips `.git`, where git links files that never change.
+///
+/// Fails if the tree cannot be listed, the parent of `dir` is not writable, or a file cannot be
+/// copied or replaced.
 pub fn break_hard_links(dir: &RootedPath) -> Result<(), DiskError> {
     if !dir.exists_without_links() {
         return Ok(());

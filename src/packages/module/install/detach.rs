@@ -22,6 +22,9 @@ const MAX_BYTES: u64 = 2 << 30;
 /// Makes `subtree`, a directory in the tree `tree` or the tree itself, independent of its location.
 /// Links to other parts of the tree become copies of their targets. Links that stay in `subtree`
 /// are kept, and so are broken links that stay in the tree.
+///
+/// Fails if a link leaves the tree or cannot be copied because of a cycle, the copies exceed the
+/// limit on their number or size, or a file cannot be read or written.
 pub(crate) fn detach_subtree(tree: &Path, subtree: &RootedPath) -> Result<(), Diagnostic> {
     let canonicalize = |dir: &Path| {
         provender_foundation::fs::canonicalize(dir)
