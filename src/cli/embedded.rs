@@ -16,9 +16,8 @@ use crate::session::Session;
 /// Runs the command line `args` of `serve` until the future is dropped, and passes the server's URL
 /// to `on_start`. Sets neither a logger nor a panic hook.
 ///
-/// # Errors
-///
-/// Fails if `args` is another command line, or if the server cannot start.
+/// Fails if `args` is not a valid `serve` command line, the settings are invalid, or the server
+/// cannot start.
 pub async fn serve_embedded(
     args: &[&str],
     environment: &Environment,

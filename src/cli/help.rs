@@ -105,7 +105,7 @@ const SHORT_HELP: &[(&str, &str, &str)] = &[
     ("man", "", "man1"),
 ];
 
-/// The definition of the command line with this layout.
+/// The definition of the command line, with the commands grouped under headings and a short `-h`.
 pub fn command_with_help() -> Command {
     let mut command = Cli::command();
     // Copies the global options to each command, which can then hide them on its own.
@@ -113,7 +113,7 @@ pub fn command_with_help() -> Command {
     shorten(group_commands(command), "")
 }
 
-/// Clap has only one heading for commands, so their list is written here.
+/// Writes the list of commands under several headings, since clap supports only one.
 fn group_commands(command: Command) -> Command {
     let header = command.get_styles().get_header();
     let literal = command.get_styles().get_literal();

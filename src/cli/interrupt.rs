@@ -150,7 +150,7 @@ pub(super) fn ignore_file_size_signal() {
     }
 }
 
-/// Other systems have no such signal.
+/// Does nothing, since only Unix has a signal for exceeding the file size limit.
 #[cfg(not(unix))]
 pub(super) fn ignore_file_size_signal() {}
 

@@ -23,7 +23,9 @@ use crate::definition::Cli;
 /// The variables that never become arguments. The server reads them itself.
 const SECRETS: [&str; 2] = [PROVENDER_SERVE_OIDC_CLIENT_SECRET, PROVENDER_SERVE_SIGNING_SECRET];
 
-/// Adds the options that variables set to a command line of `serve`. Fails if a value is invalid.
+/// Adds the options that variables set to a command line of `serve`.
+///
+/// Fails if a value is invalid.
 pub(super) fn add_serve_variables(
     mut args: Vec<OsString>,
     environment: &Environment,

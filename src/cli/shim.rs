@@ -98,7 +98,8 @@ struct Shim<'s> {
 }
 
 impl<'s> Shim<'s> {
-    /// Also sets up `printer`. `None` if the directory is missing, which the tool reports.
+    /// Reads the options of `exec`, and sets up `printer`. `None` if the directory of the call is
+    /// missing, which the tool reports.
     fn new(
         tool: Tool,
         call: &'s ToolCall,

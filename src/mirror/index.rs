@@ -302,6 +302,7 @@ fn package_id(addr: &ProviderAddr, release: &ProviderRelease, platform: &Platfor
 
 /// Makes the URLs with which a document refers to the files of a provider.
 pub trait FileUrls {
+    /// The URL of the file at `path`, as the document should spell it.
     fn file(&self, path: &MirrorPath) -> String;
 
     /// The URL of a package. A server offers it under its standard name, wherever it is stored.
@@ -317,7 +318,7 @@ pub trait FileUrls {
 
 /// URLs for an index file, which does not know the address of its web server.
 struct RelativeUrls {
-    /// With a final `/`.
+    /// The directory of the catalog's index files, with a final `/`.
     index_dir: String,
     /// Leads from the index file to `index_dir`.
     to_index_dir: &'static str,

@@ -34,7 +34,7 @@ pub struct MirrorPath(String);
 pub struct PackageFile {
     pub catalog: CatalogId,
     pub entry: EntryId,
-    /// Only for providers.
+    /// The platform of a provider package; `None` for a module.
     pub(crate) platform: Option<Platform>,
     /// Where it belongs, given the status of its entry.
     pub path: MirrorPath,
@@ -45,7 +45,8 @@ pub struct PackageFile {
 }
 
 impl MirrorPath {
-    /// `None` if a part of `text` is empty, `.` or `..`, or has a backslash.
+    /// Validates a relative path; `None` if a part of `text` is empty, `.` or `..`, or has a
+    /// backslash or a NUL character.
     pub fn new(text: &str) -> Option<Self> {
         let is_name = |part: &str| !matches!(part, "" | "." | "..") && !part.contains(['\\', '\0']);
         text.split('/').all(is_name).then(|| Self(text.to_owned()))
@@ -56,7 +57,7 @@ impl MirrorPath {
         Self(format!("{self}/{relative}"))
     }
 
-    /// Relative to the root of the mirror, and separated by `/`.
+    /// The path as text, relative to the root of the mirror and separated by `/`.
     pub fn as_str(&self) -> &str {
         &self.0
     }

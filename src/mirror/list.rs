@@ -19,7 +19,7 @@ use crate::{
     existing_mirror,
 };
 
-/// Some entries of a mirror.
+/// The entries that `mirror list` or `mirror prune` reports.
 #[derive(Debug, Default, Serialize)]
 pub struct Listing {
     pub entries: Vec<ListedEntry>,
@@ -60,13 +60,17 @@ pub struct ListedEntry {
     pub required_by: BTreeSet<String>,
 }
 
+/// Which mirror `mirror list` reads.
 #[derive(Debug)]
 pub struct ListRequest<'a> {
     /// `None` for the configured mirror.
     pub mirror: Option<&'a str>,
 }
 
-/// Lists all entries. Fails if there is neither a catalog nor an index.
+/// Lists all entries of a mirror, whatever their status.
+///
+/// Fails if no mirror is named or configured, it cannot be read, or it has neither a catalog nor an
+/// index.
 pub async fn list(
     context: &MirrorContext<'_>,
     request: &ListRequest<'_>,

@@ -23,11 +23,11 @@ pub(crate) struct ObservedFile {
     pub(crate) sha256: Option<Sha256Digest>,
 }
 
-/// The entries whose index files are compared by content. Other entries' index files are compared by
-/// size. Version lists are always compared by content.
+/// The entries whose index files are compared by content. Other entries' index files are compared
+/// by size. Version lists are always compared by content.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum IndexCheck {
-    /// Only these, usually the ones that have just changed.
+    /// The given entries, usually the ones that have just changed.
     Entries(BTreeSet<EntryId>),
     /// Every index file is read, which also finds changes that keep the size.
     All,

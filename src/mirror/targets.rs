@@ -56,16 +56,19 @@ pub(super) struct Requirements {
 }
 
 impl<'a> Targets<'a> {
+    /// Whether the command names no address, root module or lock file.
     pub fn is_empty(&self) -> bool {
         !self.has_roots() && self.addresses.is_empty() && self.lock_files.is_empty()
     }
 
+    /// Whether the command selects root modules, by path or with `--recursive`.
     pub fn has_roots(&self) -> bool {
         self.is_recursive || !self.roots.is_empty()
     }
 
-    /// Finds the root modules, and splits the work. Fails if a search finds none, unless the project
-    /// file names packages.
+    /// Finds the root modules, and splits the work.
+    ///
+    /// Fails if a search finds none, unless the project file names packages.
     pub(super) async fn groups(
         self,
         context: &'a RunContext<'_>,

@@ -106,7 +106,9 @@ impl Classify for TrustError {
 }
 
 impl TrustPolicy {
-    /// The rules of a run for `tool`. Fails if one of `files` cannot be read.
+    /// The rules of a run for `tool`.
+    ///
+    /// Fails if one of `files` cannot be read.
     pub fn load(
         context: &RunContext<'_>,
         tool: Tool,
@@ -213,8 +215,8 @@ impl TrustPolicy {
         Ok(())
     }
 
-    /// The rules for verifying the contents of a trusted `catalog`: its pinned keys may sign as well.
-    /// The result applies only to the catalog's provider.
+    /// The rules for verifying the contents of a trusted `catalog`: its pinned keys may sign as
+    /// well. The result applies only to the catalog's provider.
     #[must_use]
     pub fn with_pinned_keys(&self, catalog: &Catalog) -> Self {
         let CatalogId::Provider(addr) = &catalog.id else { return self.clone() };
@@ -224,9 +226,9 @@ impl TrustPolicy {
         Self { remembered, named: self.named.for_provider(addr), ..*self }
     }
 
-    /// The rules for adding to `catalog`. Once it has pinned keys, every new package must be signed,
-    /// and the pinned keys override this machine's remembered keys, since a new machine trusts any
-    /// first key.
+    /// The rules for adding to `catalog`. Once it has pinned keys, every new package must be
+    /// signed, and the pinned keys override this machine's remembered keys, since a new machine
+    /// trusts any first key.
     #[must_use]
     pub fn for_adding_to(&self, catalog: &Catalog) -> Self {
         let mut policy = self.with_pinned_keys(catalog);

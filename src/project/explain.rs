@@ -45,7 +45,9 @@ struct QueriedHost {
     uses_discovery: bool,
 }
 
-/// Fails only if the settings are invalid. A provider that is not found is part of the report.
+/// Finds where a provider would be downloaded from, and how each host is reached.
+///
+/// Fails if the settings are invalid. A provider that is not found is part of the report.
 pub async fn explain_provider(
     context: &RunContext<'_>,
     request: ProviderRequest,

@@ -27,6 +27,8 @@ pub struct Inventory {
     pub is_complete: bool,
 }
 
+/// The version of a provider that a root module uses, with its hashes and the modules that require
+/// it.
 #[derive(Debug)]
 pub struct UsedProvider {
     pub version: Version,
@@ -45,6 +47,9 @@ pub struct InventoryReport {
 }
 
 /// Resolves the run's root modules, and warns once if their lock files differ from the result.
+///
+/// Fails if the search for root modules fails or the settings are invalid. Other failures are in
+/// the report.
 pub async fn inventory(context: &RunContext<'_>) -> Result<InventoryReport, Diagnostic> {
     let found = SelectedRoots::find(context, SearchMode::Strict, Purpose::Resolve).await?;
     let roots = found.with_sources(context).await;

@@ -43,7 +43,7 @@ pub struct ListedPackage {
     /// Only for modules: names of the module calls from the root, joined with `.`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub key: Option<String>,
-    /// Only if the run has several root modules.
+    /// The name of the root module; `None` if the run has only one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub root: Option<String>,
     pub is_locked: bool,
@@ -54,6 +54,7 @@ pub struct ListedPackage {
     pub installed: Vec<String>,
 }
 
+/// A directory that `--recursive` has visited, the role that it was given, and why.
 #[derive(Debug, Serialize)]
 pub struct ListedDirectory {
     pub directory: String,
@@ -67,7 +68,9 @@ impl ListedDirectory {
     }
 }
 
-/// Lists the run's root modules, on all cores. Fails only if there is none.
+/// Lists what the run's root modules have locked and installed, on all cores.
+///
+/// Fails if the search for root modules fails. Other failures are in the report.
 pub async fn list(context: &RunContext<'_>) -> Result<ListReport, Diagnostic> {
     let (roots, directories) = if context.settings.is_recursive {
         let found = search_directories(context, SearchMode::Lenient).await?;

@@ -16,7 +16,7 @@ use crate::roots::{SearchMode, SelectedRoots, find_other_roots, reject_directori
 /// The input of `outdated`.
 #[derive(Debug)]
 pub struct OutdatedOptions<'a> {
-    /// As the user wrote them. Everything is checked if this is empty.
+    /// The addresses to check, as the user wrote them. Everything is checked if this is empty.
     pub addresses: &'a [String],
     /// `--check`: a newer version within the constraints is an error.
     pub is_check: bool,
@@ -39,8 +39,10 @@ pub struct OutdatedReport {
     pub failures: Vec<Diagnostic>,
 }
 
-/// Plans an upgrade of the run's root modules and returns its candidates. Fails if no root module
-/// has a dependency that the user names.
+/// Plans an upgrade of the run's root modules and returns its candidates.
+///
+/// Fails if the search for root modules fails, an address or the settings are invalid, or no root
+/// module has a dependency that the user names.
 pub async fn outdated(
     context: &RunContext<'_>,
     options: &OutdatedOptions<'_>,

@@ -16,7 +16,8 @@ pub enum VersionsReport {
     Module { address: String, versions: Vec<VersionRow> },
 }
 
-/// `protocols` and `platforms` are empty for a module.
+/// An available version of a provider or module. `protocols` and `platforms` are empty for a
+/// module.
 #[derive(Debug, Default, Serialize)]
 pub struct VersionRow {
     pub version: String,
@@ -26,7 +27,11 @@ pub struct VersionRow {
     pub platforms: Vec<String>,
 }
 
-/// `address` names a provider or a registry module, and may end with `@CONSTRAINT`.
+/// Lists the versions of the provider or registry module `address`, which may end with
+/// `@CONSTRAINT`.
+///
+/// Fails if the address or the settings are invalid, the versions cannot be fetched, or none
+/// matches.
 pub async fn available_versions(
     context: &RunContext<'_>,
     address: &str,

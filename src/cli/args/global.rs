@@ -74,8 +74,10 @@ pub(crate) struct GlobalArgs {
 }
 
 impl GlobalArgs {
-    /// Applies `--json` to `format`. Fails if they contradict each other, which clap would miss
-    /// for an option that stands before the command.
+    /// Applies `--json` to `format`.
+    ///
+    /// Fails if they contradict each other, which clap would miss for an option that stands before
+    /// the command.
     pub(crate) fn resolve_format(&mut self, matches: &ArgMatches) -> Result<(), Error> {
         if self.json && self.format != Format::Json {
             if matches.value_source(FORMAT) == Some(ValueSource::CommandLine) {

@@ -55,9 +55,7 @@ impl ManArgs {
 
 /// Renders the pages of `command` and its visible subcommands as roff, the main page first.
 ///
-/// # Errors
-///
-/// Passes on errors of the roff renderer.
+/// Fails if the roff renderer reports an error.
 pub fn man_pages(mut command: Command) -> io::Result<Vec<ManPage>> {
     command.build();
 

@@ -67,12 +67,12 @@ pub(crate) enum Colour {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct PrinterOptions {
     pub(crate) verbosity: Verbosity,
-    /// For stderr.
+    /// Whether stderr is coloured.
     pub(crate) colour: Colour,
     pub(crate) stdout_colour: Colour,
     /// Whether to show progress bars on stderr.
     pub(crate) bars: bool,
-    /// For stdout.
+    /// The format of results on stdout.
     pub(crate) format: Format,
 }
 

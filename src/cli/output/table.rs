@@ -18,7 +18,7 @@ const GAP: u16 = 2;
 
 const INDENT: &str = "  ";
 
-/// No cell has this character, since it is escaped.
+/// Marks the end of a row. No cell has this character, since cells are escaped.
 const ROW_END: &str = "\u{2800}";
 
 /// A header and rows of text. Cells are escaped and abbreviated as they are added.

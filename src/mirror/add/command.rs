@@ -46,6 +46,9 @@ pub struct AddRequest<'a> {
 
 /// Adds the targets and all that they require. A package that fails does not stop the others, and
 /// has its error in the report.
+///
+/// Fails if there is nothing to add, a target or the settings are invalid, or the mirror cannot be
+/// opened or read.
 pub async fn add(
     context: &MirrorContext<'_>,
     request: &AddRequest<'_>,

@@ -48,7 +48,9 @@ pub(crate) struct ProviderWriter<'a> {
 }
 
 impl Destination<'_> {
-    /// Opens the mirror, which may be new. Fails if it is also the source of the run.
+    /// Opens the mirror, which may be new.
+    ///
+    /// Fails if it is also the source of the run.
     pub(crate) async fn open(&self, context: &MirrorContext<'_>) -> Result<Mirror, Diagnostic> {
         // Only registries add keys, so with another source a missing file is a mistake.
         if !reads_registries(context)

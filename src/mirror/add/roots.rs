@@ -21,7 +21,7 @@ pub enum LockFileRule {
     Add,
     /// A stale lock file is an error, as for the tools' `providers mirror`.
     Require,
-    /// No version is locked, as for their `providers mirror -lock-file=false`.
+    /// Lock files are ignored, as with the tools' `providers mirror -lock-file=false`.
     Ignore,
 }
 
@@ -31,7 +31,8 @@ pub(crate) struct NeedsAdjustments {
     pub(crate) limit: VersionLimit,
     pub(crate) prereleases: Prereleases,
     pub(crate) lock_files: LockFileRule,
-    /// Otherwise modules are only read for the providers that they require.
+    /// Whether called modules are added to the mirror. If not, they are only read to find the
+    /// providers that they require.
     pub(crate) stores_modules: bool,
 }
 

@@ -12,7 +12,7 @@ use provender_packages::report::{Action, Summary, WriteMode};
 use crate::adopt::{AdoptedProvider, Adoption};
 use crate::{CatalogId, CatalogSnapshot, EntryId, Mirror};
 
-/// Whether a command changes the mirror.
+/// Whether a command changes the mirror, or only reports what it would change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum UpdateMode {
     Apply,

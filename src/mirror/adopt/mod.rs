@@ -97,9 +97,8 @@ impl Mirror {
 
     /// Adopts what the index files of one provider list, and publishes its catalog.
     ///
-    /// # Errors
-    ///
-    /// Fails if the storage fails, and with exit code 10 if an archive contradicts its index.
+    /// Fails if the storage cannot be read or written, and with exit code 10 if an archive
+    /// contradicts its index.
     pub async fn adopt_provider(&self, addr: &ProviderAddr) -> Result<(), Diagnostic> {
         let mut snapshot = self.read(&CatalogId::Provider(addr.clone())).await?;
         if self.adopt(&mut snapshot).await? {

@@ -41,7 +41,7 @@ pub(crate) struct Survey {
     missing: Vec<String>,
     /// The names in the provider's directory that may be archives.
     names: Vec<String>,
-    /// Whether an index file is not the one that the catalog gives.
+    /// Whether a stored index file differs from the one generated from the catalog.
     pub(super) is_stale: bool,
 }
 
@@ -53,7 +53,7 @@ pub(super) struct ListedArchive {
     pub(super) foreign_name: Option<ForeignName>,
     /// In bytes.
     pub(super) size: u64,
-    /// As in the index file.
+    /// The hashes that the index file lists for the archive.
     pub(super) hashes: Vec<PackageHash>,
 }
 

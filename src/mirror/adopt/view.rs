@@ -78,6 +78,8 @@ impl Mirror {
     }
 
     /// Whether a catalog lists a version that it has adopted, and that no run has requested since.
+    ///
+    /// Fails if the catalogs cannot be listed or read.
     pub async fn has_adopted_entries(&self) -> Result<bool, Diagnostic> {
         let is_adopted =
             |entry: &Entry| entry.origin == EntryOrigin::Adopted && entry.status.is_listed();

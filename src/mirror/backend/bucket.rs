@@ -66,7 +66,9 @@ impl fmt::Debug for BucketStore {
 }
 
 impl BucketStore {
-    /// Makes no request. Fails if a setting is invalid.
+    /// Makes no request.
+    ///
+    /// Fails if a setting is invalid.
     pub(crate) fn new(
         location: BucketLocation,
         settings: &BucketSettings,

@@ -375,7 +375,8 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
         Box::pin(async move { self.put_package(file, content, Overwrite::Refuse).await })
     }
 
-    /// Also deletes the file at the package's other path, which publishing would move over the new one.
+    /// Overwrites the package, and deletes the file at its other path, which publishing would
+    /// otherwise move over the new file.
     fn replace<'a>(
         &'a self,
         file: &'a PackageFile,

@@ -79,21 +79,29 @@ pub trait MirrorRead: fmt::Debug + Send + Sync {
     fn display_path(&self, path: &MirrorPath) -> String;
 
     /// The stored bytes of a catalog, if it exists.
+    ///
+    /// Fails if the storage cannot be read.
     fn read_catalog<'a>(
         &'a self,
         id: &'a CatalogId,
     ) -> BoxFuture<'a, Result<Option<StoredFile>, Diagnostic>>;
 
     /// The revision of a catalog, if it exists. Cheaper than reading it.
+    ///
+    /// Fails if the storage cannot be read.
     fn revision<'a>(
         &'a self,
         id: &'a CatalogId,
     ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>>;
 
-    /// The size of the stored file, if it exists.
+    /// The size of the stored file in bytes, if it exists.
+    ///
+    /// Fails if the storage cannot be read.
     fn size<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>>;
 
     /// The file on this machine's disk, unverified. In a directory, that is the file itself.
+    ///
+    /// Fails if the file does not exist, or cannot be read or downloaded.
     fn fetch<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>>;
 }
 
@@ -110,13 +118,19 @@ pub trait MirrorWrite: MirrorRead {
         None
     }
 
-    /// Fails if the storage cannot be accessed.
+    /// Tests access to the storage.
+    ///
+    /// Fails if the storage is unreachable or refuses access.
     fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>>;
 
-    /// All catalogs, sorted.
+    /// The ids of all catalogs, sorted.
+    ///
+    /// Fails if the storage cannot be listed.
     fn catalog_ids(&self) -> BoxFuture<'_, Result<Vec<CatalogId>, Diagnostic>>;
 
     /// The names in `dir`, or in the root. Empty if it does not exist, or the storage has no files.
+    ///
+    /// Fails if the storage cannot be listed.
     fn list_dir<'a>(
         &'a self,
         _dir: Option<&'a MirrorPath>,
@@ -125,6 +139,8 @@ pub trait MirrorWrite: MirrorRead {
     }
 
     /// All files below `dir`, with their sizes in bytes. A symlink counts as an empty file.
+    ///
+    /// Fails if the storage cannot be listed.
     fn list_files<'a>(
         &'a self,
         _dir: &'a MirrorPath,
@@ -133,6 +149,8 @@ pub trait MirrorWrite: MirrorRead {
     }
 
     /// The bytes of an index file, if it exists.
+    ///
+    /// Fails if the storage cannot be read.
     fn read_file<'a>(
         &'a self,
         _path: &'a MirrorPath,
@@ -142,30 +160,38 @@ pub trait MirrorWrite: MirrorRead {
 
     /// Compare-and-swap: stores `catalog` if the stored one has the `expected` revision, or if
     /// neither exists. Returns the new revision, or `None` if another writer came first.
+    ///
+    /// Fails if the storage cannot be read or written.
     fn write_catalog<'a>(
         &'a self,
         catalog: &'a Arc<Catalog>,
         expected: Option<&'a Revision>,
     ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>>;
 
-    /// Announces that this process makes files differ from their catalog, until the lock is dropped.
-    /// Any number of writers can hold it. `None` if the storage has no locks.
+    /// Announces that this process makes files differ from their catalog, until the lock is
+    /// dropped. Any number of writers can hold it. `None` if the storage has no locks.
+    ///
+    /// Fails if the lock file cannot be created or locked.
     fn lock_for_writing(&self) -> BoxFuture<'_, Result<Option<FileLock>, Diagnostic>> {
         Box::pin(async move { Ok(None) })
     }
 
-    /// Waits until no process holds [`Self::lock_for_writing`], and blocks new writers. Writes nothing.
-    /// `None` if the storage has no locks.
+    /// Waits until no process holds [`Self::lock_for_writing`], and blocks new writers. Writes
+    /// nothing. `None` if the storage has no locks.
     fn exclude_writers(&self) -> BoxFuture<'_, Option<FileLock>> {
         Box::pin(async move { None })
     }
 
     /// Whether [`Self::write_catalog`] notices writers on other machines.
+    ///
+    /// Fails if the storage is a bucket, and the test write to it fails.
     fn allows_concurrent_writers(&self) -> BoxFuture<'_, Result<bool, Diagnostic>> {
         Box::pin(async move { Ok(false) })
     }
 
     /// Compares a catalog with the stored files, and plans the changes. Packages are not read.
+    ///
+    /// Fails if the storage cannot be listed or read.
     fn plan<'a>(
         &'a self,
         catalog: &'a Arc<Catalog>,
@@ -174,6 +200,8 @@ pub trait MirrorWrite: MirrorRead {
 
     /// Applies the moves, writes and deletes of a plan, in an order in which clients can use the
     /// mirror at every moment.
+    ///
+    /// Fails if a file cannot be moved, written or deleted. Earlier steps are not undone.
     fn publish<'a>(
         &'a self,
         catalog: &'a Arc<Catalog>,
@@ -185,6 +213,8 @@ pub trait MirrorWrite: MirrorRead {
 
     /// Stores a finished file from beside its [`Self::staging_path`], for a package that was
     /// missing. Returns `false`, and changes nothing, if another writer came first.
+    ///
+    /// Fails if the storage cannot be written.
     fn put<'a>(
         &'a self,
         file: &'a PackageFile,
@@ -192,6 +222,8 @@ pub trait MirrorWrite: MirrorRead {
     ) -> BoxFuture<'a, Result<bool, Diagnostic>>;
 
     /// Like [`Self::put`], but replaces the package, even if it was stored under another status.
+    ///
+    /// Fails if the storage cannot be written.
     fn replace<'a>(
         &'a self,
         file: &'a PackageFile,
@@ -201,6 +233,8 @@ pub trait MirrorWrite: MirrorRead {
     }
 
     /// Streams a range of the file's bytes, unverified.
+    ///
+    /// Fails if the file does not exist or cannot be opened. Later errors are items of the stream.
     fn open<'a>(
         &'a self,
         file: &'a PackageFile,
@@ -208,6 +242,8 @@ pub trait MirrorWrite: MirrorRead {
     ) -> BoxFuture<'a, Result<ByteStream, Diagnostic>>;
 
     /// Deletes packages or stray files of a catalog, if they exist.
+    ///
+    /// Fails if the storage is unreachable or refuses the deletion.
     fn delete<'a>(
         &'a self,
         id: &'a CatalogId,

@@ -55,6 +55,7 @@ impl PullTarget {
         query.finish()
     }
 
+    /// Parses the query string of a request to pull; `None` if a parameter is missing or invalid.
     pub fn from_query(query: &str) -> Option<Self> {
         let value = |name: &str| {
             let mut pairs = form_urlencoded::parse(query.as_bytes());

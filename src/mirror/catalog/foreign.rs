@@ -18,7 +18,8 @@ use crate::layout::{MirrorPath, PackageFile, UNLISTED_DIR};
 #[serde(try_from = "String")]
 pub struct ForeignName(String);
 
-/// An archive that an index lists, but that the mirror does not manage. It is never read or deleted.
+/// An archive that an index lists, but that the mirror does not manage. It is never read or
+/// deleted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExternalArchive {
     /// As in `VERSION.json`. Never used as a path.

@@ -13,19 +13,16 @@ use crate::catalog::{
 };
 
 impl Catalog {
-    /// Adds verified `contents` to their entry, or creates it as listed. Returns whether the catalog
-    /// has changed. Pin the signing key first.
+    /// Adds verified `contents` to their entry, or creates it as listed. Returns whether the
+    /// catalog has changed. Pin the signing key first.
     ///
     /// Platforms, bundles and refs are added to those that exist. An entry that was held back is
-    /// listed once it has a package; other statuses stay. Contents with other bytes than the entry
-    /// fail with exit code 10 and change nothing (promise 3), unless `overwrite` allows them. Then the
-    /// packages that contradict them leave the entry, and the caller deletes their files.
-    /// Nothing replaces a published version (promise 9).
-    ///
-    /// # Errors
+    /// listed once it has a package; other statuses stay. If `overwrite` allows other bytes than
+    /// the entry has, the contradicting packages leave the entry, and the caller deletes their
+    /// files. Nothing replaces a published version (promise 9).
     ///
     /// Fails with exit code 10 if `contents` are invalid for this catalog, or contradict an entry
-    /// that may not be replaced.
+    /// that may not be replaced. The catalog is then unchanged (promise 3).
     pub fn merge(&mut self, contents: Contents, overwrite: Overwrite) -> Result<bool, Diagnostic> {
         let entry = Entry::new(contents);
         if let Err(reason) = entry.contents.validate(&self.id) {

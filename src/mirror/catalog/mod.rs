@@ -95,7 +95,7 @@ pub struct Entry {
     pub used: Option<Timestamp>,
     #[serde(default, skip_serializing_if = "EntryOrigin::is_added")]
     pub origin: EntryOrigin,
-    /// Only for an own release.
+    /// Who published the entry, when, and from what; `None` unless it came from `publish`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub provenance: Option<Box<Provenance>>,
     #[serde(default, skip_serializing_if = "UpstreamChanges::is_empty")]
@@ -164,10 +164,8 @@ impl Catalog {
 
     /// Reads a catalog, also one with parts that it does not know; see [`Self::check_understood`].
     ///
-    /// # Errors
-    ///
-    /// Fails for invalid JSON, another format version, or entries that do not belong in this
-    /// catalog.
+    /// Fails if the JSON is invalid, has another format version, or has entries that do not belong
+    /// in this catalog.
     pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
         let (document, unknown) = unknown::read(document)?;
         let Document::<Vec<PinnedKey>, Vec<Entry>, Entry> {
@@ -296,20 +294,24 @@ impl Catalog {
         if self.entries.len() > MAX_SMALL_ENTRIES { 33 << 20 } else { 0 }
     }
 
-    /// Provider versions come oldest first.
+    /// The entries of every status, without evicted ones. Provider versions come oldest first.
     pub fn entries(&self) -> impl DoubleEndedIterator<Item = &Entry> {
         self.entries.values().map(Arc::as_ref)
     }
 
+    /// Whether the catalog has no entries. Pinned keys, evicted entries and reservations do not
+    /// count.
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
 
+    /// Looks up an entry of any status; `None` if it is unknown or evicted.
     pub fn get(&self, id: &EntryId) -> Option<&Entry> {
         self.entries.get(id).map(Arc::as_ref)
     }
 
-    /// The caller must not change the version of the entry.
+    /// Looks up an entry to change it, without affecting clones of the catalog. The caller must not
+    /// change the version of the entry.
     pub fn get_mut(&mut self, id: &EntryId) -> Option<&mut Entry> {
         self.entries.get_mut(id).map(Arc::make_mut)
     }
@@ -322,6 +324,7 @@ impl Catalog {
         self.entries.insert(entry.id(), Arc::new(entry));
     }
 
+    /// Removes an entry, if it exists. Its files stay in the storage.
     pub fn remove(&mut self, id: &EntryId) {
         self.entries.remove(id);
     }
@@ -455,6 +458,7 @@ impl Entry {
         self.deprecation.as_deref().map(sanitize_server_text)
     }
 
+    /// Whether the entry came from `publish`, whatever its status.
     pub fn is_published(&self) -> bool {
         self.origin == EntryOrigin::Published
     }
@@ -465,6 +469,7 @@ impl Entry {
         self.is_published() && catalog.may_have_own_releases()
     }
 
+    /// The key of the entry in its catalog. A module version gets its normal form.
     pub fn id(&self) -> EntryId {
         match &self.contents {
             Contents::Provider(release) => EntryId::Provider(release.version.clone()),

@@ -17,6 +17,7 @@ impl Catalog {
         self.immutable_entries().next().is_some()
     }
 
+    /// Whether the entry `id` exists and came from `publish`.
     pub fn is_published(&self, id: &EntryId) -> bool {
         self.get(id).is_some_and(Entry::is_published)
     }
@@ -113,8 +114,9 @@ impl Catalog {
         self.remove(id);
     }
 
-    /// What may be merged in place of `new`; `None` if its version was never published. Fails with
-    /// exit code 10 if `new` would change what clients get for a published version.
+    /// What may be merged in place of `new`; `None` if its version was never published.
+    ///
+    /// Fails with exit code 10 if `new` would change what clients get for a published version.
     pub(super) fn unchanged_contents(&self, new: &Entry) -> Result<Option<Contents>, Diagnostic> {
         let id = new.id();
         let refuse = |problem: &str| {

@@ -27,8 +27,9 @@ const MAX_NAME_LEN: usize = 60;
 pub(super) struct UnknownPart(Option<String>);
 
 impl Catalog {
-    /// Fails if a newer version of this program has written a part that this one does not know.
-    /// Such a catalog can be read, but not changed or copied.
+    /// Checks that the catalog may be changed or copied. Reading needs no such check.
+    ///
+    /// Fails if a newer version of this program has written a part that this version does not know.
     pub fn check_understood(&self) -> Result<(), Diagnostic> {
         let Some(part) = &self.unknown.0 else { return Ok(()) };
 

@@ -22,6 +22,7 @@ pub struct UpstreamChanges {
 }
 
 impl UpstreamChanges {
+    /// Whether no difference from the origin is recorded.
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
     }

@@ -29,7 +29,8 @@ pub struct RepositoryCopies(
 );
 
 impl RepositoryCopies {
-    /// Waits until no other task uses the copy of a repository. It is `None` at first.
+    /// Locks the slot for the copy of a repository, waiting for other tasks that use it. The slot
+    /// holds `None` until a copy is made.
     pub async fn lock(&self, id: &CatalogId) -> OwnedMutexGuard<Option<RepositoryCopy>> {
         let copy = Arc::clone(self.0.lock().entry(id.clone()).or_default());
         copy.lock_owned().await
@@ -49,8 +50,9 @@ pub(super) fn bundle_files(catalog: &Catalog) -> Vec<PackageFile> {
 }
 
 impl RepositoryCopy {
-    /// Copies the repository of a catalog. Fails with exit code 10 if a bundle is damaged, or if the
-    /// bundles lack an object.
+    /// Copies the repository of a catalog.
+    ///
+    /// Fails with exit code 10 if a bundle is damaged, or if the bundles lack an object.
     pub(crate) async fn open(
         git: &GitClient,
         mirror: &ReadOnlyMirror,
@@ -62,7 +64,10 @@ impl RepositoryCopy {
         Ok(copy)
     }
 
-    /// Like `Self::open`, but updates the copy in `slot` if there is one.
+    /// Copies the repository of `catalog` into `slot`, or updates the copy that is already there.
+    ///
+    /// Fails if git cannot run or the mirror cannot be read, and with exit code 10 if a bundle is
+    /// missing or damaged. `slot` is then empty.
     pub async fn open_in<'s>(
         slot: &'s mut Option<Self>,
         git: &GitClient,
@@ -136,7 +141,9 @@ impl RepositoryCopy {
         self.repository.look_up(&GitSource { depth: None, ..source.clone() }).await
     }
 
-    /// Like `Self::look_up`; `None` if the copy lacks the ref or its locked commit.
+    /// The commit to check out for `source`; `None` if the copy lacks the ref or its locked commit.
+    ///
+    /// Fails if git cannot run or cannot read the copy.
     pub async fn find_commit(&self, source: &GitSource) -> Result<Option<CommitId>, GitError> {
         Ok(match self.look_up(source).await? {
             CommitLookup::Found(commit) => Some(commit),
@@ -148,6 +155,7 @@ impl RepositoryCopy {
         &self.repository
     }
 
+    /// The workspace in which git commands run on this copy.
     pub fn workspace(&self) -> &GitWorkspace {
         &self.repository.workspace
     }

@@ -31,7 +31,8 @@ use crate::{
 pub(crate) struct RepositoryWriter<'w> {
     pub(crate) git: &'w GitClient,
     pub(crate) mirror: &'w Mirror,
-    /// They also apply to submodules, which a mirror stores and hides like any other repository.
+    /// The release rules. They also apply to submodules, which a mirror stores and hides like any
+    /// other repository.
     pub(crate) rules: &'w ReleaseRules,
     /// Whether tags may move. If so, the origin is asked even about tags and commits.
     pub(crate) overwrite: Overwrite,
@@ -267,6 +268,9 @@ async fn find_stored_commit(
 
 /// Adds the branches and tags that `origin` lists, and the commit that `source` may name, and
 /// records a request. Reads no bundle if nothing is new.
+///
+/// Fails if `source` is not a valid repository URL, the origin has no refs or cannot be fetched
+/// from, or the mirror cannot be read or updated.
 pub async fn refresh_repository(
     git: &GitClient,
     mirror: &Mirror,

@@ -192,8 +192,11 @@ fn resolve_prefix(
     Ok((files, prefix))
 }
 
-/// The module's directory in the archive that a version will get, without downloading it. See
-/// `resolve_prefix`.
+/// Finds the module's directory in the archive that a version will get, without downloading it.
+/// `None` if the module is at the top, or if the registry sends a pattern, since only the matching
+/// directory is then kept.
+///
+/// Fails if the registry gives no usable location for the version.
 pub async fn release_subdir(
     origins: &ModuleResolver,
     addr: &ModuleAddr,
@@ -204,6 +207,9 @@ pub async fn release_subdir(
 }
 
 /// Downloads a version without storing it, and returns which commit or archive it is now.
+///
+/// Fails if the version cannot be located or downloaded, or the temporary directory cannot be
+/// written.
 pub async fn release_identity(
     origins: &ModuleResolver,
     addr: &ModuleAddr,

@@ -37,7 +37,7 @@ pub(super) struct ModulePackages<'r> {
     mode: WriteMode,
     /// By [`ModulePackage::key`]. Each is locked while its package is stored.
     states: Mutex<BTreeMap<String, Arc<tokio::sync::Mutex<PackageStates>>>>,
-    /// One for each package that has not failed.
+    /// The outcome of each package that has not failed.
     pub(super) outcomes: Mutex<Vec<ModuleOutcome>>,
     /// The entries that the calls need.
     pub(super) entries: Mutex<BTreeSet<(CatalogId, EntryId)>>,
@@ -48,7 +48,7 @@ pub(super) struct ModulePackages<'r> {
 enum PackageState {
     /// It is in the mirror.
     Present(Arc<StoredPackage>),
-    /// It would be fetched, or has failed. One of its calls reports that.
+    /// The package has failed, or a dry run would fetch it. One of its calls reports that.
     Missing,
 }
 

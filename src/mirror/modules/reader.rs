@@ -40,8 +40,8 @@ const IGNORED_KEYS: [&str; 7] = [
     "aws_access_token",
 ];
 
-/// The catalog of a source that is not a repository. The user in `url` counts, since another user may
-/// get another package, but the password does not.
+/// The catalog of a source that is not a repository. The user in `url` counts, since another user
+/// may get another package, but the password does not.
 pub fn archive_id(url: &str) -> Option<CatalogId> {
     let mut url = Url::parse(url).ok()?;
     let mut pairs = query_pairs(url.query().unwrap_or_default())?;
@@ -66,8 +66,9 @@ impl ModuleReader {
         Self { mirror, getter, copies: RepositoryCopies::default() }
     }
 
-    /// Writes the package of `module` into the empty directory `dest`. Fails with exit code 12 if the
-    /// mirror does not list it, and with 10 if it is damaged.
+    /// Writes the package of `module` into the empty directory `dest`.
+    ///
+    /// Fails with exit code 12 if the mirror does not list it, and with 10 if it is damaged.
     pub(crate) async fn fetch_remote(
         &self,
         module: &SpecifiedModule,
@@ -131,7 +132,9 @@ impl ModuleReader {
         identity.ok_or_else(source_errors::bad_url)
     }
 
-    /// The commit to check out for `source`. Fails with exit code 12 if the mirror lacks it.
+    /// The commit to check out for `source`.
+    ///
+    /// Fails with exit code 12 if the mirror lacks it.
     async fn find_commit(
         &self,
         copy: &mut RepositoryCopy,

@@ -36,7 +36,7 @@ pub(crate) struct ModuleMirrorRequirement {
     pub(crate) limit: VersionLimit,
     /// The version that a root module has selected, which is mirrored already.
     pub(crate) except: Option<ModuleVersion>,
-    /// That root module.
+    /// The name of the root module that has selected `except`.
     pub(crate) required_by: Option<String>,
     pub(crate) specified_by: SpecifiedBy,
 }

@@ -28,7 +28,7 @@ use crate::{CatalogId, Entry, EntryId, Mirror, Status};
 /// The results of a run, apart from the [`Needs`] of its root modules.
 #[derive(Default)]
 pub(crate) struct MirroredModules {
-    /// One for each package.
+    /// The outcome of each package.
     pub(crate) outcomes: Vec<ModuleOutcome>,
     /// The failures that belong to no package.
     pub(crate) failures: Vec<Diagnostic>,

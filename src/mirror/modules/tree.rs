@@ -30,7 +30,8 @@ pub(super) struct MirrorTree {
     seeds: BTreeMap<CallKey, RegistryModule>,
     /// The root module that needs the tree.
     pub(super) required_by: Option<String>,
-    /// Whether it is an older one of many versions.
+    /// Whether this is an extra version: not the newest one requested, or in addition to the one
+    /// that a root module selects. If it fails, the hint shows how to deny it.
     pub(super) is_optional: bool,
 }
 

@@ -315,6 +315,8 @@ impl<'w> ModuleWriter<'w> {
 }
 
 /// Adds one version of a registry module without what it calls, and records a request for it.
+///
+/// Fails if the version cannot be downloaded, contradicts its catalog, or cannot be stored.
 pub async fn mirror_release(
     origins: &ModuleResolver,
     mirror: &Mirror,

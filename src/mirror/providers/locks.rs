@@ -14,7 +14,7 @@ use provender_packages::provider::{ProviderRequirement, VersionChoice};
 #[derive(Debug, Default)]
 pub(super) struct HashesByVersion<'a> {
     locked: BTreeMap<(&'a ProviderAddr, &'a Version), Vec<&'a [PackageHash]>>,
-    /// The packages that are not those of the release that a lock file has.
+    /// The packages that differ from the release that a lock file records.
     replaced: Mutex<BTreeSet<PackageId>>,
 }
 

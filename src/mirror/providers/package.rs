@@ -334,6 +334,9 @@ impl Run<'_> {
 /// Makes the checks for adding a registry's package to `catalog` that need no download. Returns a
 /// catalog with only this package, for its index files. It has neither size nor `h1:` hash, so it
 /// must not be stored.
+///
+/// Fails if the package does not come from a registry, its signature or signer is not accepted, or
+/// it contradicts `catalog`.
 pub fn preview_package(
     catalog: &Catalog,
     meta: &PackageMeta,

@@ -84,6 +84,7 @@ pub(crate) fn requirements_from_lock_file(
 }
 
 /// The requirements for the packages in a directory that neither a catalog nor an index file lists.
+///
 /// Fails if `source` has no packages or catalogs.
 pub(crate) async fn requirements_without_catalog(
     source: &Mirror,

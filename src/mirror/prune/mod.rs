@@ -28,6 +28,7 @@ use crate::{
     existing_mirror,
 };
 
+/// Which mirror `mirror prune` cleans up, and what it must keep.
 pub struct PruneRequest<'a> {
     /// `None` for the configured mirror.
     pub mirror: Option<&'a str>,
@@ -89,8 +90,12 @@ struct PrunePlan {
     catalogs: Vec<CatalogId>,
 }
 
-/// Prunes a mirror. Fails, and changes nothing, if a requirement is unknown, if the user does not
-/// confirm, or if the mirror would become empty by accident.
+/// Unlists the entries that nothing needs, and deletes the files of those whose grace period is
+/// over.
+///
+/// Fails if the mirror cannot be opened, read or updated. Also fails, and changes nothing, if a
+/// requirement is unknown, the user does not confirm, or the mirror would become empty without
+/// `allow_empty`.
 pub async fn prune(
     context: &MirrorContext<'_>,
     request: &PruneRequest<'_>,

@@ -25,7 +25,7 @@ pub(super) struct PackagesToKeep {
     pub(super) providers: Vec<(ProviderRequirement, Arc<ReleasePolicy>)>,
     /// The modules, repositories and archives.
     modules: BTreeSet<(CatalogId, EntryId)>,
-    /// Whether a root module may call any of them.
+    /// Whether all modules count as needed, because the calls of a root module are unknown.
     has_all_modules: bool,
 }
 
@@ -39,8 +39,9 @@ struct Gaps {
 }
 
 impl PackagesToKeep {
-    /// What `targets` and the project need. Makes no requests to registries. Fails if any needs are
-    /// unknown, because the run could remove what they select.
+    /// What `targets` and the project need. Makes no requests to registries.
+    ///
+    /// Fails if any needs are unknown, because the run could remove what they select.
     pub(super) async fn find(
         context: &RunContext<'_>,
         location: &MirrorLocation,

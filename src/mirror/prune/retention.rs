@@ -24,7 +24,7 @@ pub(super) struct Retention {
     /// Whether adopted entries may be pruned. Others may use them without our knowing.
     pub(crate) includes_adopted: bool,
     pub(crate) now: Timestamp,
-    /// If the user has confirmed a plan, its entries. All others stay.
+    /// The entries whose removal the user has confirmed. If this is set, all other entries stay.
     pub(crate) confirmed: Option<BTreeSet<(CatalogId, EntryId)>>,
 }
 
@@ -84,7 +84,8 @@ impl Retention {
         }
     }
 
-    /// Only the day of a request is stored, so it counts from the end of that day.
+    /// Whether `entry` was requested within `unused_for`. Only the day of a request is stored, so
+    /// the time counts from the end of that day.
     fn is_recently_requested(&self, entry: &Entry) -> bool {
         let since = self.now.checked_sub(self.unused_for).unwrap_or(Timestamp::MIN);
         !self.unused_for.is_zero() && entry.requested >= Some(Offset::UTC.to_datetime(since).date())

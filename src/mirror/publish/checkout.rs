@@ -22,9 +22,9 @@ pub(super) struct PublishedRepository {
 #[derive(Default)]
 pub(super) struct IndexedFiles {
     pub(super) files: Vec<PathBuf>,
-    /// Those that `.terraformignore` leaves out.
+    /// The tracked files that `.terraformignore` leaves out.
     pub(super) ignored: Vec<PathBuf>,
-    /// Those that differ from the commit, also by being deleted.
+    /// The tracked files that were changed or deleted since the commit.
     pub(super) changed: Vec<PathBuf>,
 }
 

@@ -22,6 +22,7 @@ use crate::publish::target::Target;
 use crate::publish::{LeftOut, PublishAction, Release, ReleaseId};
 use crate::trust::NewKeyPolicy;
 
+/// Which files `publish` releases, under which address, and where to.
 pub struct PublishRequest<'a> {
     /// `ADDRESS@VERSION`.
     pub release: &'a str,
@@ -37,6 +38,7 @@ pub struct PublishRequest<'a> {
     pub mode: WriteMode,
 }
 
+/// What `publish` did with a release, or would do, and which files the release has.
 #[derive(Debug, Serialize)]
 pub struct PublishReport {
     pub address: String,
@@ -50,8 +52,12 @@ pub struct PublishReport {
     pub size: u64,
 }
 
+/// Checks a release, and uploads it to a server or stores it in a mirror. A dry run only reads the
+/// directory.
+///
 /// Fails with exit code 10 if the release is invalid or its version has other content, and with 4
-/// if the server refuses the token. A dry run only reads the directory.
+/// if the server refuses the token. Also fails if the address is invalid, or the files or the
+/// destination cannot be accessed.
 pub async fn publish(
     context: &MirrorContext<'_>,
     request: &PublishRequest<'_>,

@@ -11,6 +11,7 @@ use crate::list::ListedEntry;
 use crate::publish::ReleaseId;
 use crate::{Catalog, CatalogId, Confirmation, Entry, Mirror, MirrorContext, existing_mirror};
 
+/// Which published version `mirror delete` removes, and from which mirror.
 pub struct DeleteRequest<'a> {
     /// `ADDRESS@VERSION`.
     pub release: &'a str,
@@ -20,6 +21,7 @@ pub struct DeleteRequest<'a> {
     pub confirmation: Confirmation<'a>,
 }
 
+/// The version that `mirror delete` has removed, or would remove.
 #[derive(Debug, Serialize)]
 pub struct DeleteReport {
     pub dry_run: bool,
@@ -27,7 +29,11 @@ pub struct DeleteReport {
     pub version: String,
 }
 
-/// Fails unless the version was published. A second run finishes an interrupted one (promise 10).
+/// Deletes a published version and its files. A second run finishes an interrupted one (promise
+/// 10).
+///
+/// Fails if the address is invalid, the version was not published, the user does not confirm, or
+/// the mirror is a web server or cannot be updated.
 pub async fn delete(
     context: &MirrorContext<'_>,
     request: &DeleteRequest<'_>,

@@ -12,7 +12,8 @@ use crate::{CatalogId, EntryId};
 pub(super) const ADDRESS_HINT: &str =
     "a module is `HOST/NAMESPACE/NAME/SYSTEM@1.2.3`, and a provider is `HOST/NAMESPACE/TYPE@1.2.3`";
 
-/// Identifies a release. Its version is a full semantic version, and its host is not a public registry.
+/// Identifies a release. Its version is a full semantic version, and its host is not a public
+/// registry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ReleaseId {
     Module(ModuleAddr, ModuleVersion),
@@ -20,6 +21,7 @@ pub enum ReleaseId {
 }
 
 impl ReleaseId {
+    /// The registry host in the address of the release.
     pub fn host(&self) -> &Hostname {
         match self {
             Self::Module(addr, _) => addr.hostname(),
@@ -27,6 +29,7 @@ impl ReleaseId {
         }
     }
 
+    /// The part of the address after the host, e.g. `acme` in `example.com/acme/vpc/aws`.
     pub fn namespace(&self) -> &str {
         match self {
             Self::Module(addr, _) => addr.namespace(),
@@ -34,6 +37,7 @@ impl ReleaseId {
         }
     }
 
+    /// The catalog that holds all versions of this module or provider.
     pub fn catalog(&self) -> CatalogId {
         match self {
             Self::Module(addr, _) => CatalogId::Module(addr.clone()),

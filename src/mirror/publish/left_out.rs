@@ -15,7 +15,7 @@ const MAX_NAMES: usize = 40;
 pub enum LeftOut {
     /// Git does not track it.
     Untracked,
-    /// Its name is that of a file with secrets (promise 5).
+    /// The file's name suggests that it holds secrets (promise 5).
     MayHaveSecrets,
     /// `.terraformignore` matches it.
     Ignored,

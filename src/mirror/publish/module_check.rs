@@ -37,6 +37,7 @@ const PLACEHOLDERS: [(&[u8], &str, &str); 3] = [
     (b"\0GITCRYPT\0", "encrypted by git-crypt", "run `git-crypt unlock`"),
 ];
 
+/// What a publisher claims about a module archive: its digest, and where the module is in it.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ModuleManifest {
     pub(super) sha256: Sha256Digest,

@@ -50,7 +50,7 @@ pub(super) struct ModuleSelection {
 enum Decision {
     Publish,
     LeaveOut(LeftOut),
-    /// It is part of no package, so nobody expects it.
+    /// Leave the file out without reporting it, since it never belongs in a package.
     Skip,
 }
 

@@ -24,6 +24,8 @@ use crate::publish::error::invalid;
 
 pub(super) const EXPORT_HINT: &str = "export the public key with `gpg --armor --export KEY_ID > release.asc`, and pass `--key release.asc`";
 
+/// The signed SHA256SUMS document, key and plugin protocols that a publisher sends with the
+/// archives of a provider.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ProviderManifest {
     #[serde(with = "base64_bytes")]

@@ -62,7 +62,7 @@ impl LocalFiles {
     }
 }
 
-/// Untrusted files on this machine's disk.
+/// A release that has not been checked yet: untrusted files on this machine's disk.
 pub struct Release {
     pub id: ReleaseId,
     pub manifest: Manifest,
@@ -78,14 +78,17 @@ pub struct Release {
 /// A release that the tools can install. Only [`Release::check`] creates one.
 pub struct CheckedRelease {
     pub(super) files: Release,
-    /// Its packages have the order of the archives.
+    /// The catalog entry for the release. Its packages are in the order of the archives.
     pub(super) entry: Entry,
     /// `None` for a module.
     pub(super) signer: Option<(Signer, PinnedKey)>,
 }
 
 impl Release {
-    /// Makes all checks that need no mirror. Fails with exit code 10 if the release is at fault.
+    /// Makes all checks that need no mirror.
+    ///
+    /// Fails with exit code 10 if the release is invalid, and with another code if the local disk
+    /// fails.
     pub async fn check(self) -> Result<CheckedRelease, Diagnostic> {
         run_cpu_bound(move || self.check_blocking()).await
     }

@@ -26,6 +26,7 @@ pub enum PublishAction {
     WouldPublish,
 }
 
+/// Why a release was not stored: it contradicts the mirror, or the storage has failed.
 pub enum StoreError {
     /// The release contradicts the mirror. Names no storage, so a client may see it.
     Conflict(Diagnostic),
@@ -39,8 +40,12 @@ impl From<Diagnostic> for StoreError {
 }
 
 impl CheckedRelease {
-    /// Of several writers with different content, exactly one succeeds. After an interruption, the
-    /// same content finishes the job (promise 10).
+    /// Stores the release in `mirror`, and lists it. Of several writers with different content,
+    /// exactly one succeeds. After an interruption, storing the same content finishes the job
+    /// (promise 10).
+    ///
+    /// Fails with [`StoreError::Conflict`] if the release contradicts the mirror or `trust`, and
+    /// with [`StoreError::Storage`] if the mirror cannot be read or written.
     pub async fn store(
         &self,
         mirror: &Mirror,

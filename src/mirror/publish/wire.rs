@@ -15,12 +15,14 @@ pub const UPLOAD_SEGMENT: &str = "upload";
 /// The query parameter with the host of the address, which the URL of a service need not show.
 pub const HOST_PARAMETER: &str = "host";
 
+/// The response to `GET` on the upload URL, which a client reads before it sends a release.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct UploadLimits {
     /// The size limit for the whole body, in bytes.
     pub max_size: u64,
 }
 
+/// The first line of an upload's body, as JSON. The archives follow it.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct UploadHeader {
     pub manifest: Manifest,
@@ -30,11 +32,13 @@ pub struct UploadHeader {
     pub sizes: Vec<u64>,
 }
 
+/// The response to an upload that the server has accepted.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct UploadResult {
     pub action: PublishAction,
 }
 
+/// The response to a rejected upload, with status 409 or 422.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct UploadError {
     pub error: String,

@@ -33,7 +33,8 @@ use crate::trust::{TrustError, TrustPolicy, verify_release};
 /// Decides which checksums a [`MirrorSource`] reports for its packages.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct SourceOptions {
-    /// With `Archives`, the signature is passed on, for another mirror.
+    /// The package layouts that the caller accepts. With `Archives`, the signature is passed on, so
+    /// that another mirror can store it.
     pub(crate) layouts: AcceptedLayouts,
     /// Whether `zh:` hashes are locked, as the tools do for network and OCI mirrors.
     pub(crate) locks_archive_hash: bool,

@@ -20,7 +20,7 @@ use crate::store::read_only::ReadOnlyMirror;
 /// A mirror that is opened on first use, and whose catalogs are read once per run.
 #[derive(Debug)]
 pub(crate) struct MirrorReader {
-    /// For messages. Has no secrets.
+    /// The location of the mirror for messages, without secrets.
     pub(super) location: String,
     mirror: Shared<BoxFuture<'static, Result<ReadOnlyMirror, Diagnostic>>>,
     catalogs: SingleFlightCache<CatalogId, Arc<Catalog>>,
@@ -95,7 +95,7 @@ impl MirrorReader {
         Ok(mirror.read(id).await?.catalog)
     }
 
-    /// Empty if the mirror has no such catalog.
+    /// Reads a catalog, which is empty if the mirror does not have it.
     pub(super) async fn catalog(&self, id: &CatalogId) -> Result<Arc<Catalog>, Diagnostic> {
         let read = async || Ok::<_, Diagnostic>(self.mirror().await?.find(id).await?.catalog);
         Ok(Arc::clone(&*self.catalogs.get_or_try_init(id.clone(), read).await?))

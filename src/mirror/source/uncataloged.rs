@@ -26,10 +26,11 @@ use crate::store::mirror::Mirror;
 /// How to find packages without a catalog.
 #[derive(Debug)]
 pub(crate) enum Uncataloged {
-    /// Also for providers that have a catalog, since the tools can add packages to a directory.
+    /// Ask this source even for providers that have a catalog, since the tools can add packages to
+    /// a directory.
     Always(Box<dyn PackageSource>),
-    /// Only for providers without a catalog, or with one that shows traces of another program. That
-    /// saves requests.
+    /// Ask this source only for providers whose catalog is missing or shows traces of another
+    /// program. That saves requests.
     IfShared(Box<dyn PackageSource>),
 }
 

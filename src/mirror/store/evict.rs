@@ -17,6 +17,8 @@ use crate::{
 
 impl Mirror {
     /// Evicts an entry, if `may_evict` agrees with its latest state. Returns the deleted files.
+    ///
+    /// Fails if the catalog cannot be updated (see [`Self::update`]), or a file cannot be deleted.
     pub async fn evict(
         &self,
         snapshot: &mut CatalogSnapshot,
@@ -43,6 +45,8 @@ impl Mirror {
     }
 
     /// Deletes a package of an evicted entry, unless the catalog has it again.
+    ///
+    /// Fails if the catalog cannot be read or updated, or the file cannot be deleted.
     pub async fn delete_evicted(
         &self,
         snapshot: &mut CatalogSnapshot,
@@ -60,7 +64,9 @@ impl Mirror {
         self.forget_missing(snapshot, &file.entry).await
     }
 
-    /// Treats the packages of a pulled entry that do not exist as evicted.
+    /// Records the missing packages of a pulled entry as evicted.
+    ///
+    /// Fails if the storage cannot be read, or the catalog cannot be updated.
     pub async fn forget_missing(
         &self,
         snapshot: &mut CatalogSnapshot,
@@ -89,9 +95,11 @@ impl Mirror {
     }
 
     /// Publishes what an interrupted writer has left unpublished (promise 10), and returns the
-    /// evicted packages that still exist. Fails, and writes nothing, if an entry contradicts its
-    /// signature: the index files may have the only intact copy. Index files that list packages which
-    /// are not adopted yet stay as they are.
+    /// evicted packages that still exist. Index files that list packages which are not adopted yet
+    /// stay as they are.
+    ///
+    /// Fails if the storage cannot be read or written, or if an entry contradicts its signature. In
+    /// the second case nothing is written, since the index files may have the only intact copy.
     pub async fn finish_publishing(
         &self,
         snapshot: &mut CatalogSnapshot,

@@ -10,7 +10,9 @@ use crate::Mirror;
 use crate::layout::CATALOGS_DIR;
 
 impl Mirror {
-    /// Fails if the storage cannot be listed now, or if its directory is gone.
+    /// Checks that the mirror can be read at this moment.
+    ///
+    /// Fails if the storage cannot be listed, or if its directory is gone.
     pub async fn check_readable(&self) -> Result<(), Diagnostic> {
         match self.backend().local_dir().map(Path::to_owned) {
             Some(dir) => Ok(run_blocking(move || list_top_dirs(&dir)).await?),
@@ -18,8 +20,10 @@ impl Mirror {
         }
     }
 
-    /// Fails if this process may not write to a directory or bucket. Creates a missing directory.
-    /// A full disk passes, since it still serves what is stored.
+    /// Tests write access to the mirror, and creates a missing directory. A full disk passes, since
+    /// it still serves what is stored.
+    ///
+    /// Fails if this process may not write to the directory or bucket.
     pub async fn check_writable(&self) -> Result<(), Diagnostic> {
         let Some(dir) = self.backend().local_dir() else {
             // A bucket tests this with a write.

@@ -88,6 +88,9 @@ impl Mirror {
     }
 
     /// Reads all catalogs in order, a few at a time.
+    ///
+    /// Fails if the catalogs cannot be listed. A catalog that cannot be read is an error in the
+    /// stream.
     pub async fn read_all(
         &self,
     ) -> Result<BoxStream<'_, Result<CatalogSnapshot, Diagnostic>>, Diagnostic> {
@@ -102,8 +105,6 @@ impl Mirror {
     /// afterwards. Each call takes time in proportion to the catalog, so collect changes.
     ///
     /// `change` sees the packages that another program has listed, because they are adopted first.
-    ///
-    /// # Errors
     ///
     /// Fails if `change` or the storage fails, the stored catalog is damaged or needs a newer
     /// version of this program, a listed archive cannot be adopted, or other writers come first in

@@ -26,7 +26,9 @@ pub struct MirrorContext<'e> {
 }
 
 impl<'e> MirrorContext<'e> {
-    /// Fails as [`RunContext::new`] does.
+    /// Resolves the options and reads the project file. Opens no mirror yet.
+    ///
+    /// Fails if the options or settings are invalid; see [`RunContext::new`].
     pub fn new(
         options: &RunOptions<'_>,
         environment: &'e Environment,
@@ -53,6 +55,9 @@ impl<'e> Deref for MirrorContext<'e> {
 
 /// Opens a directory, bucket or OCI mirror, which may be new. Call it before building clients,
 /// since it decides on [`RunContext::temp_dir`].
+///
+/// Fails if `location` is a web server, the network settings are invalid, or the storage cannot be
+/// accessed.
 pub async fn open_mirror(
     context: &MirrorContext<'_>,
     location: &MirrorLocation,
@@ -69,7 +74,9 @@ pub async fn open_mirror(
     Ok(mirror)
 }
 
-/// Like [`open_mirror`], but fails if a directory does not exist.
+/// Opens a mirror for a command that must not create it.
+///
+/// Fails if `location` is a directory that does not exist, or if [`open_mirror`] fails.
 pub async fn existing_mirror(
     context: &MirrorContext<'_>,
     location: &MirrorLocation,
@@ -127,7 +134,9 @@ impl OpenMirrors {
         Ok(mirror)
     }
 
-    /// Opens a directory, bucket or OCI mirror. Fails if it cannot be accessed, or is a web server.
+    /// Opens a directory, bucket or OCI mirror.
+    ///
+    /// Fails if it cannot be accessed, or is a web server.
     pub(crate) async fn open(
         &self,
         location: &MirrorLocation,

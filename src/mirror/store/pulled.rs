@@ -11,7 +11,9 @@ use crate::{Catalog, Entry, EntryId, EntryOrigin, PackageFile};
 
 /// Decides whether a pulled package may be stored.
 pub trait Quota: fmt::Debug + Send + Sync {
-    /// Makes room for `file`. Fails if there is none.
+    /// Reserves space for `file` before it is stored.
+    ///
+    /// Fails if not enough space can be freed.
     fn reserve<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<(), Diagnostic>>;
 }
 

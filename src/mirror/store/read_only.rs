@@ -55,9 +55,7 @@ impl ReadOnlyMirror {
         }
     }
 
-    /// Reads a catalog.
-    ///
-    /// # Errors
+    /// Reads a catalog. One that does not exist is empty.
     ///
     /// Fails if the storage cannot be read or the catalog has a newer format, and with exit code 10
     /// if the catalog is damaged.
@@ -135,6 +133,8 @@ impl ReadOnlyMirror {
     }
 
     /// Reads a catalog again if it has changed. Returns whether it had.
+    ///
+    /// Fails if the storage or the new catalog cannot be read; see [`Self::read`].
     pub async fn refresh(&self, snapshot: &mut CatalogSnapshot) -> Result<bool, Diagnostic> {
         let id = snapshot.catalog.id.clone();
         if self.backend.revision(&id).await? == snapshot.revision {
@@ -165,7 +165,10 @@ impl ReadOnlyMirror {
         hint!("after finding the cause, run ", ["mirror", "verify", "--mirror", location, "--fix"])
     }
 
-    /// A package on this machine's disk. Fails with exit code 10 if it differs from its catalog.
+    /// Makes a package available on this machine's disk, and verifies its digest.
+    ///
+    /// Fails if the storage cannot be read, and with exit code 10 if the package is missing or
+    /// differs from its catalog.
     pub async fn fetch_verified(&self, file: &PackageFile) -> Result<LocalCopy, Diagnostic> {
         let path = self.backend.display_path(&file.path);
         let error = |problem: &str| {

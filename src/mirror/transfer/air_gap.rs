@@ -25,6 +25,7 @@ use crate::{MirrorContext, Overwrite, UpdateMode, UpdateReport, existing_mirror,
 
 const DIGEST_HINT: &str = "pass the digest that `mirror export` printed with `--digest sha256:…`; carry it separately from the file";
 
+/// Which mirror `mirror receipt` describes, and where the receipt goes.
 #[derive(Debug)]
 pub struct ReceiptRequest<'a> {
     pub mirror: Option<&'a str>,
@@ -32,7 +33,7 @@ pub struct ReceiptRequest<'a> {
     pub file: Option<&'a Path>,
 }
 
-/// Has either the name of the written file or the receipt itself.
+/// The result of `mirror receipt`: either the name of the written file or the receipt itself.
 #[derive(Debug, Serialize)]
 pub struct ReceiptReport {
     pub file: Option<String>,
@@ -41,6 +42,8 @@ pub struct ReceiptReport {
 }
 
 /// Describes what a mirror has. The mirror need not exist yet.
+///
+/// Fails if no mirror is named or configured, it cannot be read, or the file cannot be written.
 pub async fn receipt(
     context: &MirrorContext<'_>,
     request: &ReceiptRequest<'_>,
@@ -59,6 +62,7 @@ pub async fn receipt(
     Ok(ReceiptReport { file: Some(file.display().to_string()), packages, receipt: None })
 }
 
+/// Which mirror `mirror export` packs, into which file, and what it may leave out.
 #[derive(Debug)]
 pub struct ExportRequest<'a> {
     pub mirror: Option<&'a str>,
@@ -67,15 +71,19 @@ pub struct ExportRequest<'a> {
     pub since: Option<&'a Path>,
 }
 
+/// The file of `mirror export`, and what it contains.
 #[derive(Debug, Serialize)]
 pub struct ExportReport {
-    /// As in the request.
+    /// The path of the file, as the user wrote it.
     pub file: String,
     #[serde(flatten)]
     pub contents: Export,
 }
 
 /// Writes the contents of a mirror into one file, unless the receipt has all of them.
+///
+/// Fails if the receipt or the mirror cannot be read or the file cannot be written, and with exit
+/// code 10 if a package to export is missing or damaged.
 pub async fn export(
     context: &MirrorContext<'_>,
     request: &ExportRequest<'_>,
@@ -102,6 +110,7 @@ fn read_receipt(path: &Path) -> Result<Receipt, Diagnostic> {
     Receipt::parse(&document).map_err(|error| unusable().caused_by(&error))
 }
 
+/// Which exported file `mirror import` adds to which mirror, and how its digest is confirmed.
 pub struct ImportRequest<'a> {
     pub mirror: Option<&'a str>,
     pub file: &'a Path,
@@ -121,6 +130,9 @@ pub enum DigestCheck<'a> {
 }
 
 /// Verifies an exported file, and adds all of its contents to a mirror, or none.
+///
+/// Fails if the file, the mirror or the known signing keys cannot be read, or the file's digest is
+/// wrong or not confirmed. Failures of packages are in the report.
 pub async fn import(
     context: &MirrorContext<'_>,
     request: &ImportRequest<'_>,

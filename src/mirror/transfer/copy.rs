@@ -21,7 +21,10 @@ pub struct CopyRequest<'a> {
     pub providers_only: bool,
 }
 
-/// Verifies and copies the packages of a mirror. Fails if its files cannot be listed.
+/// Verifies and copies the packages of a mirror.
+///
+/// Fails if the source is not a directory, a bucket or an OCI registry, or if either mirror cannot
+/// be opened or listed. Failures of packages are in the report.
 pub async fn copy(
     context: &MirrorContext<'_>,
     request: &CopyRequest<'_>,

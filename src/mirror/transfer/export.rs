@@ -39,8 +39,9 @@ struct ExportContents {
     has_news: bool,
 }
 
-/// Writes everything that is not in the receipt `since` to `target`. Fails with exit code 10, and
-/// writes nothing, if one of these packages is missing or damaged.
+/// Writes everything that is not in the receipt `since` to `target`.
+///
+/// Fails with exit code 10, and writes nothing, if one of these packages is missing or damaged.
 pub(super) async fn write_export(
     mirror: &Mirror,
     since: Option<&Receipt>,

@@ -122,8 +122,10 @@ impl ExportWriter {
 }
 
 impl ExportFile {
-    /// Reads the whole file. Fails with exit code 10 if it does not have the `expected` digest, or is
-    /// not a complete export. Blocks.
+    /// Reads the whole file. Blocks.
+    ///
+    /// Fails with exit code 10 if it does not have the `expected` digest, or is not a complete
+    /// export.
     pub(crate) fn open(path: &Path, expected: Option<Sha256Digest>) -> Result<Self, Diagnostic> {
         let file = open_file(path).map_err(DiskError::wrap("read", path))?;
         let mut reader = BufReader::with_capacity(BUFFER_LEN, Hashing::new(file));

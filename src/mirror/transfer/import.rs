@@ -82,7 +82,7 @@ struct Addition {
     incoming: Catalog,
     /// The catalog as it came. Only its own storage has archives under its foreign names.
     original: Catalog,
-    /// The stored catalog with these entries.
+    /// The stored catalog after adding `incoming`.
     merged: Catalog,
     /// The packages that the mirror lacks.
     needed: Vec<PackageFile>,
@@ -568,7 +568,8 @@ async fn download(
     Ok(content)
 }
 
-/// No signature covers the `h1:` hash, which clients write to their lock files.
+/// Compares the claimed `h1:` hash with the archive. No signature covers that hash, and clients
+/// write it to their lock files.
 async fn verify_h1(
     content: TempFile,
     claimed: Option<&ProviderPackage>,

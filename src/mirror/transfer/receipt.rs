@@ -81,9 +81,9 @@ enum StatusKind {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Difference {
     None,
-    /// Nothing, because that mirror denies it or has deleted it.
+    /// Nothing would change, because that mirror denies the entry or has deleted it.
     Denied,
-    /// Only a slightly later request.
+    /// Only the date of the last request would change, and only slightly.
     Request,
     /// Packages, a signature, refs, a status, or a much later request.
     News,
@@ -111,11 +111,9 @@ impl Receipt {
         Ok(Self { format: FORMAT, label, catalogs })
     }
 
-    /// Reads a receipt.
+    /// Parses the JSON that [`Self::render`] writes.
     ///
-    /// # Errors
-    ///
-    /// Fails for invalid JSON or another format version.
+    /// Fails if the JSON is invalid or has another format version.
     pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
         let receipt: Self = serde_json::from_slice(document).map_err(JsonError::Syntax)?;
         if receipt.format != FORMAT {

@@ -43,7 +43,7 @@ pub(super) struct CheckedCatalog {
     pub(super) repair: Option<(CatalogId, Repair)>,
 }
 
-/// Each package takes one of the `permits` while it is read.
+/// Verifies one catalog and its files. Each package takes one of the `permits` while it is read.
 pub(super) async fn verify_catalog(
     request: &VerifyMirrorRequest,
     id: &CatalogId,

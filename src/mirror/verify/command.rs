@@ -23,6 +23,7 @@ use crate::verify::roots::CheckedNeeds;
 use crate::verify::run::verify_mirror;
 use crate::{Mirror, MirrorContext, Targets, existing_mirror};
 
+/// Which mirror `mirror verify` checks, against what, and whether it repairs it.
 #[derive(Debug)]
 pub struct VerifyRequest<'a> {
     /// `None` for the configured mirror.
@@ -40,7 +41,11 @@ pub enum VerifyScope<'a> {
     Needed { targets: Targets<'a>, scope: DependencyScope },
 }
 
-/// Verifies a mirror. One on a web server can only be compared with lock files, and not repaired.
+/// Verifies a mirror, and repairs it if the request says so. Problems with packages are in the
+/// report.
+///
+/// Fails if the settings are invalid or the mirror cannot be opened or listed. Also fails if a
+/// mirror on a web server is to be repaired, or verified as a whole.
 pub async fn verify(
     context: &MirrorContext<'_>,
     request: &VerifyRequest<'_>,

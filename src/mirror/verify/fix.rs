@@ -53,7 +53,7 @@ impl Repair {
 pub(crate) struct MirrorRepairer<'a> {
     pub(crate) mirror: &'a Mirror,
     pub(crate) trust: &'a TrustPolicy,
-    /// Must check the bytes of the packages that are present.
+    /// Fetches providers again. Its options must make it hash the packages that are present.
     pub(crate) providers: &'a ProviderMirror<'a>,
     pub(crate) modules: &'a ModuleResolver,
     pub(crate) temp_dir: &'a Path,

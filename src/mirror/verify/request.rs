@@ -10,7 +10,7 @@ use crate::trust::TrustPolicy;
 /// A mirror to verify, and how.
 #[derive(Debug, Clone)]
 pub struct VerifyMirrorRequest {
-    /// Is only read.
+    /// The mirror, which verification does not change.
     pub mirror: Mirror,
     /// Which keys may sign which providers.
     pub trust: Arc<TrustPolicy>,

@@ -22,10 +22,8 @@ use crate::verify::uncataloged::{unverified_providers, verify_uncataloged};
 /// Verifies everything in a mirror, and says what `--fix` would do. Changes nothing, and asks no
 /// origin.
 ///
-/// # Errors
-///
-/// Fails if the catalogs cannot be listed, or the location has nothing of a mirror. Damaged
-/// packages are findings in the report.
+/// Fails if the catalogs cannot be listed, or the location is not a mirror. Damaged packages are
+/// findings in the report.
 pub async fn verify_mirror(
     request: &VerifyMirrorRequest,
     reporter: &dyn Reporter,

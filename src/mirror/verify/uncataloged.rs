@@ -99,8 +99,8 @@ pub(super) async fn verify_uncataloged(
     has_providers
 }
 
-/// Only a directory is compared with the index of another program, so a bucket fails for each
-/// provider that has no catalog.
+/// The errors for providers without a catalog in a remote mirror. Only a directory can be verified
+/// against the index files of another program.
 pub(super) async fn unverified_providers(request: &VerifyMirrorRequest) -> Vec<Diagnostic> {
     let mirror = &request.mirror;
     if mirror.backend().local_dir().is_some() {

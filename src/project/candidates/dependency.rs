@@ -21,7 +21,7 @@ pub enum DependencyId {
 }
 
 impl DependencyId {
-    /// `None` for a provider.
+    /// The key of a module call; `None` for a provider.
     pub fn key(&self) -> Option<&CallKey> {
         match self {
             Self::Provider(_) => None,
@@ -51,7 +51,7 @@ pub(super) enum UpgradeRule {
     /// Only if its constraints rule out the current version, since the user named other
     /// dependencies. Its constraints are not edited.
     IfNeeded,
-    /// Never.
+    /// Never, because the user has excepted the dependency.
     Excepted,
 }
 
@@ -117,10 +117,10 @@ pub(crate) struct Dependency {
 /// The newest releases that the release policy allows.
 #[derive(Debug, Clone, Default)]
 pub(super) struct NewestReleases {
-    /// Within the constraints as they are.
+    /// The newest release that the unedited constraints allow.
     pub(super) allowed: Option<Release>,
     pub(super) stable: Option<Release>,
-    /// Only if it is newer than `stable` and than the current version.
+    /// The newest prerelease, if it is newer than `stable` and than the current version.
     pub(super) prerelease: Option<Release>,
 }
 

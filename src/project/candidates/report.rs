@@ -18,7 +18,7 @@ use crate::resolve::{CallPackage, ResolvedCall, ResolvedRoot};
 pub struct Candidates {
     pub package: Package,
     pub id: DependencyId,
-    /// Only if the run has several root modules.
+    /// The name of the root module; `None` if the run has only one.
     pub root: Option<String>,
     /// Canonical for a provider, as written for a module. May be empty.
     pub(crate) constraints: String,
@@ -38,7 +38,7 @@ pub struct Candidates {
     pub held_back: Option<HeldBack>,
     /// Why a module is not compared with anything.
     pub unchecked: Option<&'static str>,
-    /// Whether it can move within its constraints.
+    /// Whether the dependency can move to another version within its constraints.
     pub is_behind: bool,
 }
 

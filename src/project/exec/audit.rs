@@ -83,8 +83,9 @@ impl Selections {
 }
 
 impl Additions<'_> {
-    /// The additions that break a rule, or whose age cannot be found out. Fails if the settings are
-    /// invalid.
+    /// The additions that break a rule, or whose age cannot be found out.
+    ///
+    /// Fails if the settings are invalid.
     pub async fn find_violations(
         &self,
         context: &RunContext<'_>,

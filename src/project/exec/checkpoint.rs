@@ -58,6 +58,9 @@ impl Checkpoint {
 
     /// Undoes the shim's change to the lock file after the tool has failed, unless the tool or
     /// anyone else has written that file since. Blocks.
+    ///
+    /// Fails if the lock file cannot be read or restored, or the installed providers cannot be
+    /// removed.
     pub fn roll_back(self) -> Result<(), Diagnostic> {
         let path = self.root.dir.join(LOCK_FILE_NAME);
         let (Some(original), Some(written)) = (&self.original, &self.written) else {

@@ -34,8 +34,10 @@ pub struct ShimFiles {
     pub shims: Vec<PathBuf>,
 }
 
-/// Writes the shims for both tools, and for their versions on `PATH`, into `dir`. Fails if it holds
-/// anything but shims.
+/// Writes the shims for both tools, and for their versions on `PATH`, into `dir`.
+///
+/// Fails if `dir` holds anything but shims or cannot be written, or if the path of this program is
+/// unknown.
 pub fn create_shims(dir: &Path, environment: &Environment) -> Result<ShimFiles, Diagnostic> {
     let mut tools = ToolSearchPath::new(environment).programs();
     tools.extend(Tool::ALL.map(ToolProgram::from));
@@ -44,7 +46,9 @@ pub fn create_shims(dir: &Path, environment: &Environment) -> Result<ShimFiles, 
     Ok(ShimFiles { shims: files.iter().map(|file| fs::normalize_path(file)).collect() })
 }
 
-/// Runs the command, and exits as it does. Returns only if it cannot start.
+/// Runs the command with the shims first on `PATH`, and exits as it does.
+///
+/// Fails if the shims cannot be set up or the command cannot start. Never returns otherwise.
 pub fn exec(context: &RunContext<'_>, request: &ExecRequest<'_>) -> Result<Infallible, Diagnostic> {
     Invocation::record_call(context.environment);
 

@@ -14,8 +14,9 @@ use crate::exec::program::ToolProgram;
 /// Marks a directory that holds nothing but shims.
 const MARKER: &str = ".provender-shims";
 
-/// Makes `program` the shim for each of `tools` in `dir`, and returns the files. Fails if `dir`
-/// holds anything else, which could be a real tool.
+/// Makes `program` the shim for each of `tools` in `dir`, and returns the files.
+///
+/// Fails if `dir` holds anything else, which could be a real tool.
 pub(super) fn write_shims(
     program: &Path,
     dir: &Path,

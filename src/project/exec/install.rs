@@ -39,6 +39,7 @@ pub enum NextStep {
 }
 
 impl NextStep {
+    /// Runs the tool with the additional `args`, and checks nothing afterwards.
     pub fn run_tool(args: Vec<OsString>) -> Self {
         Self::RunTool { args, checkpoint: None }
     }
@@ -76,7 +77,10 @@ struct CallInstaller<'a> {
     progress: ShimProgress,
 }
 
-/// Installs what `call` needs in `dir`. After an error, the tool must not start.
+/// Installs what `call` needs in `dir`, and decides whether the tool runs next.
+///
+/// Fails if the settings or the module lock are invalid, a Terragrunt unit cannot be prepared, or
+/// the source of `-from-module` cannot be copied. The tool must then not start.
 pub async fn install_for_call(
     context: &RunContext<'_>,
     call: &ToolCall,

@@ -45,6 +45,10 @@ impl Invocation {
         }
     }
 
+    /// Reads what `exec` has passed to its shims in `PROVENDER_EXEC`. Without that variable, the
+    /// default options apply.
+    ///
+    /// Fails with [`Self::invalid`] if the variable cannot be parsed.
     pub fn from_environment(environment: &Environment) -> Result<Self, Diagnostic> {
         match environment.non_empty(environment::PROVENDER_EXEC) {
             Some(text) => serde_json::from_str(text).map_err(|_| Self::invalid()),
@@ -56,6 +60,7 @@ impl Invocation {
         }
     }
 
+    /// The base of the relative paths in [`Self::args`]; `None` if a shim runs without `exec`.
     pub fn dir(&self) -> Option<&Path> {
         self.dir.as_deref()
     }

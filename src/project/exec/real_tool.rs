@@ -21,8 +21,9 @@ pub struct RealTool {
 }
 
 impl RealTool {
-    /// Finds the program for a call of the shim for `tool`, and records that a shim was used. Fails
-    /// if the program is not on `PATH`.
+    /// Finds the program for a call of the shim for `tool`, and records that a shim was used.
+    ///
+    /// Fails if the program is not on `PATH`.
     pub fn for_call(
         tool: &ToolProgram,
         args: &[OsString],

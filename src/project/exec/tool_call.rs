@@ -30,7 +30,8 @@ pub struct ToolCall {
 }
 
 impl ToolCall {
-    /// `None` for help, and for the calls that need nothing from a shim.
+    /// Parses the arguments of a tool, with those from `TF_CLI_ARGS`. `None` for help, and for the
+    /// calls that need nothing from a shim.
     pub fn parse(args: &[OsString], environment: &Environment) -> Option<Self> {
         let args: Vec<String> = args.iter().map(|arg| arg.to_string_lossy().into_owned()).collect();
         let is_command = |arg: &String| !arg.is_empty() && !arg.starts_with('-');

@@ -12,7 +12,9 @@ use crate::exec::unit_source::check_unit_source;
 use crate::exec::working_dir::WorkingDir;
 use crate::roots::{copy_lock_file, locate_lock_files};
 
-/// Prepares `dir` for `call`, and returns its unit, if it has one. Fails if the tool must not start.
+/// Prepares `dir` for `call`, and returns its unit, if it has one.
+///
+/// Fails if the tool must not start.
 pub(super) async fn prepare_unit(
     context: &RunContext<'_>,
     call: &ToolCall,

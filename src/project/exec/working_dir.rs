@@ -17,7 +17,8 @@ pub struct WorkingDir {
 }
 
 impl WorkingDir {
-    /// `path` is canonical. `exec_dir` is where `provender exec` has started its command.
+    /// Finds the Terragrunt unit and the project directory for the canonical `path`. `exec_dir` is
+    /// where `provender exec` has started its command.
     pub fn new(path: PathBuf, exec_dir: Option<&Path>) -> Self {
         if !is_working_copy(&path) {
             let unit = has_unit_file(&path).then(|| path.clone());

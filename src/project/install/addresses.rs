@@ -12,6 +12,9 @@ use crate::install::directory::{InstallDirRequest, install_into_directory};
 
 /// Installs the providers, or the one module, of `addresses` into `dir`. Without `platforms`,
 /// providers are installed for the current one.
+///
+/// Fails if an address, a platform or the settings are invalid, a module comes with other addresses
+/// or with platforms, or the module cannot be installed. Failures of providers are in the summary.
 pub async fn install_addresses(
     context: &RunContext<'_>,
     addresses: &[String],

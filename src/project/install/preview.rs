@@ -22,6 +22,9 @@ use crate::roots::{DependencyScope, RootContext, RootsSummary, SearchMode, Selec
 /// Finds what [`install`](crate::install()) would do. With `is_check`, any change is a failure.
 ///
 /// Providers are not downloaded. Modules are, into the package cache, since they require providers.
+///
+/// Fails if the search for root modules fails or the settings are invalid. Other failures are in
+/// the report.
 pub async fn preview_install(
     context: &RunContext<'_>,
     options: &InstallOptions,

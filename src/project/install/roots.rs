@@ -75,7 +75,9 @@ pub(crate) fn ensure_separate_data_dirs<'r>(
 /// If a provider of a root module fails, its lock file does not change (facts/providers 5.9), but
 /// the others are not affected.
 ///
-/// There is one result for each root module. It is an error only if the whole root module fails.
+/// There is one result for each root module. Failures of single packages are in its summary.
+///
+/// Fails if a root module cannot be read or resolved as a whole, but only in its own result.
 pub async fn install_roots(
     fetcher: &ProviderFetcher<'_>,
     request: &InstallRequest<'_>,

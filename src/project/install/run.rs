@@ -58,8 +58,8 @@ pub struct InstallReport {
 
 /// Installs the modules and providers of the run's root modules.
 ///
-/// Fails if there is no root module, or if the only one cannot be read. Other failures are in the
-/// report.
+/// Fails if the search for root modules fails, the settings are invalid, two root modules share a
+/// data directory, or the only one cannot be read. Other failures are in the report.
 pub async fn install(
     context: &RunContext<'_>,
     options: &InstallOptions,

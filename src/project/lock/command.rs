@@ -19,7 +19,7 @@ use crate::roots::{
 /// Which dependencies to lock.
 #[derive(Debug)]
 pub struct LockSelection<'a> {
-    /// As the user wrote them. Everything is locked if this is empty.
+    /// The addresses to lock, as the user wrote them. Everything is locked if this is empty.
     pub addresses: &'a [String],
     pub scope: DependencyScope,
     /// `--upgrade`: selects the newest versions that the constraints allow.
@@ -57,7 +57,7 @@ pub struct LockDifference {
     #[serde(skip_serializing_if = "String::is_empty")]
     pub root: String,
     pub message: String,
-    /// Whether it is among the errors, too, as with `--check`.
+    /// Whether the difference is also reported as an error, as with `--check`.
     #[serde(skip)]
     pub is_error: bool,
 }
@@ -84,7 +84,9 @@ impl LockReport {
     }
 }
 
-/// Locks the run's root modules. Fails if there is none, or if an address is invalid. Other
+/// Locks the run's root modules.
+///
+/// Fails if the search for root modules fails, or an address or the settings are invalid. Other
 /// failures are in the report.
 pub async fn lock(
     context: &RunContext<'_>,

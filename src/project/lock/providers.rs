@@ -240,7 +240,8 @@ impl LockRun<'_> {
         state.record(outcome, Some(state.new_lock(id, new)));
     }
 
-    /// If a package is just not published, the other hashes are still written.
+    /// Records that a package could not be hashed. If it is only not published, the other hashes
+    /// are still written.
     fn record_error(&self, state: &RootState<'_>, id: &PackageId, error: &Diagnostic) {
         let is_missing = error.exit_code() == ExitCode::NotFound;
         let error = error.clone();

@@ -116,7 +116,9 @@ impl<'t> ModuleTree<'t> {
         Self { root, pins, locks, reading, modules_dir, manifest, walk, calls }
     }
 
-    /// The root module, after its calls have been followed. Fails if a module is invalid. Blocks.
+    /// The root module, after its calls have been followed. Blocks.
+    ///
+    /// Fails if a module is invalid.
     pub(super) fn finish(mut self, scope: DependencyScope) -> Result<ResolvedRoot, Diagnostic> {
         self.reading.supplier.scratch().redact_paths(&mut self.walk);
 

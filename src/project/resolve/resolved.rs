@@ -78,6 +78,7 @@ pub enum CallPackage {
 }
 
 impl CallPackage {
+    /// Why the package is not available; `None` unless it has failed.
     pub fn error(&self) -> Option<&Diagnostic> {
         match self {
             Self::Failed { error, .. } => Some(error),

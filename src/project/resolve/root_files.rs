@@ -18,7 +18,8 @@ use crate::roots::{DependencyScope, adopt_terraform_locks, read_locks_with};
 
 /// What is known about a root module without any package.
 pub(crate) struct RootFiles {
-    /// Has read the root module and its local modules. `None` if only providers are in scope.
+    /// The module walk, after reading the root module and its local modules. `None` if only
+    /// providers are in scope.
     pub(crate) walk: Option<ModuleWalk>,
     pub(crate) locks: RootLocks,
 }
@@ -45,8 +46,9 @@ impl RootFilesReader {
         Self(read_ahead(roots, read).boxed_local())
     }
 
-    /// The files of `root`, which must be the next root module. Fails if it is unreadable, invalid
-    /// or empty, or if a lock file is invalid.
+    /// The files of `root`, which must be the next root module.
+    ///
+    /// Fails if it is unreadable, invalid or empty, or if a lock file is invalid.
     pub(crate) async fn next(&mut self, root: &RootModule) -> Result<RootFiles, Diagnostic> {
         let mut files = self.0.next().await.expect("each root module has a result")?;
 

@@ -43,7 +43,7 @@ pub struct CachedSupplier<'s> {
 }
 
 impl<'s> CachedSupplier<'s> {
-    /// Downloads go to `temp_dir`, and stay there as long as the supplier exists.
+    /// Creates a supplier whose downloads go to `temp_dir`, and stay there until it is dropped.
     pub fn new(
         resolver: &'s ModuleResolver,
         cache: Option<&PackageCache>,

@@ -33,6 +33,9 @@ pub(crate) fn read_locks_with(
 
 /// Reads the lock file at `path`. A missing file means no locks. If a symlink leads out of
 /// `read_root`, the file's text is kept out of errors and unknown blocks are dropped (promise 5).
+///
+/// Fails with [`LockFileError::Invalid`] if the file cannot be parsed, and with
+/// [`LockFileError::Other`] if it cannot be read.
 pub fn read_lock_file(
     path: &Path,
     read_root: Option<&ReadRoot>,

@@ -61,7 +61,7 @@ struct Candidates {
     in_unit: LockFiles,
     /// Its source, if that is another directory on this machine.
     source_dir: Option<PathBuf>,
-    /// That directory as a root module, if the unit may use its lock files.
+    /// `source_dir` as a root module, if the unit may use its lock files.
     source: Option<RootModule>,
 }
 

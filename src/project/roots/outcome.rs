@@ -51,6 +51,7 @@ impl RootsSummary {
         }
     }
 
+    /// The summary of each root module, in the order of the request.
     pub fn summaries(&self) -> impl Iterator<Item = &Summary> {
         self.roots.iter().map(|root| &root.summary)
     }

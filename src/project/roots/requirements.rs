@@ -155,8 +155,9 @@ impl RootRequirements {
         Ok(())
     }
 
-    /// Adds the providers in the local state of the selected workspace, as `init` does. Fails if a
-    /// state file is unreadable or invalid. Blocks.
+    /// Adds the providers in the local state of the selected workspace, as `init` does. Blocks.
+    ///
+    /// Fails if a state file is unreadable or invalid.
     pub(crate) fn add_state(
         &mut self,
         root: &RootModule,

@@ -13,8 +13,8 @@ use provender_protocols::signature::ExpiredKeyPolicy;
 
 use crate::roots::requirements::RootRequirements;
 
-/// Identifies the sources of a root module within a run. Root modules with the same id have the same
-/// tool, sources and release policy, so they can share responses and packages.
+/// Identifies the sources of a root module within a run. Root modules with the same id have the
+/// same tool, sources and release policy, so they can share responses and packages.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SourceId(pub(crate) usize);
 

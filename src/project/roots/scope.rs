@@ -13,7 +13,7 @@ pub enum DependencyScope {
 }
 
 impl DependencyScope {
-    /// From two flags that exclude each other.
+    /// The scope of `--providers-only` and `--modules-only`, which exclude each other.
     pub fn from_flags(is_providers_only: bool, is_modules_only: bool) -> Self {
         match (is_providers_only, is_modules_only) {
             (true, _) => Self::Providers,

@@ -91,7 +91,9 @@ impl RootMarkers {
     }
 }
 
-/// Fails if an address names a directory: the user probably meant to choose a root module.
+/// Catches a directory among the `addresses`: the user probably meant to choose a root module.
+///
+/// Fails with a usage error that suggests `--root` if there is one.
 pub fn reject_directories(
     context: &RunContext<'_>,
     addresses: &[String],
@@ -122,7 +124,9 @@ impl SearchMode {
 }
 
 /// The root modules of `--root`, and with `--recursive`, those in `--chdir` and below that are not
-/// excluded. Each appears once. Fails if a `--root` is not a directory.
+/// excluded. Each appears once.
+///
+/// Fails if a `--root` is not a directory.
 async fn find_root_modules(
     context: &RunContext<'_>,
     mode: SearchMode,
@@ -161,7 +165,8 @@ pub(crate) fn add_named_roots(
 }
 
 /// Adds the root modules in `dirs`, which are relative to `--chdir`, unless they are among `roots`.
-/// Fails if one is not a directory.
+///
+/// Fails if one is not a directory, or its project file is invalid.
 pub fn add_root_dirs(
     context: &RunContext<'_>,
     mut roots: Vec<DiscoveredRootModule>,
@@ -252,12 +257,15 @@ pub(crate) async fn search_directories(
 /// The root modules of a search that goes on after a directory that it cannot read.
 pub struct FoundRoots {
     pub roots: Vec<DiscoveredRootModule>,
-    /// The error for such directories, which may hold further root modules.
+    /// The error for unreadable directories, which may hold further root modules.
     pub unreadable: Option<Diagnostic>,
 }
 
-/// The root modules in `--chdir` and below that are not excluded, for commands that serve these
-/// and then fail for the rest.
+/// Finds the root modules in `--chdir` and below that are not excluded. The error for unreadable
+/// subdirectories is in the result, so that a command can do its work before it fails.
+///
+/// Fails with [`RootSearchError::NotFound`] if there is no root module. Also fails if `--chdir`
+/// cannot be read, the search exceeds a limit, or a project file is invalid.
 pub async fn find_readable_roots(context: &RunContext<'_>) -> Result<FoundRoots, RootSearchError> {
     let mut discovered = discover_directories(context).await?;
     let unreadable = discovered.take_unreadable();
@@ -290,7 +298,9 @@ async fn discover_directories(
     Ok(discovered)
 }
 
-/// Names what the search has skipped. Fails if a root module has an invalid project file.
+/// Names what the search has skipped.
+///
+/// Fails if a root module has an invalid project file.
 fn finish_search(
     context: &RunContext<'_>,
     discovered: &DiscoveredRootModules,

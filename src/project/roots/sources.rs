@@ -19,7 +19,7 @@ use crate::{RootContext, SourceId};
 pub(crate) struct RootSources {
     /// Never empty. The index is the [`SourceId`].
     clients: Vec<Clients>,
-    /// One for each root module.
+    /// The sources and platforms of each root module.
     roots: Vec<(SourceId, BTreeSet<Platform>)>,
 }
 
@@ -36,8 +36,9 @@ struct SourceKey {
 }
 
 impl RootSources {
-    /// Builds the sources for `roots`, each a directory with its tool. Fails if a project file or
-    /// the location of a mirror is invalid.
+    /// Builds the sources for `roots`, each a directory with its tool.
+    ///
+    /// Fails if a project file or the location of a mirror is invalid.
     pub(crate) fn new<'d>(
         context: &RunContext<'_>,
         roots: impl IntoIterator<Item = (&'d Path, Tool)>,

@@ -98,7 +98,7 @@ pub fn warn_about_unknown_parts<'r>(roots: impl IntoIterator<Item = &'r RootModu
     }
 }
 
-/// The units of one warning.
+/// The Terragrunt units with unknown parts that one warning lists.
 #[derive(Default)]
 struct IncompleteUnits {
     files: Vec<PathBuf>,

@@ -27,14 +27,14 @@ pub struct DependencyEdge {
     pub address: String,
     /// The selected version of a provider or a registry module.
     pub version: Option<String>,
-    /// May be empty.
+    /// The version constraints; empty if there are none.
     pub constraints: String,
     pub location: Location,
     /// Whether it is a module whose own dependencies are unknown.
     pub is_unread: bool,
     /// Whether it is the package that `--invert` names.
     pub is_target: bool,
-    /// Only for that package: its newest version, if that is newer than `version`.
+    /// The newest version of the package that `--invert` names, if that is newer than `version`.
     pub newer: Option<NewerVersion>,
 }
 

@@ -22,8 +22,11 @@ pub struct TreeRequest<'s> {
     pub depth: usize,
 }
 
-/// Resolves the run's root modules, and fails only if there is none. With a target, root modules
-/// that do not require it are left out.
+/// Resolves the run's root modules into dependency trees. With a target, root modules that do not
+/// require it are left out.
+///
+/// Fails if the search for root modules fails or the settings are invalid. Other failures are in
+/// the report.
 pub async fn tree(
     context: &RunContext<'_>,
     request: &TreeRequest<'_>,

@@ -13,6 +13,7 @@ use provender_protocols::signature::Verdict;
 use crate::candidates::{Package, Release, ResolvedReleases};
 use crate::roots::RootContext;
 
+/// A package that an upgrade adds, drops or moves to another release.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct VersionChange {
     pub package: Package,

@@ -32,8 +32,9 @@ pub struct UpgradeOptions {
 
 /// Upgrades the run's root modules, and locks them.
 ///
-/// Fails, with nothing changed, if no root module has a dependency that the user names, or if a
-/// configuration file cannot be written. Other failures are in the report.
+/// Fails if the search for root modules fails, the settings are invalid, no root module has a
+/// dependency that the user names, or a configuration file cannot be written. Nothing has then
+/// changed. Other failures are in the report.
 pub async fn upgrade(
     context: &RunContext<'_>,
     options: UpgradeOptions,

@@ -29,8 +29,10 @@ pub enum VerifyTarget<'a> {
     Published { lock_files: &'a [PathBuf] },
 }
 
-/// Verifies the run's root modules. Fails if they cannot be found, or if their settings are
-/// invalid. Other failures are in the report.
+/// Verifies the run's root modules.
+///
+/// Fails if they cannot be found, or if their settings are invalid. Other failures are in the
+/// report.
 pub async fn verify(
     context: &RunContext<'_>,
     target: &VerifyTarget<'_>,
@@ -153,7 +155,9 @@ fn root_sources(
     RootSources::new(context, dirs, purpose)
 }
 
-/// Checks each lock file for the platforms of its own project files.
+/// Builds a request that checks each lock file for the platforms of its own project files.
+///
+/// Fails if one of these project files is unreadable or invalid.
 pub fn locks_request(
     context: &RunContext<'_>,
     locks: &[LockFileLocation],

@@ -14,7 +14,8 @@ pub(crate) enum Identity<'a> {
 }
 
 impl Identity<'_> {
-    /// Only a line of the token file can grant more than reading (promise 9).
+    /// The client's entry in the token file; `None` for a signed-in user. Only such an entry can
+    /// grant more than reading (promise 9).
     pub(crate) fn file_token(&self) -> Option<&Token> {
         match self {
             Self::Token(token) => Some(token),

@@ -90,8 +90,9 @@ impl Access {
         }
     }
 
-    /// Finds the client whose token or cookie grants access to `route`. Fails with the reason for
-    /// a 401.
+    /// Finds the client whose token or cookie grants access to `route`.
+    ///
+    /// Fails with the reason for a 401.
     fn identify(
         &self,
         route: Option<&Route>,

@@ -24,7 +24,7 @@ const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(30);
 pub(super) enum Demand<'a> {
     /// A package that is about to be stored. The caller removes its reservation.
     Package(&'a PackageFile),
-    /// This many bytes, which are not reserved.
+    /// A number of bytes to keep free, without a reservation.
     Bytes(u64),
 }
 

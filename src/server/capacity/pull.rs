@@ -27,7 +27,9 @@ pub(crate) struct Pull {
 }
 
 impl Pull {
-    /// Starts a pull. Fails with 507 if the entry did not fit earlier, and still does not.
+    /// Starts a pull.
+    ///
+    /// Fails with 507 if the entry did not fit earlier, and still does not.
     pub(crate) async fn begin(
         state: &Arc<ServerState>,
         catalog: CatalogId,
@@ -62,7 +64,9 @@ impl Pull {
         self.state.mirror.for_pull(Arc::<Self>::clone(self))
     }
 
-    /// Ends the pull, whose error is `failure`. Fails with 507 if its package did not fit.
+    /// Ends the pull, whose error is `failure`.
+    ///
+    /// Fails with 507 if its package did not fit.
     pub(crate) async fn finish(&self, failure: Option<&Diagnostic>) -> Result<(), RequestError> {
         let ServerState { capacity, mirror, .. } = &*self.state;
         let (catalog, entry) = &self.key;

@@ -66,7 +66,9 @@ impl LivePolicy {
         versions
     }
 
-    /// Decides whether a version may be pulled. Fails if that depends on `date`, and `date` fails.
+    /// Decides whether a version may be pulled.
+    ///
+    /// Fails if that depends on `date`, and `date` fails.
     pub(crate) async fn check_upstream(
         &self,
         catalog: &Catalog,

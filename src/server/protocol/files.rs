@@ -75,7 +75,9 @@ pub(crate) async fn send_listed(
     send_package(state, entry, &file, request).await
 }
 
-/// Looks up an entry. Fails with 404 if it is unknown, and with 410 if it is not listed.
+/// Looks up an entry.
+///
+/// Fails with 404 if it is unknown, and with 410 if it is not listed.
 pub(crate) fn listed_entry<'c>(
     catalog: &'c Catalog,
     id: &EntryId,

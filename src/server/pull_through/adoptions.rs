@@ -22,7 +22,8 @@ impl Adoptions {
         Self(ResponseCache::new(INTERVAL))
     }
 
-    /// Only logs a failure, since the catalog can still be served.
+    /// Adopts the packages that another program has added for `addr`, unless that was tried
+    /// recently. A failure is only logged, since the catalog can still be served.
     pub(crate) async fn adopt(&self, mirror: &Mirror, addr: &ProviderAddr) {
         if self.0.fresh(addr).is_some() {
             return;

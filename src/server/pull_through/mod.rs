@@ -67,7 +67,7 @@ pub(crate) struct PullThroughOptions {
     /// The limit for all packages in the mirror, in bytes.
     pub(crate) max_size: Option<u64>,
     pub(crate) origins: OriginFactory,
-    /// For the two public registries, if their packages need no token.
+    /// The origins for the two public registries, if clients get their packages without a token.
     pub(crate) open_origins: Option<OriginFactory>,
 }
 

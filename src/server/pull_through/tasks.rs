@@ -75,7 +75,9 @@ where
         result.unwrap_or_else(|_| Err(upstream_timeout()))
     }
 
-    /// How long a client waits for the task `key`. Fails with status 504 if it does not wait.
+    /// How long a client waits for the task `key`.
+    ///
+    /// Fails with status 504 if it does not wait.
     pub(super) fn timeout(&self, key: &K, wait: Wait) -> Result<Duration, RequestError> {
         match wait {
             Wait::Full => Ok(FULL_WAIT),
@@ -123,7 +125,9 @@ where
     }
 }
 
-/// Waits until a task's value meets `condition`. Fails if the task ends before that.
+/// Waits until a task's value meets `condition`.
+///
+/// Fails if the task ends before that.
 pub(super) async fn wait_for<V: Clone>(
     task: &mut watch::Receiver<Option<V>>,
     condition: impl Fn(&V) -> bool,

@@ -152,8 +152,10 @@ pub(crate) enum Service {
 }
 
 impl Route {
-    /// Parses a request whose path has no prefix. Fails with 404 if the path is unknown, with 400 or
-    /// 414 if it is invalid, and with 403 or 405 if the request would write.
+    /// Parses a request whose path has no prefix.
+    ///
+    /// Fails with 404 if the path is unknown, with 400 or 414 if it is invalid, and with 403 or 405
+    /// if the request would write.
     pub(crate) fn parse(method: &Method, uri: &Uri) -> Result<Self, RequestError> {
         let query = uri.query().unwrap_or_default();
 

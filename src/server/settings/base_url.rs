@@ -31,6 +31,7 @@ impl BaseUrl {
         format!("{scheme}://{host}:{}", socket.port()).parse().expect("a socket makes a URL")
     }
 
+    /// The parsed URL, whose path ends with `/`.
     pub fn as_url(&self) -> &Url {
         &self.0
     }

@@ -14,6 +14,7 @@ use crate::settings::{BaseUrl, ClientSettings};
 /// Stands for the directory in the nginx configuration of a mirror that is not on this machine.
 const EXAMPLE_ROOT: &str = "/srv/mirror";
 
+/// Which file `mirror settings` generates, for a mirror that a static web server serves.
 #[derive(Debug)]
 pub struct SettingsRequest<'a> {
     /// `None` for the configured mirror.
@@ -25,6 +26,7 @@ pub struct SettingsRequest<'a> {
     pub kind: SettingsKind,
 }
 
+/// The files that `mirror settings` can generate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SettingsKind {
@@ -34,6 +36,7 @@ pub enum SettingsKind {
     Nginx,
 }
 
+/// The file that `mirror settings` has generated.
 #[derive(Debug, Serialize)]
 pub struct SettingsReport {
     pub(crate) kind: SettingsKind,
@@ -43,7 +46,10 @@ pub struct SettingsReport {
     pub has_repositories: bool,
 }
 
-/// Reads the catalogs of a mirror. Fails if an included host is not one of its registries.
+/// Generates the configuration of clients or of nginx from the catalogs of a mirror.
+///
+/// Fails if no mirror is named or configured, it cannot be read, or an included host is not one of
+/// its registries.
 pub async fn mirror_settings(
     context: &MirrorContext<'_>,
     request: &SettingsRequest<'_>,

@@ -105,7 +105,8 @@ pub(super) async fn finish(
     (AppendHeaders([(SET_COOKIE, removal)]), response).into_response()
 }
 
-/// Only the browser that has begun a login can finish it, since no other has the verifier.
+/// Exchanges the authorization code for a user. Only the browser that has begun a login can finish
+/// it, since no other has the verifier.
 async fn redeem<'a>(
     sign_in: &'a SignIn,
     login: &PendingLogin,
@@ -140,7 +141,8 @@ fn verifier_cookie(login: &PendingLogin) -> String {
     format!("provender-login-{:.8}", login.challenge)
 }
 
-/// With `SameSite=Strict`, the browser would omit the cookie when it returns from the issuer.
+/// The value of a `Set-Cookie` header. It has `SameSite=Lax`, since with `Strict` the browser would
+/// omit the cookie when it returns from the issuer.
 fn set_cookie(base: &BaseUrl, name: &str, value: &str, lifetime: Duration) -> String {
     let path = base.as_url().path();
     let max_age = lifetime.as_secs();

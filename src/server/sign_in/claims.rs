@@ -138,7 +138,9 @@ impl Account {
         name.map_or_else(|| self.subject(), sanitize_server_text)
     }
 
-    /// Requires one of the values for each name in `required`. Fails with the reason for the user.
+    /// Requires one of the values for each name in `required`.
+    ///
+    /// Fails with the reason for the user.
     pub(super) fn check(&self, required: &[RequiredClaim]) -> Result<(), String> {
         for RequiredClaim { name, .. } in required {
             let found: Vec<_> = self.sources().filter_map(|claims| claims.get(name)).collect();

@@ -56,8 +56,9 @@ pub(crate) fn login_service(base: &BaseUrl) -> Value {
     })
 }
 
-/// Redirects to the issuer. Fails with 400 unless the request has the parameters that the tools
-/// send (facts/login 2.3).
+/// Redirects to the issuer.
+///
+/// Fails with 400 unless the request has the parameters that the tools send (facts/login 2.3).
 pub(super) async fn authorize(
     sign_in: &SignIn,
     base: &BaseUrl,

@@ -157,7 +157,9 @@ fn load_client_secret(source: SecretSource) -> Result<Reloadable<Secret>, Diagno
 }
 
 impl SecretSource {
-    /// The secret without surrounding whitespace; empty if there is none. Fails if its file is empty.
+    /// The secret without surrounding whitespace; empty if there is none.
+    ///
+    /// Fails if its file is empty.
     fn read(&self) -> Result<Vec<u8>, Diagnostic> {
         let Some(path) = &self.file else {
             return Ok(self.variable.expose().trim_ascii().into());

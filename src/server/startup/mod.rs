@@ -35,8 +35,8 @@ pub struct ServerStart {
 
 /// Serves until `stop` resolves, then waits for the running requests.
 ///
-/// Fails before calling `on_start` if the mirror, a file or the address cannot be used, or if the
-/// server would expose tokens or private packages.
+/// Fails if the mirror, a file or the address cannot be used, or if the server would expose tokens
+/// or private packages. `on_start` is then not called.
 pub async fn serve(
     context: &MirrorContext<'_>,
     request: ServeRequest,

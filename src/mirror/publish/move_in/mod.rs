@@ -27,6 +27,7 @@ use crate::publish::target::Target;
 use crate::publish::{PublishAction, Release, ReleaseId};
 use crate::trust::NewKeyPolicy;
 
+/// Which releases `publish --from` takes from a former registry, and their new address.
 pub struct MoveRequest<'a> {
     /// The new address. With `@VERSION`, only that version is published.
     pub address: &'a str,
@@ -72,6 +73,7 @@ impl fmt::Display for FormerKey {
     }
 }
 
+/// The versions that `publish --from` has moved, or would move, and those that failed.
 #[derive(Debug, Default, Serialize)]
 pub struct MoveReport {
     pub address: String,
@@ -88,6 +90,7 @@ pub struct MoveReport {
     pub errors: Vec<Diagnostic>,
 }
 
+/// A version from the former registry, and what publishing did with it.
 #[derive(Debug, Serialize)]
 pub struct MovedVersion {
     pub version: String,
@@ -109,8 +112,11 @@ struct Move<'a> {
     is_stopped: Cell<bool>,
 }
 
-/// Fails if the versions cannot be listed, or a key is not accepted. A version that cannot be
+/// Publishes the releases of a former registry under a new address. A version that cannot be
 /// published does not stop the others, and has its error in the report.
+///
+/// Fails if an address is invalid, the destination cannot be opened, the versions cannot be listed,
+/// or a key is not accepted.
 pub async fn move_in(
     context: &MirrorContext<'_>,
     request: &MoveRequest<'_>,
@@ -183,7 +189,9 @@ fn former_address(
 }
 
 impl Move<'_> {
-    /// Keeps the `versions`, each with its name, that the user asks for. Fails if none is left.
+    /// Keeps the `versions`, each with its name, that the user asks for.
+    ///
+    /// Fails if none is left.
     fn select<V>(&self, mut versions: Vec<(String, V)>) -> Result<Vec<(String, V)>, Diagnostic> {
         versions.retain(|(name, _)| self.only.as_ref().is_none_or(|only| only == name));
         if !versions.is_empty() {

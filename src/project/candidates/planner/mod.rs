@@ -49,8 +49,9 @@ pub(crate) struct Planner<'r> {
 }
 
 impl<'r> Planner<'r> {
-    /// Resolves the root modules as they are, and lists the releases of their dependencies. Fails
-    /// if none has a dependency that the user names.
+    /// Resolves the root modules as they are, and lists the releases of their dependencies.
+    ///
+    /// Fails if none has a dependency that the user names.
     pub(crate) async fn new(
         fetcher: &'r ProviderFetcher<'r>,
         request: &'r UpgradeRequest<'r>,

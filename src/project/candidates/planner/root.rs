@@ -37,7 +37,7 @@ pub(crate) struct UpgradePlan<'r> {
     /// The root module with `moves`.
     pub(crate) latest: Rc<ResolvedDependencies>,
     pub(super) moves: Moves,
-    /// One for each dependency in `latest`, unless the root module has failed.
+    /// The choice for each dependency in `latest`, unless the root module has failed.
     pub(crate) choices: BTreeMap<DependencyId, Choice>,
 
     pub(super) own: OwnDeclarations,

@@ -34,7 +34,7 @@ pub struct Needs {
     /// How the dependency lock file differs from the configuration, one clause each. If a lock file
     /// is stale, both the locked and the newly selected packages are needed.
     pub stale_providers: Vec<String>,
-    /// The same for the module lock.
+    /// How the module lock differs from the configuration, one clause for each difference.
     pub stale_modules: Vec<String>,
     /// Why further packages may be needed: the unread parts that no lock file stands in for.
     pub unknown: Vec<Diagnostic>,

@@ -24,7 +24,7 @@ pub(super) struct ModuleContents {
     pub(super) readme: Readme,
     /// `None` if the configuration is too large.
     pub(super) interface: Option<ModuleInterface>,
-    /// Those of the whole module, as paths such as `modules/endpoints`.
+    /// The submodules of the whole module, as paths such as `modules/endpoints`.
     pub(super) submodules: BTreeSet<String>,
 }
 

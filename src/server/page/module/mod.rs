@@ -26,7 +26,8 @@ use crate::state::ServerState;
 #[derive(Debug, Clone, Copy)]
 enum Unavailable {
     TooLarge,
-    /// Only the log has the cause, since that names the mirror's storage.
+    /// The package cannot be read. Only the log has the cause, since that names the mirror's
+    /// storage.
     Unreadable,
 }
 

@@ -31,7 +31,7 @@ const BLOCKS: [&str; 19] = [
 /// What remains of a piece of HTML.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Part {
-    /// Its character references are decoded.
+    /// Text, with its character references decoded.
     Text(String),
     /// The `href`, which is not checked.
     LinkStart(String),

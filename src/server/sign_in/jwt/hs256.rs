@@ -15,7 +15,7 @@ static PROVIDER: CryptoProvider = CryptoProvider {
     key_utils: KeyUtils::new_unimplemented(),
 };
 
-/// Must be called before the first token is signed or verified.
+/// Installs the crypto provider for JWTs. Call it before the first token is signed or verified.
 pub(super) fn install() {
     static INSTALL: Once = Once::new();
 
