@@ -1,8 +1,7 @@
 //! Compares our behaviour with recorded results of `terraform` and `tofu`, case by case.
 //!
-//! Cases are JSON files under `tests/vectors`; a file in the directory `PROVENDER_VECTORS` replaces
-//! the one of its name. Each test takes one file, prints how many cases ran, failed and were left
-//! out (with the reason for each), and fails with the list of failed cases.
+//! Cases are JSON files under `tests/vectors`. Each test takes one file, prints how many cases ran,
+//! failed and were left out (with the reason for each), and fails with the list of failed cases.
 
 mod support;
 

@@ -51,7 +51,7 @@ fn install_arguments() -> Vec<String> {
 }
 
 #[test]
-fn full_disk_is_reported_and_nothing_partial_stays() {
+fn full_disk_is_reported_and_nothing_partial_stays_as_root() {
     let fixture = Fixture::standard();
     let Some(mount) = Mount::new(&fixture.cx.work_dir().join("mirror"), "size=200k") else {
         return;
@@ -68,7 +68,7 @@ fn full_disk_is_reported_and_nothing_partial_stays() {
 }
 
 #[test]
-fn disk_that_is_full_when_unpacking_is_reported_too() {
+fn disk_that_is_full_when_unpacking_is_reported_too_as_root() {
     let fixture = Fixture::standard();
     // The archive fits, but its unpacked files do not.
     let Some(mount) = Mount::new(&fixture.cx.work_dir().join("plugins"), "size=600k") else {
@@ -87,7 +87,7 @@ fn disk_that_is_full_when_unpacking_is_reported_too() {
 }
 
 #[test]
-fn full_disk_of_the_cache_is_skipped() {
+fn full_disk_of_the_cache_is_skipped_as_root() {
     // The first disk is too small for the archive, and the second for the unpacked files.
     for size in ["size=200k", "size=600k"] {
         let fixture = Fixture::standard();
@@ -113,7 +113,7 @@ fn full_disk_of_the_cache_is_skipped() {
 }
 
 #[test]
-fn disk_that_fills_up_at_any_file_leaves_a_mirror_that_the_next_run_completes() {
+fn disk_that_fills_up_at_any_file_leaves_a_mirror_that_the_next_run_completes_as_root() {
     // Every directory and file takes an inode, including the mirror's lock.
     let mut successes = 0;
     for files in 2..34 {
@@ -157,7 +157,7 @@ fn assert_mirror_is_consistent(fixture: &Fixture, files: usize) {
 }
 
 #[test]
-fn read_only_disk_is_reported() {
+fn read_only_disk_is_reported_as_root() {
     let fixture = Fixture::standard();
     for (directory, arguments) in
         [("mirror", super::fixture::mirror_arguments()), ("plugins", install_arguments())]

@@ -15,12 +15,9 @@ use super::registry::paths;
 use super::reply::Reply;
 use super::server::TestServer;
 
-/// The path of a vector file: in `PROVENDER_VECTORS` if that directory has it, otherwise in
-/// `tests/vectors`.
+/// The path of a vector file in `tests/vectors`.
 pub fn path(file: &str) -> PathBuf {
-    let copy = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/vectors").join(file);
-    let newer = std::env::var_os("PROVENDER_VECTORS").map(|newer| Path::new(&newer).join(file));
-    newer.filter(|newer| newer.exists()).unwrap_or(copy)
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/vectors").join(file)
 }
 
 /// The list `vectors` of a file such as `discovery.json`.

@@ -94,7 +94,7 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn edited_file_keeps_its_owner_and_mode() {
+    fn edited_file_keeps_its_owner_and_mode_as_root() {
         use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
 
         let root = tempfile::tempdir().unwrap();

@@ -51,7 +51,7 @@ fn works_offline(fixture: &Fixture) {
 }
 
 #[test]
-fn installed_files_of_another_user_are_kept_and_get_their_executable_bit_back() {
+fn installed_files_of_another_user_are_kept_and_get_their_executable_bit_back_as_root() {
     let fixture = installed(None);
     fs::remove_dir_all(fixture.cx.cache()).unwrap();
     restore(&fixture.cx.work_dir().join(".terraform"), 0o666, 0o777);
@@ -59,7 +59,7 @@ fn installed_files_of_another_user_are_kept_and_get_their_executable_bit_back() 
 }
 
 #[test]
-fn restored_plugin_cache_is_linked_wherever_it_is() {
+fn restored_plugin_cache_is_linked_wherever_it_is_as_root() {
     for dir in ["plugins", "../plugins"] {
         let fixture = installed(Some(dir));
         fs::remove_dir_all(fixture.cx.cache()).unwrap();
@@ -73,7 +73,7 @@ fn restored_plugin_cache_is_linked_wherever_it_is() {
 }
 
 #[test]
-fn package_cache_on_a_volume_of_a_group_serves_providers_and_modules() {
+fn package_cache_on_a_volume_of_a_group_serves_providers_and_modules_as_root() {
     let fixture = installed(None);
     fixture.uninstall_in(".");
     restore(&fixture.cx.cache(), 0o660, 0o2770);

@@ -61,7 +61,7 @@ fn server_is_ready_only_while_its_directory_exists() {
 }
 
 #[test]
-fn files_that_root_adds_are_as_accessible_as_the_mirror() {
+fn added_files_are_as_accessible_as_the_mirror_as_root() {
     // A version with upper-case letters is also stored unpacked.
     let fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0-RC1")]);
     let mirror = fixture.cx.work_dir().join("mirror");
