@@ -264,7 +264,7 @@ fn modes_lose_special_bits_and_the_plugin_is_executable() {
     archive.unpack().unwrap();
 
     let mode = |name: &str| fs::metadata(archive.target().join(name)).unwrap().permissions().mode();
-    assert_eq!(mode(PLUGIN) & 0o7111, 0o111);
+    assert_eq!(mode(PLUGIN) & 0o7100, 0o100);
     assert_eq!(mode("suid") & 0o7000, 0);
     assert_eq!(mode("secret") & 0o7111, 0);
 }

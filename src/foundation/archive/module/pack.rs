@@ -381,9 +381,14 @@ mod tests {
         let dir = unpack_zip(archive.path());
         assert!(!dir.path().join(".git").exists());
         assert_eq!(fs::read(dir.path().join("main.tf")).unwrap(), b"# main");
-        let mode = |name: &str| dir.path().join(name).metadata().unwrap().permissions().mode();
-        assert_eq!(mode("main.tf") & 0o777, 0o644);
-        assert_eq!(mode("modules/x/run.sh") & 0o777, 0o755);
+
+        // The modes that the user's umask gives to new files and directories.
+        fs::write(dir.path().join("new-file"), "").unwrap();
+        fs::create_dir(dir.path().join("new-dir")).unwrap();
+        let mode =
+            |name: &str| dir.path().join(name).metadata().unwrap().permissions().mode() & 0o777;
+        assert_eq!(mode("main.tf"), mode("new-file"));
+        assert_eq!(mode("modules/x/run.sh"), mode("new-dir"));
     }
 
     #[test]

@@ -222,13 +222,16 @@ mod tests {
 
     use super::*;
 
+    /// A mode that new files never have, and that no usual umask changes.
+    const EXECUTABLE: u32 = 0o700;
+
     #[test]
     fn every_method_copies_the_whole_tree_with_modes_and_refuses_links() {
         let from = tempfile::tempdir().unwrap();
         let from = from.path();
         fs::create_dir_all(from.join("d/empty")).unwrap();
         fs::write(from.join("d/file"), "bytes").unwrap();
-        fs::set_permissions(from.join("d/file"), fs::Permissions::from_mode(0o755)).unwrap();
+        fs::set_permissions(from.join("d/file"), fs::Permissions::from_mode(EXECUTABLE)).unwrap();
 
         let plain = CopyOptions::new(&[CopyMethod::Copy], Symlinks::Refuse);
         for options in [CopyOptions::REFLINKED, CopyOptions::HARD_LINKED, plain] {
@@ -239,7 +242,7 @@ mod tests {
                 options.methods.contains(&copy_tree(from, &RootedPath::new(to), options).unwrap())
             );
             assert_eq!(fs::read(to.join("d/file")).unwrap(), b"bytes", "{options:?}");
-            assert_eq!(to.join("d/file").metadata().unwrap().mode() & 0o777, 0o755);
+            assert_eq!(to.join("d/file").metadata().unwrap().mode() & 0o777, EXECUTABLE);
             assert!(to.join("d/empty").is_dir());
 
             symlink("d/file", to.join("link")).unwrap();
@@ -281,14 +284,14 @@ mod tests {
         let to = root.path().join("to");
         fs::create_dir_all(from.join("d")).unwrap();
         fs::write(from.join("d/file"), "bytes").unwrap();
-        fs::set_permissions(from.join("d/file"), fs::Permissions::from_mode(0o755)).unwrap();
+        fs::set_permissions(from.join("d/file"), fs::Permissions::from_mode(EXECUTABLE)).unwrap();
         fs::create_dir(&to).unwrap();
 
         copy_tree(&from, &RootedPath::new(&to), CopyOptions::RESOLVED).unwrap();
 
         let copy = to.join("d/file").metadata().unwrap();
         assert_eq!(fs::read(to.join("d/file")).unwrap(), b"bytes");
-        assert_eq!((copy.nlink(), copy.mode() & 0o777), (1, 0o755));
+        assert_eq!((copy.nlink(), copy.mode() & 0o777), (1, EXECUTABLE));
     }
 
     #[test]
@@ -301,7 +304,7 @@ mod tests {
         fs::create_dir(&to).unwrap();
         fs::write(from.join(".gitignore"), "").unwrap();
         fs::write(from.join("d/x.sh"), "x").unwrap();
-        fs::set_permissions(from.join("d/x.sh"), fs::Permissions::from_mode(0o755)).unwrap();
+        fs::set_permissions(from.join("d/x.sh"), fs::Permissions::from_mode(EXECUTABLE)).unwrap();
         fs::set_permissions(from.join("d"), fs::Permissions::from_mode(0o700)).unwrap();
         symlink("d/x.sh", from.join("l")).unwrap();
         symlink("/nowhere", from.join("broken")).unwrap();
@@ -313,7 +316,7 @@ mod tests {
         assert_eq!(names, ["broken", "d", "l"]);
         assert_eq!(fs::read_link(to.join("l")).unwrap(), Path::new("d/x.sh"));
         let mode = |path: &str| to.join(path).metadata().unwrap().permissions().mode() & 0o777;
-        assert_eq!((mode("d"), mode("d/x.sh")), (0o700, 0o755));
+        assert_eq!((mode("d"), mode("d/x.sh")), (0o700, EXECUTABLE));
     }
 
     #[test]

@@ -164,7 +164,7 @@ fn change_of_an_installed_files_mode_does_not_spread() {
 
     assert_installs_original(&fixture);
     let mode = fs::metadata(installed("b")).unwrap().permissions().mode();
-    assert_eq!(mode & 0o111, 0o111);
+    assert_eq!(mode & 0o100, 0o100);
 }
 
 #[test]

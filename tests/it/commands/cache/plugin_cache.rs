@@ -121,7 +121,9 @@ fn package_goes_into_the_plugin_cache_and_the_root_module_links_to_it() {
     let expected = lock_header("terraform") + &fixture.lock_block("acme/net", "1.0.0", "1.0.0");
     assert_eq!(fixture.cx.read("a/.terraform.lock.hcl"), expected);
     let executable = entry(&fixture).join(EXECUTABLE).metadata().unwrap();
-    assert_eq!(executable.mode() & 0o777, 0o755);
+    // A new directory has all permissions that the umask allows.
+    let allowed = fixture.cx.work_dir().metadata().unwrap().mode();
+    assert_eq!(executable.mode() & 0o777, allowed & 0o777);
 }
 
 #[test]

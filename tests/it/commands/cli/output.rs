@@ -221,13 +221,15 @@ fn labels_are_coloured_only_on_request() {
     assert!(!listing.stdout.contains('\u{1b}'), "{listing}");
 }
 
+#[cfg(unix)]
 #[test]
 fn output_that_cannot_be_written_is_a_failure() {
     let fixture = Fixture::standard();
-    let full = std::fs::File::options().write(true).open("/dev/full").unwrap();
+    // Every write to a socket without a peer fails.
+    let socket = std::os::unix::net::UnixDatagram::unbound().unwrap();
 
     let mut command = fixture.cx.command(["versions", NET, "--json"]);
-    let output = command.stdout(full).output().unwrap();
+    let output = command.stdout(std::os::fd::OwnedFd::from(socket)).output().unwrap();
 
     assert_eq!(output.status.code(), Some(1));
     let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
