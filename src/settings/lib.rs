@@ -40,4 +40,4 @@ pub use project_file::{
     format_utc_minute,
 };
 pub use retry::{RetrySettings, find_invalid_duration_variable};
-pub use user_dirs::{default_cache_dir, home_dir, temp_dir, user_data_dir};
+pub use user_dirs::{default_cache_dir, home_dir, implied_mirror_dir, temp_dir, user_data_dir};

@@ -58,7 +58,7 @@ impl UserDir {
 /// and its equivalents on macOS and Windows. Never `~/.terraform.d`, because as soon as that
 /// exists, OpenTofu looks there for its own files instead of in its XDG directory (facts/login
 /// 4.1).
-pub(crate) fn implied_mirror_dir(environment: &Environment) -> Option<PathBuf> {
+pub fn implied_mirror_dir(environment: &Environment) -> Option<PathBuf> {
     let dir = UserDir {
         windows: (environment::APPDATA, dirs::data_dir, "HashiCorp\\Terraform\\plugins"),
         macos: "Library/Application Support/io.terraform/plugins",

@@ -23,6 +23,12 @@ fn mirrors_are_searched_as_the_tools_do() {
         let name = case["name"].as_str().map_or_else(|| case.to_string(), str::to_owned);
         match text(&case, "kind") {
             "search" => report.case(&name, searched(&case)),
+            "implied-dir"
+                if cfg!(target_os = "macos")
+                    && !text(&case, "mirror_root").contains("terraform.d") =>
+            {
+                report.skip(&name, "macOS has no XDG directories");
+            }
             "implied-dir" => report.case(&name, implied(&case)),
             "path" => report.case(&name, paths(&case)),
             "platform" => report.case(&name, platform(&case)),

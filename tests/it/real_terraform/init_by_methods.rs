@@ -190,18 +190,20 @@ fn both_look_into_the_same_implied_directories() {
     roots.fixture.context.config(&hosts);
     roots.fixture.context.env("XDG_DATA_DIRS", roots.fixture.context.path("shared"));
 
-    for implied_dir in [
-        "home/.terraform.d/plugins",
-        "home/.local/share/terraform/plugins",
-        "shared/terraform/plugins",
-    ] {
-        let plugins = roots.fixture.context.path(implied_dir);
+    let context = &roots.fixture.context;
+    let mut implied_dirs =
+        vec![context.terraform_dir().join("plugins"), context.implied_mirror_dir()];
+    if cfg!(target_os = "linux") {
+        implied_dirs.push(context.path("shared/terraform/plugins"));
+    }
+
+    for plugins in implied_dirs {
         fs::create_dir_all(plugins.parent().expect("it has one")).expect("it can be made");
         fs::rename(&mirrors.unpacked, &plugins).expect("one file system");
         reset(&roots);
         roots.require(&[("net", ""), ("dns", "")]);
 
-        let lock = roots.assert_same(implied_dir);
+        let lock = roots.assert_same(&plugins.to_string_lossy());
         // The directory hides the registry's newer version of `acme/net`.
         assert!(lock.contains("version = \"1.0.0\""), "{lock}");
         let links = ROOT_DIRS.map(|dir| link(&roots, dir));

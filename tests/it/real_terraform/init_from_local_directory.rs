@@ -18,7 +18,7 @@ fn init_uses_the_implied_local_mirror() {
     };
 
     let source = format!("{HOST}/acme/net");
-    let implied = fixture.context.home().join(".local/share/terraform/plugins");
+    let implied = fixture.context.implied_mirror_dir();
     fixture.provender(&["install", &source, "--dir", implied.to_str().unwrap()]);
     registry.clear_requests();
 

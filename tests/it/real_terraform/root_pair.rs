@@ -76,7 +76,7 @@ impl RootPair {
     pub(super) fn clear_cache(&self) {
         let cache = self.fixture.context.cache();
         fs::remove_dir_all(cache.join("v1")).expect("something was cached");
-        _ = fs::remove_dir_all(self.fixture.context.home().join(".local/share/provender"));
+        _ = fs::remove_dir_all(self.fixture.context.data_dir());
     }
 
     /// Runs both programs. Both must succeed and leave the same lock file, which is returned.

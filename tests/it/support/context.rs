@@ -14,6 +14,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
 
+use provender_settings::{Environment, implied_mirror_dir, user_data_dir};
 use tempfile::TempDir;
 
 use super::filter::Filters;
@@ -27,6 +28,7 @@ const TOOLS: [&str; 2] = ["terraform", "tofu"];
 /// The isolated environment. Its files are deleted on drop.
 pub struct TestContext {
     root: TempDir,
+    home: PathBuf,
     work_dir: PathBuf,
     /// The program under test.
     pub binary: PathBuf,
@@ -59,9 +61,10 @@ impl TestContext {
         }
         filters.add_path(ca.path(), "[CA]");
 
+        let home = root.path().join("home");
         let work_dir = root.path().join("place");
         let mut context =
-            Self { root, work_dir, binary, environment: BTreeMap::new(), filters, ca };
+            Self { root, home, work_dir, binary, environment: BTreeMap::new(), filters, ca };
         for directory in ["home", "place", "cache", "tmp", "bin"] {
             fs::create_dir(context.path(directory)).expect("the temporary directory can be filled");
         }
@@ -72,7 +75,7 @@ impl TestContext {
 
     fn isolate_environment(&mut self) {
         let ca = self.ca.path().to_owned();
-        self.env("HOME", self.path("home"));
+        self.export_home();
         self.env("TMPDIR", self.path("tmp"));
         self.env("PROVENDER_CACHE_DIR", self.path("cache"));
         self.env("SSL_CERT_FILE", ca);
@@ -85,13 +88,28 @@ impl TestContext {
         self.env("PATH", self.search_path());
 
         if cfg!(windows) {
-            self.env("USERPROFILE", self.home());
-            self.env("APPDATA", self.home().join("Roaming"));
-            self.env("LOCALAPPDATA", self.home().join("Local"));
             self.env("TEMP", self.path("tmp"));
             // Sockets do not work without it.
             self.env("SystemRoot", env::var_os("SystemRoot").unwrap_or_default());
         }
+    }
+
+    fn export_home(&mut self) {
+        self.env("HOME", self.home());
+        if cfg!(windows) {
+            self.env("USERPROFILE", self.home());
+            self.env("APPDATA", self.home().join("Roaming"));
+            self.env("LOCALAPPDATA", self.home().join("Local"));
+        }
+    }
+
+    /// Gives all later programs a new, empty home directory, so that they remember no signing key,
+    /// login or installation. The working directory and the package cache stay, as if CI had
+    /// restored them.
+    pub fn another_machine(&mut self) {
+        self.home.as_mut_os_string().push("-other");
+        fs::create_dir(&self.home).expect("the temporary directory can be filled");
+        self.export_home();
     }
 
     /// The value of `PATH`: the context's `bin`, then all installed programs except `terraform` and
@@ -138,7 +156,7 @@ impl TestContext {
 
     /// The home directory.
     pub fn home(&self) -> PathBuf {
-        self.path("home")
+        self.home.clone()
     }
 
     /// Writes the user's CLI configuration, which is `~/.terraformrc` on Unix.
@@ -153,7 +171,18 @@ impl TestContext {
 
     /// The data directory of `provender`.
     pub fn data_dir(&self) -> PathBuf {
-        self.user_path(".local/share/provender", "Local/provender/data")
+        user_data_dir(&self.program_environment()).expect("the home directory is set")
+    }
+
+    /// The local mirror in the user's data directory, which the tools search by default.
+    pub fn implied_mirror_dir(&self) -> PathBuf {
+        implied_mirror_dir(&self.program_environment()).expect("the home directory is set")
+    }
+
+    /// The environment as the program under test reads it.
+    fn program_environment(&self) -> Environment {
+        let text = |text: &OsString| text.to_string_lossy().into_owned();
+        self.environment.iter().map(|(name, value)| (text(name), text(value))).collect()
     }
 
     fn user_path(&self, on_unix: &str, on_windows: &str) -> PathBuf {

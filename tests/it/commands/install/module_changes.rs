@@ -86,10 +86,7 @@ fn output_of_a_plan_stays_on_another_machine() {
     let causes: [fn(&mut ModuleFixture); 4] = [
         |fixture| restore(fixture, ".terraform"),
         |fixture| restore(fixture, ".terraform/modules/x"),
-        |fixture| {
-            let other_home = fixture.fixture.cx.path("other-home");
-            fixture.fixture.cx.env("HOME", other_home);
-        },
+        |fixture| fixture.fixture.cx.another_machine(),
         |fixture| {
             let moved = fixture.fixture.cx.path("moved");
             tree::restore(&fixture.fixture.cx.work_dir(), &moved);

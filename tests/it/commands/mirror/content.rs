@@ -99,7 +99,7 @@ fn registry_documents_list_only_signed_packages() {
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     let copy = ["mirror", NET, "--to", "copy", "--platform", LINUX, "--from", &server.url("/")];
     let mut other = fixture;
-    other.cx.env("XDG_DATA_HOME", other.cx.path("data-of-another-machine"));
+    other.cx.another_machine();
     other.run(copy).expect_code(0);
 
     let names = other.names("copy");

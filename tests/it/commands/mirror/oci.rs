@@ -189,8 +189,8 @@ fn key_from_an_oci_mirror_is_not_remembered() {
     let url = oci.url("m");
     mirror(&fixture, &url, &[]).expect_code(0);
 
-    let keys = fixture.cx.path("data-of-another-machine/provender/signing-keys.txt");
-    fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
+    fixture.cx.another_machine();
+    let keys = fixture.cx.data_dir().join("signing-keys.txt");
     fixture.root([("acme/net", "1.0.0")]);
 
     for command in ["install", "lock"] {

@@ -253,14 +253,14 @@ fn prune_uses_the_lock_file_if_modules_are_missing() {
 
 #[test]
 fn signers_are_remembered_when_everything_was_deleted() {
-    let fixture = mirrored();
+    let mut fixture = mirrored();
     expire_requests(&fixture);
     prune(&fixture, ["--yes", "--allow-empty", "--grace", "0d"]).expect_code(0);
     assert_eq!(archive_count(&fixture), 0);
 
     let name = format!("disk/{NET}/terraform-provider-net_1.3.0_{LINUX}.zip");
     fixture.cx.write(&name, zip(&release_entries("net", "1.3.0", "5", 0)));
-    fs::remove_dir_all(fixture.cx.home()).unwrap();
+    fixture.cx.another_machine();
 
     fixture.mirror(["--offline", "--from", "disk", NET]).expect_code(10);
     assert_eq!(archive_count(&fixture), 0);

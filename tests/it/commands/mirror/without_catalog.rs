@@ -59,7 +59,7 @@ fn verify(fixture: &Fixture) -> Outcome {
 fn denied_version_can_come_back() {
     let mut fixture = mirrored();
     strip_to_terraform_layout(&fixture);
-    fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
+    fixture.cx.another_machine();
     fs::remove_dir_all(fixture.cx.cache()).unwrap();
     fixture.cx.write("lock.hcl", format!("provider \"{NET}\" {{\n  version = \"1.0.0\"\n}}\n"));
 
@@ -79,7 +79,7 @@ fn adopted_version_is_unauthenticated_until_it_is_requested() {
     let mut fixture = mirrored();
     let healthy = files(&fixture);
     strip_to_terraform_layout(&fixture);
-    fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
+    fixture.cx.another_machine();
     fs::remove_dir_all(fixture.cx.cache()).unwrap();
     fixture.registry.clear_requests();
 
@@ -103,7 +103,7 @@ fn adopted_version_is_unauthenticated_until_it_is_requested() {
 fn archive_that_contradicts_its_index_stops_its_provider() {
     let mut fixture = mirrored();
     strip_to_terraform_layout(&fixture);
-    fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
+    fixture.cx.another_machine();
     let evil = archive::zip(&archive::release_entries("net", "1.0.0", "5", 7));
     let path = fixture.mirrored("net").join(format!("terraform-provider-net_1.0.0_{LINUX}.zip"));
     fs::write(&path, &evil).unwrap();
@@ -128,7 +128,7 @@ fn archives_stay_listed_while_their_registry_cannot_be_reached() {
     let mut fixture = mirrored();
     let healthy = files(&fixture);
     strip_to_terraform_layout(&fixture);
-    fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
+    fixture.cx.another_machine();
     fs::remove_dir_all(fixture.cx.cache()).unwrap();
     fixture.cx.write("lock.hcl", format!("provider \"{NET}\" {{\n  version = \"1.0.0\"\n}}\n"));
 
@@ -149,7 +149,7 @@ fn archives_stay_listed_while_their_registry_cannot_be_reached() {
 fn whole_directory_can_be_copied() {
     let mut fixture = mirrored();
     strip_to_terraform_layout(&fixture);
-    fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
+    fixture.cx.another_machine();
 
     let outcome =
         fixture.run(["mirror", "copy", "--from", "mirror", "--to", "copy"]).expect_code(0);

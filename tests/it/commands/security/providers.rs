@@ -30,8 +30,7 @@ fn keys_file_allows_a_new_key_on_a_machine_that_remembers_the_old_key() {
     let fill = ["--keys", "keys.txt", "--accept-new-keys", OLD, NEW];
     fixture.mirror(fill).expect_code(0);
 
-    let data = fixture.cx.path("data-of-another-machine");
-    fixture.cx.env("XDG_DATA_HOME", data);
+    fixture.cx.another_machine();
     fixture.root([("acme/net", "1.0.0")]);
     fixture.install([]).expect_code(0);
 
@@ -83,7 +82,7 @@ fn first_use_trusts_every_key_of_that_run() {
 fn key_that_a_mirror_has_pinned_holds_on_a_new_machine() {
     let mut fixture = Fixture::with_providers([with_compromised_registry(false)]);
     fixture.mirror([OLD]).expect_code(0);
-    forget_signers(&mut fixture);
+    fixture.cx.another_machine();
 
     // A refusal must not make the key known.
     for _ in 0..2 {
@@ -133,7 +132,7 @@ fn revocation_is_remembered() {
 fn damaged_catalog_does_not_reset_pinned_keys() {
     let mut fixture = Fixture::with_providers([with_compromised_registry(false)]);
     fixture.mirror([OLD]).expect_code(0);
-    forget_signers(&mut fixture);
+    fixture.cx.another_machine();
 
     let catalog = format!("mirror/catalogs/providers/{NET}.json");
     let text = fixture.cx.read(&catalog);
@@ -276,7 +275,7 @@ fn earlier_keys_of_a_publisher_stay_trusted_on_a_new_machine() {
     let mut fixture = Fixture::with_providers([with_compromised_registry(false)]);
     fixture.mirror([OLD, NEW]).expect_code(0);
 
-    fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
+    fixture.cx.another_machine();
     // The new machine only sees the later key, but the mirror has pinned both keys.
     fixture.mirror(["--platform", "darwin_arm64", NEW]).expect_code(0);
 
@@ -290,7 +289,7 @@ fn earlier_keys_of_a_publisher_stay_trusted_on_a_new_machine() {
 fn cached_package_is_refused_if_its_signer_is_untrusted() {
     let mut fixture = Fixture::with_providers([with_compromised_registry(false)]);
     fixture.run(["mirror", "--to", "foreign", "--platform", LINUX, NEW]).expect_code(0);
-    forget_signers(&mut fixture);
+    fixture.cx.another_machine();
     fixture.mirror([OLD]).expect_code(0);
 
     // The tools take any key that the registry lists.
@@ -323,12 +322,6 @@ const TOFU: &str = "registry.opentofu.org";
 
 const NEXT: &str = "registry.example.test/acme/net@1.1.0";
 
-/// Lets the next commands run on a machine that remembers no signer.
-fn forget_signers(fixture: &mut Fixture) {
-    let data = fixture.cx.path("data-of-another-machine");
-    fixture.cx.env("XDG_DATA_HOME", data);
-}
-
 /// Writes the mirror `unsigned` with an archive of `acme/net` 1.1.0 and its index, as the tools make it.
 pub(super) fn write_unsigned_mirror(fixture: &Fixture) {
     let bytes = fixture.registry.archive_bytes("acme/net", "1.1.0", LINUX);
@@ -349,7 +342,7 @@ fn mirror_without_signatures_adds_nothing_to_a_provider_that_is_signed() {
     fixture.mirror(["--keys", "keys.txt", OLD]).expect_code(0);
     write_unsigned_mirror(&fixture);
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("unsigned"));
-    forget_signers(&mut fixture);
+    fixture.cx.another_machine();
 
     let copy = |from: &str, to: &str, more: &[&str]| {
         let usual = ["mirror", NEXT, "--platform", LINUX, "--from", from];
@@ -389,7 +382,7 @@ fn registry_that_lists_no_key_any_more_is_refused() {
         assert!(outcome.stderr.contains("must be signed"), "{outcome}");
     }
 
-    forget_signers(&mut fixture);
+    fixture.cx.another_machine();
     mirror(&fixture, "other", &["--keys", "keys.txt"]).expect_code(10);
     mirror(&fixture, "other", &[]).expect_code(0);
 }
@@ -405,7 +398,7 @@ fn untrusted_signature_does_not_hide_the_releases_of_a_publisher_without_keys() 
 
     mirror(&fixture, &[&net, "--to", "disk"]).expect_code(0);
 
-    forget_signers(&mut fixture);
+    fixture.cx.another_machine();
     let keyless = ProviderSpec::new("acme/net").version("1.0.0");
     fixture.registry.publish(&keyless.signing(Signing::NoKeys));
     mirror(&fixture, &[&net, "--to", "mirror"]).expect_code(0);

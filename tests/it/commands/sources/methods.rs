@@ -298,9 +298,12 @@ fn empty_block_means_that_nothing_can_be_installed() {
 
 #[test]
 fn implied_mirror_hides_the_registry() {
-    let fixture = Fixture::standard();
-    let implied = fixture.cx.home().join(".local/share/terraform/plugins");
+    let mut fixture = Fixture::standard();
+    let implied = fixture.cx.implied_mirror_dir();
     let dir = implied.to_str().unwrap();
+    let below_home = implied.strip_prefix(fixture.cx.home()).unwrap();
+    fixture.cx.filter(below_home.to_str().unwrap(), "[PLUGINS]");
+
     let address = format!("{HOST}/acme/net@1.0.0");
     fixture.install(["--dir", dir, &address]).expect_code(0);
     fixture.registry.clear_requests();
@@ -316,7 +319,7 @@ fn implied_mirror_hides_the_registry() {
     --- stdout
     1 failure
     --- stderr
-    error: no version of `registry.example.test/acme/net` in the implied local mirror `[TEMP]/home/.local/share/terraform/plugins` matches `~> 2.0`
+    error: no version of `registry.example.test/acme/net` in the implied local mirror `[TEMP]/home/[PLUGINS]` matches `~> 2.0`
 
     hint: an implied local mirror hides the registry's versions; delete the provider from that directory to use the registry
     ");

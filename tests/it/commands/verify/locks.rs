@@ -146,7 +146,7 @@ fn platform_that_was_never_locked_is_distinguished_from_a_changed_package() {
 fn locked_package_in_the_place_of_another_platform_hides_no_change() {
     let mut fixture = locked_and_mirrored(net());
     // Without a known signing key for the provider, only the lock file is checked.
-    fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data"));
+    fixture.cx.another_machine();
 
     let other = archive::zip(&archive::release_entries("net", "1.0.0", "5", 77));
     let published = |platform| fixture.registry.archive_bytes("acme/net", "1.0.0", platform);
@@ -208,7 +208,7 @@ fn both_forms_of_h1_are_distinguished() {
 fn packed_and_unpacked_mirrors_are_read_as_the_tools_read_them() {
     let mut fixture = locked_and_mirrored(net());
     // Without a known signing key for the provider, only the lock file is checked.
-    fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data"));
+    fixture.cx.another_machine();
     fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).unwrap();
 
     let version_dir = format!("plain/{HOST}/acme/net/1.0.0");

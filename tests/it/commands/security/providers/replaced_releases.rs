@@ -96,7 +96,7 @@ fn accepting_a_new_key_does_not_allow_a_republished_release() {
 fn republished_release_with_a_new_key_stays_refused_on_a_new_machine() {
     let mut fixture =
         mirror_then_republish(net().version("1.0.0"), republished_with_untrusted_key());
-    fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
+    fixture.cx.another_machine();
 
     let before = digests(&fixture);
     for _ in 0..2 {
