@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use provender_foundation::address::Platform;
+
 use crate::support::registry::paths;
 use crate::support::server::Transport;
 use crate::support::{
@@ -399,8 +401,9 @@ fn programs_can_be_interrupted_and_killed() {
 
 #[test]
 fn the_real_terraform_installs_from_this_registry() {
+    let current = Platform::current().to_string();
     let registry = TestRegistry::new([ProviderSpec::new(NET)
-        .platforms(["linux_amd64", "linux_arm64"])
+        .platforms([&current, "plan9_arm"])
         .version("1.2.3")]);
     let mut context = TestContext::new("true");
     context.config(&registry.host_block("registry.example.test"));
@@ -420,7 +423,7 @@ fn the_real_terraform_installs_from_this_registry() {
     assert!(outcome.stdout.contains(&line), "{outcome}");
 
     let lock = context.read(".terraform.lock.hcl");
-    for hash in [registry.h1(NET, "1.2.3", LINUX), registry.zh(NET, "1.2.3", "linux_arm64")] {
+    for hash in [registry.h1(NET, "1.2.3", &current), registry.zh(NET, "1.2.3", "plan9_arm")] {
         assert!(lock.contains(&hash), "{lock}");
     }
 }

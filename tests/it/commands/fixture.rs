@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use serde_json::{Value, json};
 
 use crate::support::process::RunningProcess;
+use crate::support::provider::{FIXED_PLATFORMS, default_platforms};
 use crate::support::registry::{RegistryBuilder, paths};
 use crate::support::signing::Signer;
 use crate::support::{Outcome, ProviderSpec, TestContext, TestRegistry, tree};
@@ -15,6 +16,9 @@ pub(super) const HOST: &str = "registry.example.test";
 
 /// The default platform of tests, so that results do not depend on the machine.
 pub(super) const LINUX: &str = "linux_amd64";
+
+/// A platform that runs no tests. A line of changes names a platform only if it is not the current one.
+pub(super) const FOREIGN: &str = "aix_ppc64";
 
 /// A test registry, and an isolated environment for the binary.
 pub(super) struct Fixture {
@@ -30,7 +34,15 @@ impl Fixture {
 
     /// `acme/net` in the versions 1.0.0, 1.1.0 and 2.0.0.
     pub(super) fn standard() -> Self {
-        let net = ProviderSpec::new("acme/net");
+        Self::with_standard_versions(ProviderSpec::new("acme/net"))
+    }
+
+    /// Like [`Self::standard`], but with the same platforms on every machine.
+    pub(super) fn with_fixed_platforms() -> Self {
+        Self::with_standard_versions(ProviderSpec::new("acme/net").platforms(FIXED_PLATFORMS))
+    }
+
+    fn with_standard_versions(net: ProviderSpec) -> Self {
         Self::with_providers([net.version("1.0.0").version("1.1.0").version("2.0.0")])
     }
 
@@ -149,15 +161,15 @@ impl Fixture {
         serde_json::from_str(&text).unwrap_or_else(|error| panic!("{name}: {error}\n{text}"))
     }
 
-    /// The block that terraform writes for a package on Linux whose registry has it for macOS, too.
+    /// The block that terraform writes on Linux for a version with the default platforms.
     pub(super) fn lock_block(&self, address: &str, version: &str, constraints: &str) -> String {
-        let mut hashes = [
-            self.registry.h1(address, version, LINUX),
-            self.registry.zh(address, version, LINUX),
-            self.registry.zh(address, version, "darwin_arm64"),
-        ];
+        let mut hashes = vec![self.registry.h1(address, version, LINUX)];
+        for platform in default_platforms() {
+            hashes.push(self.registry.zh(address, version, &platform));
+        }
         hashes.sort();
-        let hashes = hashes.map(|hash| format!("    \"{hash}\",\n")).concat();
+        let lines: Vec<_> = hashes.iter().map(|hash| format!("    \"{hash}\",\n")).collect();
+        let hashes = lines.concat();
 
         let version = if constraints.is_empty() {
             format!("  version = \"{version}\"\n")

@@ -5,9 +5,23 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use provender_foundation::address::Platform;
 use serde_json::Value;
 
 use super::archive::{self, ArchiveEntry};
+
+/// The platforms for tests whose results list all platforms of a version.
+pub const FIXED_PLATFORMS: [&str; 2] = ["linux_amd64", "darwin_arm64"];
+
+/// [`FIXED_PLATFORMS`], and this machine's platform if it is another one.
+pub fn default_platforms() -> Vec<String> {
+    let mut platforms = FIXED_PLATFORMS.map(str::to_owned).to_vec();
+    let current = Platform::current().to_string();
+    if !platforms.contains(&current) {
+        platforms.push(current);
+    }
+    platforms
+}
 
 /// How SHA256SUMS of a version is signed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,7 +70,7 @@ impl VersionSpec {
         Self {
             version: String::new(),
             listed_as: None,
-            platforms: vec!["linux_amd64".to_owned(), "darwin_arm64".to_owned()],
+            platforms: default_platforms(),
             unpublished: Vec::new(),
             protocols: vec!["5.0".to_owned()],
             payload: 1024,
@@ -142,7 +156,7 @@ impl ProviderSpec {
         self
     }
 
-    /// Platforms; `linux_amd64` and `darwin_arm64` if not called.
+    /// Platforms; [`default_platforms`] if not called.
     pub fn platforms<const N: usize>(self, platforms: [&str; N]) -> Self {
         self.set(|spec| spec.platforms = platforms.map(str::to_owned).to_vec())
     }

@@ -10,6 +10,7 @@ use provender_foundation::address::Platform;
 use crate::commands::fixture::{Fixture, LINUX, module};
 use crate::commands::install::modules;
 use crate::support::ProviderSpec;
+use crate::support::provider::FIXED_PLATFORMS;
 
 const NET: &str = "registry.example.test/acme/net";
 
@@ -138,7 +139,8 @@ fn usage_errors_are_reported_as_json() {
 
 #[test]
 fn quiet_prints_only_the_result() {
-    let net = ProviderSpec::new("acme/net").version("1.0.0").warning("old");
+    let net =
+        ProviderSpec::new("acme/net").platforms(FIXED_PLATFORMS).version("1.0.0").warning("old");
     let fixture = Fixture::with_providers([net]);
 
     assert_snapshot!(fixture.mirror(["-q", NET]), @"

@@ -1,6 +1,7 @@
 //! Error messages for invalid command lines.
 
 use insta::assert_snapshot;
+use provender_foundation::address::Platform;
 
 use crate::commands::fixture::Fixture;
 
@@ -46,13 +47,16 @@ fn invalid_address_is_a_usage_error() {
 
 #[test]
 fn invalid_platform_is_a_usage_error() {
-    assert_snapshot!(Fixture::standard().run(["mirror", "--to", "m", "--platform", "linux", NET]), @"
+    let mut fixture = Fixture::standard();
+    fixture.cx.filter(&format!("try `{}`", Platform::current()), "try `[PLATFORM]`");
+
+    assert_snapshot!(fixture.run(["mirror", "--to", "m", "--platform", "linux", NET]), @"
     code: 2
     --- stdout
     --- stderr
     error: `linux` is not a platform; expected OS_ARCH, e.g. `linux_amd64`
 
-    hint: try `linux_amd64`
+    hint: try `[PLATFORM]`
     ");
 }
 

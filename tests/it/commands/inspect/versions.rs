@@ -4,12 +4,14 @@ use insta::assert_snapshot;
 
 use crate::commands::fixture::Fixture;
 use crate::support::ProviderSpec;
+use crate::support::provider::FIXED_PLATFORMS;
 
 const NET: &str = "registry.example.test/acme/net";
 
 #[test]
 fn versions_are_a_table_with_the_newest_first() {
     let net = ProviderSpec::new("acme/net")
+        .platforms(FIXED_PLATFORMS)
         .version("1.0.0")
         .version("2.0.0-rc1")
         .protocols(["5.0", "6.0"])
@@ -30,7 +32,7 @@ fn versions_are_a_table_with_the_newest_first() {
 
 #[test]
 fn constraint_filters_the_versions() {
-    assert_snapshot!(Fixture::standard().run(["versions", "registry.example.test/acme/net@~>1.0"]), @"
+    assert_snapshot!(Fixture::with_fixed_platforms().run(["versions", "registry.example.test/acme/net@~>1.0"]), @"
     code: 0
     --- stdout
     version  protocols  platforms
@@ -55,6 +57,7 @@ fn constraint_that_nothing_meets_is_not_found() {
 #[test]
 fn invalid_versions_and_registry_warnings_are_shown() {
     let net = ProviderSpec::new("acme/net")
+        .platforms(FIXED_PLATFORMS)
         .version("1.0.0")
         .listed_as("1.0")
         .only_listed("v2")
@@ -83,7 +86,7 @@ fn escapes_of_a_registry_do_not_reach_the_terminal() {
 
 #[test]
 fn versions_as_json() {
-    let fixture = Fixture::standard();
+    let fixture = Fixture::with_fixed_platforms();
     let document = fixture.run(["versions", "--json", NET]).expect_code(0).result();
 
     assert_eq!(document["kind"], "provider");

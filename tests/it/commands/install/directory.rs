@@ -100,7 +100,7 @@ fn address_needs_a_target_directory() {
 
 #[test]
 fn package_for_an_unpublished_platform_fails_and_the_rest_is_installed() {
-    let fixture = Fixture::standard();
+    let fixture = Fixture::with_fixed_platforms();
     let address = "registry.example.test/acme/net@1.0.0";
     let outcome = fixture.install(["-j1", "--platform", "plan9_arm", "--dir", "plugins", address]);
     assert_snapshot!(outcome, @"

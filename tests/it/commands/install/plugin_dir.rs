@@ -21,9 +21,10 @@ fn providers_come_only_from_the_plugin_directories() {
 
     fixture.install([]).expect_code(0);
     assert!(fixture.lock_file().unwrap().contains("\"0.9.0\""));
-    fixture.run(["verify"]).expect_code(0);
+    fixture.run(["verify", "--platform", LINUX]).expect_code(0);
 
-    let outcome = fixture.run(["explain", &format!("{HOST}/acme/net")]).expect_code(0);
+    let outcome =
+        fixture.run(["explain", "--platform", LINUX, &format!("{HOST}/acme/net")]).expect_code(0);
     assert!(outcome.stdout.contains("2. `-plugin-dir=t wo` in TF_CLI_ARGS "), "{outcome}");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
@@ -54,7 +55,7 @@ fn installed_providers_can_be_the_plugin_directory() {
     std::fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
     fixture.cx.env("TF_CLI_ARGS_init", "-plugin-dir=.terraform/providers");
     fixture.install([]).expect_code(0);
-    fixture.run(["verify"]).expect_code(0);
+    fixture.run(["verify", "--platform", LINUX]).expect_code(0);
 
     fixture.root([("acme/dns", "")]);
     let outcome = fixture.install([]).expect_code(12);

@@ -3,7 +3,7 @@
 use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::commands::fixture::{Fixture, HOST, lock_header, module};
+use crate::commands::fixture::{Fixture, HOST, LINUX, lock_header, module};
 use crate::support::ProviderSpec;
 
 fn two_providers() -> Fixture {
@@ -249,7 +249,7 @@ fn locked_prerelease_stays_if_only_the_state_needs_it() {
     fixture.cx.write("terraform.tfstate", state.to_string());
 
     for command in ["install", "install --locked", "lock --check", "verify"] {
-        fixture.cx.run(command.split(' ')).expect_code(0);
+        fixture.cx.run(command.split(' ').chain(["--platform", LINUX])).expect_code(0);
         assert_eq!(fixture.lock_file(), lock, "{command}");
     }
 

@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 
-use crate::commands::fixture::{Fixture, HOST, LINUX, lock_header};
+use crate::commands::fixture::{FOREIGN, Fixture, HOST, LINUX, lock_header};
 use crate::support::registry::{Dialect, paths};
 use crate::support::{ProviderSpec, Signing, TestRegistry};
 
@@ -155,18 +155,19 @@ fn chdir_names_the_root_module() {
 
 #[test]
 fn platform_of_another_machine_is_installed_and_locked() {
-    let fixture = Fixture::standard();
+    let net = ProviderSpec::new("acme/net").platforms([LINUX, FOREIGN]).version("1.0.0");
+    let fixture = Fixture::with_providers([net]);
     fixture.root([("acme/net", "1.0.0")]);
 
-    let outcome = fixture.run(["install", "--platform", "darwin_arm64"]);
+    let outcome = fixture.run(["install", "--platform", FOREIGN]);
     assert_snapshot!(outcome, @"
     code: 0
     --- stdout
     installed 1 provider in [TIME]
     --- stderr
-    + registry.example.test/acme/net 1.0.0 (darwin_arm64)
+    + registry.example.test/acme/net 1.0.0 (aix_ppc64)
     ");
-    let h1 = fixture.registry.h1("acme/net", "1.0.0", "darwin_arm64");
+    let h1 = fixture.registry.h1("acme/net", "1.0.0", FOREIGN);
     assert!(fixture.lock_file().unwrap().contains(&h1));
 
     // The Linux package has no locked `h1:` hash, but its `zh:` hash came from the signed checksums.

@@ -73,12 +73,12 @@ fn source_without_a_value_does_not_stop_other_packages() {
     let fixture = write_variable_source("", "./${var.v}");
     let locked = fixture.cx.read("main.tf");
     fixture.cx.write("main.tf", far());
-    fixture.install([]).expect_code(0);
+    fixture.run(["install"]).expect_code(0);
     let lock = fixture.cx.read(".terraform.lock.hcl");
 
     // Now only the module with the unknown source could require the provider.
     fixture.cx.write("main.tf", &locked);
-    assert_snapshot!(fixture.install([]), @r#"
+    assert_snapshot!(fixture.run(["install"]), @r#"
     code: 12
     --- stdout
     kept 1 provider in [TIME], 1 failure
@@ -95,7 +95,7 @@ fn source_without_a_value_does_not_stop_other_packages() {
     assert_eq!(fixture.cx.read(".terraform.lock.hcl"), lock);
 
     fixture.cx.write("main.tf", locked + &far());
-    let outcome = fixture.install([]).expect_code(12);
+    let outcome = fixture.run(["install"]).expect_code(12);
     assert!(outcome.stdout.contains("kept 1 provider"), "{outcome}");
 
     for command in [

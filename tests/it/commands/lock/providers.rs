@@ -5,7 +5,7 @@ use std::fs;
 use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::commands::fixture::{Fixture, HOST, LINUX, lock_header};
+use crate::commands::fixture::{FOREIGN, Fixture, HOST, LINUX, lock_header};
 use crate::support::registry::paths;
 use crate::support::{Dialect, Fault, Outcome, ProviderSpec, TestRegistry, TestServer};
 
@@ -132,22 +132,24 @@ fn root_module_that_failed_is_not_taken_for_a_library_afterwards() {
 
 #[test]
 fn platform_that_many_root_modules_lack_is_reported_once() {
-    let net = ProviderSpec::new("acme/net").version("1.0.0");
-    let fixture = Fixture::with_providers([net, ProviderSpec::new("acme/dns").version("2.0.0")]);
+    let provider = |address| ProviderSpec::new(address).platforms([LINUX, FOREIGN]);
+    let net = provider("acme/net").version("1.0.0");
+    let fixture = Fixture::with_providers([net, provider("acme/dns").version("2.0.0")]);
     fixture.root_in("a", [("acme/net", "")]);
     fixture.root_in("b", [("acme/dns", "")]);
     fixture.root_in("c", [("acme/net", ""), ("acme/dns", "")]);
     fixture.run(["lock", "--recursive", "--platform", LINUX]).expect_code(0);
 
-    assert_snapshot!(lock(&fixture, ["--recursive", "--check"]), @"
+    let check = ["lock", "--recursive", "--check", "--platform", LINUX, "--platform", FOREIGN];
+    assert_snapshot!(fixture.run(check), @"
     code: 11
     --- stdout
     would lock 2 packages (2.7 KiB) in 3 root modules, kept 2 packages (2.7 KiB), 1 failure
     --- stderr
-    + registry.example.test/acme/dns 2.0.0 (darwin_arm64; 2 root modules)
-    + registry.example.test/acme/net 1.0.0 (darwin_arm64; 2 root modules)
+    + registry.example.test/acme/dns 2.0.0 (aix_ppc64; 2 root modules)
+    + registry.example.test/acme/net 1.0.0 (aix_ppc64; 2 root modules)
     error: cannot lock the root modules `a`, `b`, `c`
-      caused by: the lock file `.terraform.lock.hcl` would change: hashes for `darwin_arm64` are missing
+      caused by: the lock file `.terraform.lock.hcl` would change: hashes for `aix_ppc64` are missing
 
     hint: run `provender lock --root a --root b --root c` with the same arguments but without `--check`, then commit the lock file
     ");
@@ -381,7 +383,7 @@ fn dry_run_shows_the_difference_that_fails_a_check() {
 
 /// A registry that responds like OpenTofu's, under the name `host`.
 fn tofu_fixture(host: &str) -> Fixture {
-    let net = ProviderSpec::new("hashicorp/net").version("1.0.0");
+    let net = ProviderSpec::new("hashicorp/net").platforms([LINUX, MACOS]).version("1.0.0");
     let builder = TestRegistry::builder().dialect(Dialect::OpenTofu);
     let mut fixture = Fixture::from_builder(builder.provider(net));
     fixture.cx.config(&fixture.registry.host_block(host));
@@ -441,7 +443,7 @@ fn hashes_reported_by_other_registries_are_not_trusted() {
 #[test]
 fn enforced_signatures_keep_reported_hashes_out_of_lock_files() {
     let invented = "h1:RVZJTEVWSUxFVklMRVZJTEVWSUxFVklMRVZJTEVWSUw=";
-    let net = ProviderSpec::new("hashicorp/net").version("1.0.0");
+    let net = ProviderSpec::new("hashicorp/net").platforms([LINUX, MACOS]).version("1.0.0");
     let net = net.edit_download(move |response| {
         let hashes = response["packages"][MACOS]["hashes"].as_array_mut();
         hashes.unwrap().push(invented.into());
@@ -475,7 +477,7 @@ fn enforced_signatures_keep_reported_hashes_out_of_lock_files() {
 
 #[test]
 fn contradicting_report_is_refused_without_any_package() {
-    let net = ProviderSpec::new("hashicorp/net").version("1.0.0");
+    let net = ProviderSpec::new("hashicorp/net").platforms([LINUX, MACOS]).version("1.0.0");
     let net = net.edit_download(|response| {
         let zeros = format!("zh:{}", "0".repeat(64));
         response["packages"]["linux_amd64"]["hashes"] = json!(["h1:invented", zeros]);

@@ -162,7 +162,7 @@ fn provider_of_12_mib_is_written_and_read() {
 
     fixture.root([("acme/net", "1.0.0")]);
     for command in ["lock", "install"] {
-        fixture.run([command, "--no-cache", "--mirror", &copy]).expect_code(0);
+        fixture.run([command, "--no-cache", "--mirror", &copy, "--platform", LINUX]).expect_code(0);
     }
 }
 
@@ -194,7 +194,7 @@ fn key_from_an_oci_mirror_is_not_remembered() {
     fixture.root([("acme/net", "1.0.0")]);
 
     for command in ["install", "lock"] {
-        fixture.run([command, "--no-cache", "--mirror", &url]).expect_code(0);
+        fixture.run([command, "--no-cache", "--mirror", &url, "--platform", LINUX]).expect_code(0);
         assert!(!keys.exists(), "{command}");
     }
 }
@@ -397,7 +397,7 @@ fn providers_lock_takes_the_template_of_an_oci_mirror() {
     fixture.root([("acme/net", "1.0.0")]);
 
     let template = oci.url("m").replace("oci://", "") + "/{hostname}/acme/{type}";
-    fixture.run(["providers", "lock", "-oci-mirror", &template]).expect_code(0);
+    fixture.run(["providers", "lock", "-oci-mirror", &template, "-platform", LINUX]).expect_code(0);
 
     assert!(fixture.lock_file().unwrap().contains("acme/net"));
     assert_eq!(fixture.registry.request_lines(), [""; 0]);

@@ -4,7 +4,7 @@ use std::fs;
 
 use insta::assert_snapshot;
 
-use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::commands::fixture::{FOREIGN, Fixture, HOST, LINUX};
 use crate::support::{ProviderSpec, TestRegistry};
 
 const NET: &str = "registry.example.test/acme/net";
@@ -16,9 +16,10 @@ fn mirrored_packages(fixture: &Fixture) -> Vec<String> {
     archives.map(|name| name.trim_start_matches("terraform-provider-net_").to_owned()).collect()
 }
 
-/// Versions with gaps: 1.1.0 lacks macOS, 2.0.0-rc1 is a prerelease.
+/// Versions with gaps: 1.1.0 lacks a platform, 2.0.0-rc1 is a prerelease.
 fn with_missing_platforms() -> Fixture {
     let net = ProviderSpec::new("acme/net")
+        .platforms([LINUX, FOREIGN])
         .version("1.0.0")
         .version("1.1.0")
         .platforms(["linux_amd64"])
@@ -83,58 +84,58 @@ fn platform_all_selects_every_listed_platform() {
     --- stdout
     mirrored 3 packages (4.1 KiB)
     --- stderr
-    + registry.example.test/acme/net 1.0.0 (darwin_arm64, linux_amd64)
+    + registry.example.test/acme/net 1.0.0 (aix_ppc64, linux_amd64)
     + registry.example.test/acme/net 1.1.0
     ");
     assert_eq!(
         mirrored_packages(&fixture),
-        ["1.0.0_darwin_arm64", "1.0.0_linux_amd64", "1.1.0_linux_amd64"]
+        ["1.0.0_aix_ppc64", "1.0.0_linux_amd64", "1.1.0_linux_amd64"]
     );
 }
 
 #[test]
 fn missing_platform_is_an_error_and_the_rest_is_mirrored() {
     let fixture = with_missing_platforms();
-    let outcome = fixture.mirror(["-j1", "--platform", "darwin_arm64", "--latest", "2", NET]);
+    let outcome = fixture.mirror(["-j1", "--platform", FOREIGN, "--latest", "2", NET]);
     assert_snapshot!(outcome, @"
     code: 12
     --- stdout
     mirrored 3 packages (4.1 KiB), 1 failure
     --- stderr
-    + registry.example.test/acme/net 1.0.0 (darwin_arm64, linux_amd64)
+    + registry.example.test/acme/net 1.0.0 (aix_ppc64, linux_amd64)
     + registry.example.test/acme/net 1.1.0
-    error: cannot mirror `registry.example.test/acme/net` 1.1.0 for `darwin_arm64`
-      caused by: `registry.example.test/acme/net` 1.1.0 is not published for `darwin_arm64`
+    error: cannot mirror `registry.example.test/acme/net` 1.1.0 for `aix_ppc64`
+      caused by: `registry.example.test/acme/net` 1.1.0 is not published for `aix_ppc64`
 
     hint: 1.1.0 is published for: linux_amd64
-    hint: the newest version listed for `darwin_arm64` is 1.0.0
+    hint: the newest version listed for `aix_ppc64` is 1.0.0
     ");
     assert_eq!(
         mirrored_packages(&fixture),
-        ["1.0.0_darwin_arm64", "1.0.0_linux_amd64", "1.1.0_linux_amd64"]
+        ["1.0.0_aix_ppc64", "1.0.0_linux_amd64", "1.1.0_linux_amd64"]
     );
 }
 
 #[test]
 fn missing_platform_can_be_skipped() {
     let fixture = with_missing_platforms();
-    let skip = ["-j1", "--missing-platform", "skip", "--platform", "darwin_arm64", NET];
+    let skip = ["-j1", "--missing-platform", "skip", "--platform", FOREIGN, NET];
     assert_snapshot!(fixture.mirror(skip), @"
     code: 0
     --- stdout
     mirrored 1 package (1.3 KiB), skipped 1 package
     --- stderr
     + registry.example.test/acme/net 1.1.0
-    skipped registry.example.test/acme/net 1.1.0 (darwin_arm64)
+    skipped registry.example.test/acme/net 1.1.0 (aix_ppc64)
     ");
 
     let dry_run = ["mirror", "--to", "mirror", "--platform", LINUX, "--dry-run"];
     assert_snapshot!(fixture.cx.run(dry_run.into_iter().chain(skip)), @"
     code: 0
     --- stdout
-    action  address                         version  platform      size
-    skip    registry.example.test/acme/net  1.1.0    darwin_arm64  ?
-    keep    registry.example.test/acme/net  1.1.0    linux_amd64   1.3 KiB
+    action  address                         version  platform     size
+    skip    registry.example.test/acme/net  1.1.0    aix_ppc64    ?
+    keep    registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB
     kept 1 package (1.3 KiB), skipped 1 package
     --- stderr
     ");
@@ -142,22 +143,25 @@ fn missing_platform_can_be_skipped() {
 
 #[test]
 fn platform_that_is_listed_but_not_published_is_missing_too() {
-    let net = ProviderSpec::new("acme/net").version("1.0.0").unpublished("darwin_arm64");
+    let net = ProviderSpec::new("acme/net")
+        .platforms([LINUX, FOREIGN])
+        .version("1.0.0")
+        .unpublished(FOREIGN);
     let fixture = Fixture::with_providers([net]);
-    let outcome = fixture.mirror(["-j1", "--platform", "darwin_arm64", NET]);
+    let outcome = fixture.mirror(["-j1", "--platform", FOREIGN, NET]);
     assert_snapshot!(outcome, @"
     code: 12
     --- stdout
     mirrored 1 package (1.3 KiB), 1 failure
     --- stderr
     + registry.example.test/acme/net 1.0.0
-    error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `darwin_arm64`
-      caused by: `registry.example.test/acme/net` 1.0.0 is not published for `darwin_arm64`
+    error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `aix_ppc64`
+      caused by: `registry.example.test/acme/net` 1.0.0 is not published for `aix_ppc64`
 
     hint: 1.0.0 is published for: linux_amd64
     ");
 
-    let skip = ["--missing-platform", "skip", "--platform", "darwin_arm64", NET];
+    let skip = ["--missing-platform", "skip", "--platform", FOREIGN, NET];
     fixture.mirror(skip).expect_code(0);
 }
 
@@ -270,11 +274,11 @@ fn lock_file_mismatch_is_reported_for_kept_and_fetched_packages() {
 
 #[test]
 fn platforms_of_the_mirror_are_the_default() {
-    let net = ProviderSpec::new("acme/net").version("1.0.0");
+    let net = ProviderSpec::new("acme/net").platforms([LINUX, FOREIGN]).version("1.0.0");
     let dns = ProviderSpec::new("acme/dns").platforms([LINUX]).version("1.0.0");
     let odd = ProviderSpec::new("acme/odd").platforms(["plan9_386"]).version("1.0.0");
     let fixture = Fixture::with_providers([net, dns, odd]);
-    let both = ["mirror", "--to", "mirror", "--platform", "linux_amd64,darwin_arm64", NET];
+    let both = ["mirror", "--to", "mirror", "--platform", "linux_amd64,aix_ppc64", NET];
     fixture.run(both).expect_code(0);
 
     assert_snapshot!(fixture.run(["mirror", "--to", "mirror", "registry.example.test/acme/dns"]), @"
@@ -283,7 +287,7 @@ fn platforms_of_the_mirror_are_the_default() {
     mirrored 1 package (1.3 KiB), skipped 1 package
     --- stderr
     + registry.example.test/acme/dns 1.0.0
-    skipped registry.example.test/acme/dns 1.0.0 (darwin_arm64)
+    skipped registry.example.test/acme/dns 1.0.0 (aix_ppc64)
     ");
 
     let outcome = fixture.run(["mirror", "--to", "mirror", "registry.example.test/acme/odd"]);

@@ -1,8 +1,10 @@
 //! Invented features of a future tool. Each command says that it does not understand them, goes by
 //! the lock files, and removes nothing.
 
+use provender_foundation::address::Platform;
+
 use crate::commands::exec::write_program;
-use crate::commands::fixture::{Fixture, HOST, LINUX, module};
+use crate::commands::fixture::{Fixture, HOST, module};
 use crate::commands::install::modules::{far, registry_with_modules};
 use crate::support::Outcome;
 use crate::support::module::call;
@@ -15,15 +17,14 @@ fn with_feature(name: &str, text: &str) -> Fixture {
     write_program(&fixture, "bin/terraform", "echo started");
     fixture.cx.write("main.tf", far());
     fixture.cx.write("versions.tf", module([("acme/dns", "1.0.0")]));
-    fixture.run(["lock", "--platform", LINUX]).expect_code(0);
-    fixture.install([]).expect_code(0);
-    fixture.mirror(["--root", "."]).expect_code(0);
+    fixture.run(["lock"]).expect_code(0);
+    fixture.run(["install"]).expect_code(0);
+    fixture.run(["mirror", "--to", "mirror", "--root", "."]).expect_code(0);
 
     fixture.cx.write(name, text);
     fixture
 }
 
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn block() -> String {
     format!("library \"names\" {{\n  source = \"{HOST}/acme/names/any\"\n}}\n")
 }
@@ -34,13 +35,13 @@ fn requirement(ty: &str) -> String {
 }
 
 /// The exit code of each command. All of them have to name the feature, and keep both lock files.
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn exit_codes(fixture: &Fixture) -> String {
     use std::fmt::Write as _;
 
     let locks = || [".terraform.lock.hcl", ".provender.lock.hcl"].map(|name| fixture.cx.read(name));
     let before = locks();
 
+    let platform = Platform::current();
     let mut codes = String::new();
     for (project_file, line) in [
         ("", "install"),
@@ -61,7 +62,9 @@ fn exit_codes(fixture: &Fixture) -> String {
         ("deny \"acme/other\" {}", "exec terraform init"),
         ("", "exec --mirror mirror terraform init"),
     ] {
-        fixture.cx.write("provender.hcl", format!("platforms = [\"{LINUX}\"]\n{project_file}\n"));
+        fixture
+            .cx
+            .write("provender.hcl", format!("platforms = [\"{platform}\"]\n{project_file}\n"));
         let outcome = fixture.cx.run(line.split(' '));
 
         assert_is_named(&outcome);
@@ -80,7 +83,6 @@ fn assert_is_named(outcome: &Outcome) {
 }
 
 #[test]
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn download_that_no_lock_file_lists_fails_only_checks_and_mirrors() {
     let codes = exit_codes(&with_feature("new.tf", &block()));
     insta::assert_snapshot!(codes, @r#"
@@ -108,7 +110,6 @@ fn download_that_no_lock_file_lists_fails_only_checks_and_mirrors() {
 }
 
 #[test]
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn lock_file_stands_in_for_a_requirement() {
     let codes = exit_codes(&with_feature("versions.tf", &requirement("dns")));
 
@@ -120,13 +121,13 @@ fn provider_of_an_unlocked_requirement_is_left_to_the_tool() {
     let fixture = with_feature("versions.tf", &requirement("new"));
     let before = fixture.lock_file();
 
-    let outcome = fixture.install([]).expect_code(0);
+    let outcome = fixture.run(["install"]).expect_code(0);
     assert!(outcome.stderr.contains("acme/new` is left to `init`"), "{outcome}");
 
-    let outcome = fixture.run(["lock", "--platform", LINUX]).expect_code(11);
+    let outcome = fixture.run(["lock"]).expect_code(11);
     assert!(outcome.stderr.contains("run `init` once"), "{outcome}");
     assert_eq!(fixture.lock_file(), before);
-    assert_ne!(fixture.mirror(["--root", "."]).code, 0);
+    assert_ne!(fixture.run(["mirror", "--to", "mirror", "--root", "."]).code, 0);
 }
 
 #[test]
@@ -134,18 +135,18 @@ fn block_is_found_in_json_and_in_a_called_module() {
     let fixture = with_feature("new.tf", &call("child", "./child"));
     fixture.cx.write("child/main.tf.json", r#"{"library": {"names": {"source": "a/b/c"}}}"#);
 
-    assert_is_named(&fixture.run(["lock", "--check", "--platform", LINUX]).expect_code(11));
+    assert_is_named(&fixture.run(["lock", "--check"]).expect_code(11));
 
     fixture.cx.write("child/main.tf.json", r#"{"library": {"names": {"source": "./names"}}}"#);
-    assert_is_named(&fixture.run(["lock", "--check", "--platform", LINUX]).expect_code(0));
+    assert_is_named(&fixture.run(["lock", "--check"]).expect_code(0));
 }
 
 #[test]
 fn block_without_a_source_only_keeps_unused_locks() {
     let fixture = with_feature("versions.tf", "probe \"dns_record\" \"a\" {}\n");
 
-    assert!(!fixture.install([]).expect_code(0).stderr.contains("warning"));
-    fixture.run(["lock", "--check", "--platform", LINUX]).expect_code(0);
+    assert!(!fixture.run(["install"]).expect_code(0).stderr.contains("warning"));
+    fixture.run(["lock", "--check"]).expect_code(0);
     assert!(fixture.lock_file().unwrap().contains("acme/dns"));
 }
 
@@ -153,9 +154,9 @@ fn block_without_a_source_only_keeps_unused_locks() {
 fn unknown_function_in_a_locked_source_stops_only_the_tool() {
     let fixture = with_feature("main.tf", "module \"far\" {\n  source = future(\"a\")\n}\n");
 
-    assert_is_named(&fixture.run(["lock", "--check", "--platform", LINUX]).expect_code(0));
-    assert_is_named(&fixture.mirror(["--root", "."]).expect_code(0));
-    fixture.run(["verify", "--platform", LINUX]).expect_code(0);
+    assert_is_named(&fixture.run(["lock", "--check"]).expect_code(0));
+    assert_is_named(&fixture.run(["mirror", "--to", "mirror", "--root", "."]).expect_code(0));
+    fixture.run(["verify"]).expect_code(0);
 
     let outcome = fixture.run(["exec", "terraform", "get"]).expect_code(1);
     assert!(outcome.stderr.contains("ignore the module lock"), "{outcome}");
@@ -168,14 +169,13 @@ fn record_of_the_tool_stays_in_the_manifest() {
     let record = r#"{"Key":"symbols:names","Source":"a/b/c","Version":"next","Dir":"./x"}"#;
     fixture.cx.write(MANIFEST, fixture.cx.read(MANIFEST).replace("]}", &format!(",{record}]}}")));
 
-    assert_is_named(&fixture.install([]).expect_code(0));
+    assert_is_named(&fixture.run(["install"]).expect_code(0));
 
     let manifest = fixture.cx.read(MANIFEST);
     assert!(manifest.contains(record) && manifest.contains("child"), "{manifest}");
 }
 
 #[test]
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn deny_rule_lets_the_tool_use_what_it_has_installed_unless_that_is_denied() {
     let fixture = with_feature("new.tf", &block());
     write_program(&fixture, "bin/terraform", "echo \"$@\"");
@@ -197,15 +197,15 @@ fn deny_rule_lets_the_tool_use_what_it_has_installed_unless_that_is_denied() {
 fn argument_in_a_lock_entry_stays_with_its_version() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
-    fixture.install([]).expect_code(0);
+    fixture.run(["install"]).expect_code(0);
     let extended = fixture.lock_file().unwrap().replace("  ]\n", "  ]\n  signer = \"a\"\n");
     fixture.cx.write(".terraform.lock.hcl", extended);
     fixture.root([("acme/net", ">= 1.0.0")]);
 
-    assert_is_named(&fixture.run(["lock", "--platform", LINUX]).expect_code(0));
+    assert_is_named(&fixture.run(["lock"]).expect_code(0));
     assert!(fixture.lock_file().unwrap().contains("signer = \"a\""));
 
-    fixture.run(["lock", "--upgrade", "--platform", LINUX]).expect_code(0);
+    fixture.run(["lock", "--upgrade"]).expect_code(0);
     assert!(!fixture.lock_file().unwrap().contains("signer"));
 }
 

@@ -127,7 +127,7 @@ fn foreign_mirrors_forge_no_output() {
     });
 
     let commands: [&[&str]; 5] = [
-        &["install", "--mirror", "mirror"],
+        &["install", "--mirror", "mirror", "--platform", LINUX],
         &["versions", &net, "--mirror", "mirror"],
         &["mirror", "list", "--mirror", "mirror"],
         &["mirror", "verify", "--mirror", "mirror"],

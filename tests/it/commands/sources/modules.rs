@@ -144,7 +144,7 @@ fn key_of_the_source_is_given_to_ssh_and_removed() {
 
     // The script logs its arguments and the key file, then fails.
     let text = format!(
-        "#!/bin/sh\necho \"$@\" >> {log}\nwhile [ $# -gt 0 ]; do\n  if [ \"$1\" = -i ]; then cat \"$2\" >> {log}; stat -c %a \"$2\" >> {log}; fi\n  shift\ndone\nexit 1\n",
+        "#!/bin/sh\necho \"$@\" >> {log}\nwhile [ $# -gt 0 ]; do\n  if [ \"$1\" = -i ]; then cat \"$2\" >> {log}; ls -l \"$2\" >> {log}; fi\n  shift\ndone\nexit 1\n",
         log = log.display()
     );
     fs::write(&script, text).unwrap();
@@ -160,7 +160,7 @@ fn key_of_the_source_is_given_to_ssh_and_removed() {
 
     let log = fs::read_to_string(log).unwrap();
     assert!(log.starts_with("-o User=x -i "), "{log}");
-    assert!(log.contains("\nthe key600\n"), "{log}");
+    assert!(log.contains("\nthe key-rw-------"), "{log}");
 
     let modules = fixture.installed("a", "");
     assert_eq!(crate::support::tree::names(&modules), [""; 0]);

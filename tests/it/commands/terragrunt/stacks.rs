@@ -56,7 +56,7 @@ fn locks_outlive_the_next_generation() {
     run(&fixture, "verify --registry -r").expect_code(0);
     assert_eq!(versions(&fixture, UNIT), None);
 
-    run(&fixture, "install --locked -r --platform linux_amd64").expect_code(0);
+    run(&fixture, "install --locked -r").expect_code(0);
     assert_eq!(versions(&fixture, UNIT).unwrap(), "1.0.0");
 
     generate(&fixture, "");
@@ -135,13 +135,13 @@ fn stack_file_that_is_newer_than_its_units_causes_a_warning() {
 fn registry_check_reads_the_kept_file_and_its_copy() {
     let fixture = repository();
     generate(&fixture, "1.0.0");
-    run(&fixture, "lock -r").expect_code(0);
+    run(&fixture, "lock -r --platform linux_amd64").expect_code(0);
     let honest = fixture.cx.read(&format!("{KEPT}/{LOCK}"));
     let hash = |version| fixture.registry.h1("acme/net", version, "linux_amd64");
 
     for dir in [KEPT, UNIT] {
         fixture.cx.write(&format!("{dir}/{LOCK}"), honest.replace(&hash("1.0.0"), &hash("2.0.0")));
-        run(&fixture, "verify --registry -r").expect_code(10);
+        run(&fixture, "verify --registry -r --platform linux_amd64").expect_code(10);
         fixture.cx.write(&format!("{dir}/{LOCK}"), &honest);
     }
 }

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use super::mirror::problems;
 use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::support::provider::default_platforms;
 use crate::support::{Outcome, ProviderSpec, tree};
 
 const LOCK: &str = ".terraform.lock.hcl";
@@ -174,7 +175,11 @@ const DAMAGES: [Damage; 20] = [
             edit_lock(fixture, |text| {
                 let other = "    \"h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=\",";
                 let own = text.lines().find(|line| line.contains("h1:")).unwrap();
-                let zh: Vec<_> = text.lines().filter(|line| line.contains("zh:")).take(2).collect();
+                let zh: Vec<_> = text
+                    .lines()
+                    .filter(|line| line.contains("zh:"))
+                    .take(default_platforms().len())
+                    .collect();
                 without_lines(&text.replace(own, other), |line| zh.contains(&line.trim_end()))
             });
         },
