@@ -1,12 +1,20 @@
 # A tag `v1.2.3` runs the tests, builds and starts the binary on each platform, and then attests and publishes the archives.
+# Started by hand, the workflow publishes nothing, and leaves the archives as artifacts of the run.
 name: Release
 
 on:
   push:
     tags: ["v*"]
+  workflow_dispatch:
 
 permissions:
   contents: read
+
+env:
+  # The same as in `ci.yml`.
+  RUSTUP_TOOLCHAIN: 1.95.0
+  # Otherwise, users have to install the Visual C++ runtime.
+  CARGO_TARGET_X86_64_PC_WINDOWS_MSVC_RUSTFLAGS: -C target-feature=+crt-static
 
 jobs:
   test:
@@ -14,6 +22,7 @@ jobs:
 
   build:
     strategy:
+      fail-fast: false
       matrix:
         include:
           - { target: x86_64-unknown-linux-musl, runner: ubuntu-latest }
@@ -29,14 +38,18 @@ jobs:
     env:
       TARGET: ${{ matrix.target }}
     steps:
+      - run: git config --global core.autocrlf false
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - name: Compare the tag with the version in Cargo.toml
-        run: grep -qx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
+      - name: Read the version in Cargo.toml
+        run: awk -F '"' '/^version = / { print "VERSION=" $2; exit }' Cargo.toml >>"$GITHUB_ENV"
+      - name: Compare the tag with the version
+        if: github.ref_type == 'tag'
+        run: test "$GITHUB_REF_NAME" = "v$VERSION"
       - if: endsWith(matrix.target, 'musl')
         run: sudo apt-get update && sudo apt-get install -y --no-install-recommends musl-tools
-      - run: rustup target add "$TARGET"
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --no-self-update --target "$TARGET"
       - run: cargo build --locked --profile dist --target "$TARGET"
       - name: Pack the archive
         run: |
@@ -45,10 +58,9 @@ jobs:
           .ci/package "$TARGET" "$binary" package
       - name: Start the binary from the archive
         run: |
-          version=${GITHUB_REF_NAME#v}
-          name=provender-$version-$TARGET
+          name=provender-$VERSION-$TARGET
           if [ -f "package/$name.zip" ]; then 7z x "package/$name.zip"; else tar -xzf "package/$name.tar.gz"; fi
-          "$name/provender" --version | grep -F "provender $version"
+          "$name/provender" --version | grep -F "provender $VERSION"
           "$name/provender" cache info
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
@@ -57,6 +69,7 @@ jobs:
           if-no-files-found: error
 
   publish:
+    if: github.event_name == 'push'
     needs: [test, build]
     runs-on: ubuntu-latest
     permissions:
