@@ -42,7 +42,7 @@ jobs:
           terraform_wrapper: false
       - name: Install micromamba, with which .ci/run installs the other tools
         run: |
-          "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/mamba" --override-channels --channel conda-forge micromamba
+          "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/mamba" --override-channels --channel conda-forge micromamba=2.9.0
           sudo ln -s "$RUNNER_TEMP/mamba/bin/micromamba" /usr/local/bin/
       - run: .ci/run
 
@@ -52,7 +52,7 @@ jobs:
     env:
       # The Linux job runs the tests that need these.
       PROVENDER_MISSING_TOOLS: >-
-        chromium dbus-run-session docker-registry gnome-keyring-daemon minio setsid
+        chromium dbus-run-session docker-registry gnome-keyring-daemon minio nginx setsid
         PROVENDER_AZURITE PROVENDER_NEWER_TERRAFORM PROVENDER_OIDC_PROVIDER PROVENDER_REAL_PROVIDERS
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
@@ -69,7 +69,18 @@ jobs:
         with:
           terraform_version: 1.11.4
           terraform_wrapper: false
-      - run: brew install nginx openssl opentofu terragrunt
+      # Homebrew has only the newest versions, which could block a release.
+      - name: Install the versions of OpenTofu and Terragrunt that .ci/run pins
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          mkdir "$RUNNER_TEMP/tools"
+          cd "$RUNNER_TEMP/tools"
+          gh release download v1.11.5 --repo opentofu/opentofu --pattern 'tofu_*_darwin_arm64.zip' --output tofu.zip
+          gh release download v1.0.6 --repo gruntwork-io/terragrunt --pattern terragrunt_darwin_arm64 --output terragrunt
+          unzip -q tofu.zip tofu
+          chmod +x tofu terragrunt
+          pwd >>"$GITHUB_PATH"
       - run: cargo test --locked --no-fail-fast
       - run: cargo run --locked --example demo
 
@@ -122,5 +133,5 @@ jobs:
         with:
           persist-credentials: false
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --no-self-update
-      - run: cargo install --locked cargo-deny
+      - run: cargo install --locked cargo-deny@0.22.3
       - run: cargo deny check advisories bans licenses sources
