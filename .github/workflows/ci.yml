@@ -100,8 +100,14 @@ jobs:
             target/debug
           key: ${{ github.job }}-${{ env.RUSTUP_TOOLCHAIN }}-${{ hashFiles('Cargo.*') }}
       - run: cargo test --locked --lib
-      # The snapshots of the command tests have Unix paths.
       - run: cargo test --locked --test it -- conformance hostile_input
+      # The snapshots of other command tests have Unix paths.
+      - name: Run the same command tests as .ci/wine
+        run: |
+          mapfile -t skipped < <(sed -nE 's/^([a-z][^ ]*).*/--skip=\1/p' .ci/wine-faults.txt)
+          # Skips the tests that need other programs, which the Linux job has.
+          unset CI
+          cargo test --locked --test it -- "${skipped[@]}" commands::install commands::mirror commands::login commands::verify
       - run: cargo run --locked --example demo
 
   oldest-rust:
