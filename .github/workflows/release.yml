@@ -20,6 +20,11 @@ jobs:
   test:
     uses: ./.github/workflows/ci.yml
 
+  # Publishing does not wait for this: an outage of a registry must not block a release.
+  public-registries:
+    if: github.event_name == 'workflow_dispatch'
+    uses: ./.github/workflows/public-registries.yml
+
   build:
     strategy:
       fail-fast: false

@@ -23,6 +23,8 @@ mod hostile_input;
 #[cfg(all(test, unix))]
 mod interruption;
 #[cfg(test)]
+mod public_registries;
+#[cfg(test)]
 #[cfg(target_os = "linux")]
 mod real_openssl;
 #[cfg(test)]

@@ -30,6 +30,7 @@ const FOREIGN: &[&str] = &[
     "--keep",
     "--format",
     "--hook-config",
+    "--ignored",
     "--mode",
     "--open",
     "--path",

@@ -1,0 +1,40 @@
+# Runs the one test that uses the internet. The tools are pinned, so that a failure points to a registry or to `provender`.
+name: Public registries
+
+on:
+  workflow_call:
+
+permissions:
+  contents: read
+
+defaults:
+  run:
+    shell: bash
+
+env:
+  # The same as in `ci.yml`.
+  RUSTUP_TOOLCHAIN: 1.95.0
+  CARGO_INCREMENTAL: 0
+
+jobs:
+  test:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --no-self-update
+      # The build of CI's Linux job.
+      - uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+        with:
+          path: |
+            ~/.cargo/registry
+            target/debug
+          key: linux-${{ env.RUSTUP_TOOLCHAIN }}-${{ hashFiles('Cargo.*') }}
+      - name: Install the versions of Terraform and OpenTofu that .ci/run pins
+        run: |
+          "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/tools" --override-channels --channel conda-forge \
+            terraform=1.15.5 opentofu=1.11.5
+          echo "$RUNNER_TEMP/tools/bin" >>"$GITHUB_PATH"
+      - run: cargo test --locked --test it -- --ignored public_registries
