@@ -11,8 +11,8 @@ use crate::commands::{
     LoginArgs, LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, PublishArgs, ServeArgs, TreeArgs,
     UpgradeArgs, VerifyArgs, VersionsArgs,
 };
+use crate::help::HelpAttributes as _;
 use crate::interrupt::OnHangup;
-use crate::manual::ADDRESS_HELP;
 use crate::output::Format;
 use crate::session::CommandOptions;
 
@@ -28,7 +28,11 @@ use crate::session::CommandOptions;
                   `provender completions bash` prints a completion script, also for other shells, and \
                   `provender man` prints the manual page."
 )]
-#[command(after_help = ADDRESS_HELP)]
+#[command(example = "install -r --locked")]
+#[command(example = "mirror hashicorp/aws@5.0.0 --to DIR")]
+#[command(example = "mirror copy --from DIR --to s3://bucket/mirror")]
+#[command(example = "exec -- terragrunt run --all plan")]
+#[command(example = "cache gc --unused-for 30d")]
 struct DerivedCli {
     #[command(flatten)]
     global: GlobalArgs,
@@ -108,6 +112,8 @@ pub(crate) enum Command {
     /// With a module address, installs the files of that module directly into `--dir`, which must
     /// be empty or not exist yet. Other modules in the same package are left out.
     #[command(args = shared_options(Group::INSTALL))]
+    #[command(short_help_adds = &["mirror", "chdir", "tool", "offline", "verbose", "json"])]
+    #[command(example = "install --recursive --locked")]
     Install(InstallArgs),
     /// Run a command whose `terraform init` uses `provender`
     ///
@@ -126,6 +132,8 @@ pub(crate) enum Command {
     ///
     /// Warns if the command bypasses the shims.
     #[command(args = no_report(), args = shared_options(Group::INSTALL))]
+    #[command(short_help_adds = &["mirror", "chdir", "offline", "verbose"])]
+    #[command(example = "exec -- terragrunt run --all plan")]
     Exec(ExecArgs),
     /// Add providers and modules to a mirror
     ///
@@ -138,6 +146,9 @@ pub(crate) enum Command {
     /// all root modules in `--chdir` and below require. Without a project file, mirrors the root
     /// module in `--chdir`.
     #[command(args = shared_options(Group::DOWNLOAD))]
+    #[command(short_help_adds = &["check", "chdir", "tool"])]
+    #[command(example = "mirror hashicorp/aws --to DIR")]
+    #[command(example = "mirror --recursive --to DIR --platform linux_amd64")]
     Mirror(Box<MirrorArgs>),
     /// Serve a mirror to unmodified `terraform`, `tofu` and `git`
     ///
@@ -150,6 +161,7 @@ pub(crate) enum Command {
     /// Every option has a variable, such as `PROVENDER_SERVE_TOKEN_FILE` for `--token-file`. Set a
     /// flag to `true` or `false`, and separate repeated values by commas.
     #[command(args = no_report(), args = shared_options(&[Group::Tls, Group::MinAge, Group::Filenames, Group::Hosts]))]
+    #[command(example = "serve mirror --pull-through")]
     Serve(Box<ServeArgs>),
     /// Publish your own module or provider
     ///
@@ -161,6 +173,9 @@ pub(crate) enum Command {
     /// `.terraformignore`. What is left out is named, except for state and `.terraform`. A provider
     /// needs its archives, SHA256SUMS and the signature, as goreleaser leaves them in `dist`.
     #[command(args = shared_options(&[Group::Tls, Group::Jobs, Group::Hosts]))]
+    #[command(short_help_adds = &["json"])]
+    #[command(example = "publish tf.example.com/acme/vpc/aws@1.4.0 modules/vpc")]
+    #[command(example = "publish tf.example.com/acme/net@2.0.0 dist --key release.asc")]
     Publish(PublishArgs),
     /// Lock providers, for several platforms at once, and modules
     ///
@@ -177,6 +192,8 @@ pub(crate) enum Command {
     /// locked are kept without asking their registries. Modules that are not installed as locked
     /// are downloaded to a temporary directory, because they may require providers.
     #[command(args = shared_options(Group::DOWNLOAD))]
+    #[command(short_help_adds = &["check", "mirror", "chdir", "tool", "min-age", "json"])]
+    #[command(example = "lock --recursive --platform linux_amd64,darwin_arm64")]
     Lock(LockArgs),
     /// Show which providers and modules have newer versions
     ///
@@ -185,6 +202,8 @@ pub(crate) enum Command {
     /// of all. Says what holds a version back, and counts what cannot be checked. Works on a fresh
     /// clone, and changes nothing in it.
     #[command(args = shared_options(Group::DOWNLOAD))]
+    #[command(short_help_adds = &["mirror", "chdir", "tool", "min-age", "json"])]
+    #[command(example = "outdated --recursive")]
     Outdated(OutdatedArgs),
     /// Upgrade the versions in the configuration, and lock them
     ///
@@ -193,6 +212,8 @@ pub(crate) enum Command {
     /// else in a file changes. Takes the versions that `outdated` shows as compatible, unless you pass
     /// `--major` or name a version. An obstacle holds back one dependency, and the others move.
     #[command(arg = third_format(Format::Markdown), args = shared_options(Group::DOWNLOAD))]
+    #[command(short_help_adds = &["check", "chdir", "tool", "min-age"])]
+    #[command(example = "upgrade --recursive --dry-run")]
     Upgrade(UpgradeArgs),
     /// Show the modules and providers of a root module as a tree
     ///
@@ -203,12 +224,16 @@ pub(crate) enum Command {
     /// With `--invert`, prints the modules that require one package, each with file and line, and
     /// marks the constraints that exclude its newest version.
     #[command(arg = third_format(Format::Mermaid), args = shared_options(Group::RESOLVE))]
+    #[command(short_help_adds = &["mirror", "chdir", "tool"])]
+    #[command(example = "tree --invert hashicorp/aws")]
     Tree(TreeArgs),
     /// List what is locked and installed, or print an SBOM
     ///
     /// Reads only names and lock files, without hashing packages. Use
     /// `verify` to check them. For an SBOM, it resolves the configuration as `tree` does.
     #[command(arg = third_format(Format::Cyclonedx), args = shared_options(Group::RESOLVE))]
+    #[command(short_help_adds = &["chdir", "tool", "verbose"])]
+    #[command(example = "list --recursive")]
     List(ListArgs),
     /// Verify lock files and installed packages
     ///
@@ -217,12 +242,16 @@ pub(crate) enum Command {
     /// Lists every problem with its kind, and the actual and expected values. Changes nothing
     /// without `--fix`. For a mirror, use `provender mirror verify`.
     #[command(args = shared_options(Group::INSTALL))]
+    #[command(short_help_adds = &["chdir", "tool", "verbose", "json"])]
+    #[command(example = "verify --recursive --registry")]
     Verify(VerifyArgs),
     /// List the available versions of a provider or module
     ///
     /// Prints one line per version, newest first, with plugin protocols and platforms. With a
     /// constraint, lists only matching versions; without one, prereleases are listed too.
     #[command(args = shared_options(&[Group::Tls]))]
+    #[command(short_help_adds = &["mirror", "tool", "json"])]
+    #[command(example = "versions hashicorp/aws")]
     Versions(VersionsArgs),
     /// Show where a provider would be downloaded from, and why
     ///
@@ -230,12 +259,16 @@ pub(crate) enum Command {
     /// would query, which one would supply the package, how the registry's host is discovered, and
     /// which credentials would be used.
     #[command(args = shared_options(&[Group::Tls, Group::MinAge]))]
+    #[command(short_help_adds = &["mirror", "tool", "json"])]
+    #[command(example = "explain hashicorp/aws")]
     Explain(ExplainArgs),
     /// Manage the cache: `info`, `dir`, `verify`, `gc`, `clean`
     ///
     /// `install` keeps every package that it downloads in the user's cache directory. All later
     /// runs share it, so nothing is downloaded, unpacked or hashed twice. `mirror` reads from the
     /// cache but does not add to it.
+    #[command(short_help_adds = &["json"])]
+    #[command(example = "cache gc --unused-for 30d")]
     Cache(CacheArgs),
     /// Log in to a registry, also for `terraform` and `tofu`
     ///
@@ -243,21 +276,29 @@ pub(crate) enum Command {
     /// a token on the host's web page and paste it. The token is stored by the credentials helper
     /// if one is configured, or else in `credentials.tfrc.json`. Does not ask for confirmation.
     #[command(args = shared_options(&[Group::Tls]))]
+    #[command(short_help_adds = &["tool"])]
+    #[command(example = "login app.terraform.io")]
     Login(LoginArgs),
     /// Remove the stored token of a host
     ///
     /// Removes the token from where `login` stores it, and reports any other source that still
     /// provides one. The token itself stays valid on the server.
+    #[command(short_help_adds = &["tool"])]
+    #[command(example = "logout app.terraform.io")]
     Logout(LogoutArgs),
     /// Manage credentials: `status`, `token`, `install-helper`
+    #[command(short_help_adds = &["tool"])]
+    #[command(example = "auth status")]
     Auth(AuthArgs),
     /// Print the completion script for a shell
     #[command(hide = true)]
     #[command(args = no_report())]
+    #[command(example = "completions bash")]
     Completions(CompletionsArgs),
     /// Print the manual page, or write all pages into a directory
     #[command(hide = true)]
     #[command(args = no_report())]
+    #[command(example = "man man1")]
     Man(ManArgs),
 }
 

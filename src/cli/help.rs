@@ -1,9 +1,16 @@
 //! The layout of the help: commands under headings, and for `-h` only the common options and an
 //! example. `--help` and the manual pages have all options.
+//!
+//! An option stays out of `-h` with `hide_short_help = true`. If commands share an option and only
+//! some show it, it is hidden, and those commands use [`HelpAttributes::short_help_adds`].
 
-use clap::{Arg, Command, CommandFactory as _};
+use std::sync::LazyLock;
 
+use clap::{Arg, Args as _, Command, CommandFactory as _};
+
+use crate::args::GlobalArgs;
 use crate::definition::Cli;
+use crate::manual::ADDRESS_HELP;
 
 /// The headings in the program's own help, with their commands.
 const GROUPS: [(&str, &[&str]); 3] = [
@@ -22,95 +29,60 @@ const CONVENTIONS: [(&str, &str); 6] = [
     ("--min-age 7d", "Skip releases that are newer than this"),
 ];
 
-/// For each command, the long names of the options that `-h` shows, and the arguments of its
-/// examples, one on each line.
-const SHORT_HELP: &[(&str, &str, &str)] = &[
-    (
-        "",
-        "chdir tool offline version",
-        "install -r --locked\n\
-         mirror hashicorp/aws@5.0.0 --to DIR\n\
-         mirror copy --from DIR --to s3://bucket/mirror\n\
-         exec -- terragrunt run --all plan\n\
-         cache gc --unused-for 30d",
-    ),
-    (
-        "install",
-        "dir platform upgrade locked dry-run recursive root exclude mirror chdir tool offline verbose json",
-        "--recursive --locked",
-    ),
-    (
-        "lock",
-        "platform upgrade dry-run check recursive root exclude mirror chdir tool min-age json",
-        "--recursive --platform linux_amd64,darwin_arm64",
-    ),
-    ("outdated", "check all recursive root exclude mirror chdir tool min-age json", "--recursive"),
-    (
-        "upgrade",
-        "major except dry-run check recursive root exclude format platform chdir tool min-age",
-        "--recursive --dry-run",
-    ),
-    (
-        "verify",
-        "lock registry recursive root exclude platform fix chdir tool verbose json",
-        "--recursive --registry",
-    ),
-    ("tree", "invert format recursive root exclude mirror chdir tool", "--invert hashicorp/aws"),
-    ("list", "format recursive root exclude chdir tool verbose", "--recursive"),
-    ("exec", "mirror shims chdir offline verbose", "-- terragrunt run --all plan"),
-    (
-        "mirror",
-        "to root recursive latest platform dry-run check chdir tool",
-        "hashicorp/aws --to DIR\n--recursive --to DIR --platform linux_amd64",
-    ),
-    ("mirror list", "json", "DIR"),
-    ("mirror verify", "lock recursive root platform fix json", "DIR"),
-    (
-        "mirror prune",
-        "lock recursive root unused-for dry-run check yes json",
-        "DIR --unused-for 30d",
-    ),
-    ("mirror delete", "mirror dry-run yes json", "tf.example.com/acme/vpc/aws@1.4.0 --mirror DIR"),
-    ("mirror copy", "from to platform dry-run check json", "--from DIR --to s3://bucket/mirror"),
-    ("mirror export", "since mirror json", "update.tar --since receipt.json"),
-    ("mirror import", "digest mirror replace dry-run json", "update.tar --mirror DIR"),
-    ("mirror receipt", "mirror", "receipt.json"),
-    ("mirror settings", "mirror nginx tool", "https://mirror.example.com/"),
-    (
-        "serve",
-        "listen tls-cert tls-key pull-through upstream token-file public-url access-log",
-        "mirror --pull-through",
-    ),
-    (
-        "publish",
-        "from include key mirror dry-run json",
-        "tf.example.com/acme/vpc/aws@1.4.0 modules/vpc\n\
-         tf.example.com/acme/net@2.0.0 dist --key release.asc",
-    ),
-    ("versions", "mirror tool json", "hashicorp/aws"),
-    ("explain", "platform mirror tool json", "hashicorp/aws"),
-    ("login", "no-browser token-stdin tool", "app.terraform.io"),
-    ("logout", "tool", "app.terraform.io"),
-    ("auth", "tool", "status"),
-    ("auth status", "tool json", "app.terraform.io"),
-    ("auth token", "tool", "app.terraform.io"),
-    ("auth install-helper", "tool", ""),
-    ("cache", "cache-dir json", "gc --unused-for 30d"),
-    ("cache info", "cache-dir json", "--json"),
-    ("cache dir", "cache-dir json", ""),
-    ("cache clean", "cache-dir json", ""),
-    ("cache verify", "cache-dir json", "--json"),
-    ("cache gc", "max-size unused-for dry-run check cache-dir json", "--max-size 5GiB"),
-    ("completions", "", "bash"),
-    ("man", "", "man1"),
-];
+/// Our additions to `#[command(…)]`.
+pub(crate) trait HelpAttributes {
+    /// Adds an example to the help. `arguments` is the command line without `provender`.
+    fn example(self, arguments: &str) -> Self;
+
+    /// Shows these shared or global options in `-h`, by their long names. Must follow the
+    /// attributes that add options, and panics if the command lacks one.
+    fn short_help_adds(self, names: &[&str]) -> Self;
+}
+
+impl HelpAttributes for Command {
+    fn example(self, arguments: &str) -> Self {
+        let earlier = self.get_after_help().map(|text| format!("{text}\n")).unwrap_or_default();
+        self.after_help(format!("{earlier}  provender {arguments}"))
+    }
+
+    fn short_help_adds(self, names: &[&str]) -> Self {
+        let command = with_global_options(self);
+        for &name in names {
+            let exists = command.get_arguments().any(|arg| arg.get_long() == Some(name));
+            assert!(exists, "`{command}` has no option `--{name}`");
+        }
+
+        command.mut_args(|arg| {
+            let is_named = arg.get_long().is_some_and(|long| names.contains(&long));
+            if is_named { arg.hide_short_help(false) } else { arg }
+        })
+    }
+}
+
+/// Copies the global options into `command`. Clap would do that too late for an attribute.
+fn with_global_options(mut command: Command) -> Command {
+    static GLOBAL: LazyLock<Command> =
+        LazyLock::new(|| GlobalArgs::augment_args(Command::new("global")));
+
+    for option in GLOBAL.get_arguments() {
+        if command.get_arguments().all(|arg| arg.get_id() != option.get_id()) {
+            command = command.arg(option);
+        }
+    }
+    command
+}
 
 /// The definition of the command line, with the commands grouped under headings and a short `-h`.
 pub fn command_with_help() -> Command {
     let mut command = Cli::command();
-    // Copies the global options to each command, which can then hide them on its own.
+    // Adds `--version`. From here on, subcommands do not inherit changes to global options.
     command.build();
-    shorten(group_commands(command), "")
+
+    let command = lay_out(group_commands(command));
+    let examples = command.get_after_help().cloned().unwrap_or_default();
+    command
+        .short_help_adds(&["chdir", "tool", "offline", "version"])
+        .after_long_help(format!("{ADDRESS_HELP}\n\n{}", examples.ansi()))
 }
 
 /// Writes the list of commands under several headings, since clap supports only one.
@@ -148,36 +120,20 @@ fn group_commands(command: Command) -> Command {
     command.before_help(lines.join("\n")).help_template(template)
 }
 
-/// Applies [`SHORT_HELP`] to the command at `path`, such as `cache gc`, and to its subcommands.
-fn shorten(command: Command, path: &str) -> Command {
-    let Some((_, common, arguments)) = SHORT_HELP.iter().find(|(name, ..)| *name == path) else {
-        return command;
-    };
+/// Puts a heading above the examples and shortens the options, also in all subcommands.
+fn lay_out(mut command: Command) -> Command {
+    if let Some(examples) = command.get_after_help().map(ToString::to_string) {
+        let header = *command.get_styles().get_header();
+        let heading = if examples.lines().count() == 1 { "Example" } else { "Examples" };
+        command = command.after_help(format!("{header}{heading}:{header:#}\n{examples}"));
+    }
 
-    let join = |word: &str| format!("{path} {word}").trim().to_owned();
-    let header = command.get_styles().get_header();
-
-    let lines: Vec<String> =
-        arguments.split('\n').map(|line| format!("  provender {}", join(line))).collect();
-    let heading = if lines.len() == 1 { "Example" } else { "Examples" };
-    let example = format!("{header}{heading}:{header:#}\n{}", lines.join("\n"));
-
-    let long = match command.get_after_help() {
-        Some(text) => format!("{text}\n\n{example}"),
-        None => example.clone(),
-    };
-    let command = command.after_help(example).after_long_help(long);
-
-    command.mut_args(|arg| shorten_option(arg, common)).mut_subcommands(|subcommand| {
-        let path = join(subcommand.get_name());
-        shorten(subcommand, &path)
-    })
+    command.mut_args(shorten_option).mut_subcommands(lay_out)
 }
 
-/// Hides an option from `-h` unless it is `common`. Defaults that need prose are left to `--help`.
-fn shorten_option(arg: Arg, common: &str) -> Arg {
-    let is_common = |long: &str| long == "help" || common.split(' ').any(|name| name == long);
-    if !arg.get_long().is_none_or(is_common) {
+/// Leaves `--version`, and defaults that need prose, to `--help`.
+fn shorten_option(arg: Arg) -> Arg {
+    if arg.get_long() == Some("version") {
         return arg.hide_short_help(true);
     }
 

@@ -18,12 +18,12 @@ use crate::output::Format;
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of its own")]
 pub(crate) struct GlobalArgs {
     /// Run as if `provender` was started in DIR (the root module)
-    #[arg(short = 'C', long, value_name = "DIR", global = true)]
+    #[arg(short = 'C', long, value_name = "DIR", global = true, hide_short_help = true)]
     pub(crate) chdir: Option<PathBuf>,
 
     /// Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to
     /// the top of the repository]
-    #[arg(long, value_name = "FILE", global = true)]
+    #[arg(long, value_name = "FILE", global = true, hide_short_help = true)]
     pub(crate) config: Option<PathBuf>,
 
     /// Tool to act for
@@ -33,39 +33,46 @@ pub(crate) struct GlobalArgs {
     /// root module that only one tool supports, its lock file, version files such as
     /// `.opentofu-version`, `~/.tofurc`, the program found on `PATH`. If none of them does, it is
     /// `terraform`. Use `-v` to see the reason.
-    #[arg(long, value_name = "TOOL", global = true)]
+    #[arg(long, value_name = "TOOL", global = true, hide_short_help = true)]
     pub(crate) tool: Option<ToolName>,
 
     /// Do not use the network
     ///
     /// Uses only the lock file, the package cache, installed packages and mirrors on disk. Anything
     /// missing is reported, and the exit code is 12.
-    #[arg(long, global = true)]
+    #[arg(long, global = true, hide_short_help = true)]
     pub(crate) offline: bool,
 
     /// Print only errors and requested output, such as the list of `versions`
-    #[arg(short, long, global = true, conflicts_with = "verbose")]
+    #[arg(short, long, global = true, conflicts_with = "verbose", hide_short_help = true)]
     pub(crate) quiet: bool,
 
     /// Print decisions and requests; use twice to add headers (never secrets)
-    #[arg(short, long, global = true, action = clap::ArgAction::Count)]
+    #[arg(short, long, global = true, action = clap::ArgAction::Count, hide_short_help = true)]
     pub(crate) verbose: u8,
 
     /// Format of the result on stdout
     #[arg(long, value_name = "FORMAT", default_value = "text", global = true)]
+    #[arg(hide_short_help = true)]
     #[arg(value_parser = format_parser(None))]
     pub(crate) format: Format,
 
     /// Short for `--format json`
-    #[arg(long, global = true)]
+    #[arg(long, global = true, hide_short_help = true)]
     pub(super) json: bool,
 
     /// When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)
-    #[arg(long, value_name = "WHEN", default_value = "auto", global = true)]
+    #[arg(
+        long,
+        value_name = "WHEN",
+        default_value = "auto",
+        global = true,
+        hide_short_help = true
+    )]
     pub(crate) color: ColorChoice,
 
     /// Do not show progress bars
-    #[arg(long, global = true)]
+    #[arg(long, global = true, hide_short_help = true)]
     pub(crate) no_progress: bool,
 
     /// The options that only some commands have

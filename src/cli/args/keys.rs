@@ -10,7 +10,7 @@ pub(crate) struct KeyArgs {
     ///
     /// `terraform` accepts them. `tofu` accepts them with a warning, or rejects them if
     /// `OPENTOFU_ENFORCE_GPG_EXPIRATION=true` is set.
-    #[arg(long, value_name = "WHAT")]
+    #[arg(long, value_name = "WHAT", hide_short_help = true)]
     pub(crate) expired_keys: Option<ExpiredKeysPolicy>,
 }
 

@@ -14,10 +14,11 @@ pub(crate) struct SourceArgs {
     /// LOCATION is a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or
     /// an https URL.
     #[arg(long, value_name = "LOCATION", value_parser = NonEmptyStringValueParser::new())]
+    #[arg(hide_short_help = true)]
     pub(crate) mirror: Option<String>,
 
     /// Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)
-    #[arg(long, conflicts_with = "mirror")]
+    #[arg(long, conflicts_with = "mirror", hide_short_help = true)]
     pub(crate) no_mirror: bool,
 }
 
@@ -34,6 +35,7 @@ pub(crate) struct MirrorArg {
     ///
     /// LOCATION is a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`.
     #[arg(long, value_name = "LOCATION", value_parser = NonEmptyStringValueParser::new())]
+    #[arg(hide_short_help = true)]
     pub(crate) mirror: Option<String>,
 }
 

@@ -9,7 +9,7 @@ pub(crate) struct PreviewArgs {
     pub(crate) dry_run: bool,
 
     /// Like `--dry-run`, but exit with 11 if anything would change
-    #[arg(long)]
+    #[arg(long, hide_short_help = true)]
     pub(crate) check: bool,
 }
 

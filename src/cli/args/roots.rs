@@ -17,7 +17,7 @@ pub(crate) struct RootArgs {
     pub(crate) recursive: bool,
 
     /// Use only the root module in `--chdir`, even if the project file has `recursive = true`
-    #[arg(long, overrides_with = "recursive")]
+    #[arg(long, overrides_with = "recursive", hide_short_help = true)]
     pub(crate) no_recursive: bool,
 
     /// Use the root module in DIR; repeatable

@@ -21,20 +21,20 @@ pub(crate) struct SharedArgs {
     ///
     /// Replaces `min_age` of the project file, but not that of its `provider` and `module` blocks.
     /// Versions in lock files may have any age.
-    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration, hide_short_help = true)]
     pub(crate) min_age: Option<Duration>,
 
     /// Number of packages to download or check at the same time [default: 24]
-    #[arg(short, long, value_name = "N", value_parser = parse_positive)]
+    #[arg(short, long, value_name = "N", value_parser = parse_positive, hide_short_help = true)]
     pub(crate) jobs: Option<NonZeroUsize>,
 
     /// Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the
     /// user's cache directory]
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", hide_short_help = true)]
     pub(crate) cache_dir: Option<PathBuf>,
 
     /// Do not read or write the package cache
-    #[arg(long, conflicts_with = "cache_dir")]
+    #[arg(long, conflicts_with = "cache_dir", hide_short_help = true)]
     pub(crate) no_cache: bool,
 
     /// How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]
@@ -42,21 +42,21 @@ pub(crate) struct SharedArgs {
     /// `auto` clones files where the file system can, and otherwise makes hard links. `hardlink`
     /// makes hard links. Both link only providers whose `h1:` hash is in the lock file, and copy
     /// across file systems. `copy` shares no file with anything, and replaces existing links.
-    #[arg(long, value_name = "MODE")]
+    #[arg(long, value_name = "MODE", hide_short_help = true)]
     pub(crate) link_mode: Option<LinkMode>,
 
     /// Trust these CA certificates in addition to the system's; repeatable
     ///
     /// To replace the system's certificates, set `SSL_CERT_FILE` and `SSL_CERT_DIR`.
-    #[arg(long, value_name = "PEM")]
+    #[arg(long, value_name = "PEM", hide_short_help = true)]
     pub(crate) ca_file: Vec<PathBuf>,
 
     /// Client certificate for servers that ask for one; needs `--client-key`
-    #[arg(long, value_name = "PEM", requires = "client_key")]
+    #[arg(long, value_name = "PEM", requires = "client_key", hide_short_help = true)]
     pub(crate) client_cert: Option<PathBuf>,
 
     /// Private key of `--client-cert`, unencrypted
-    #[arg(long, value_name = "PEM", requires = "client_cert")]
+    #[arg(long, value_name = "PEM", requires = "client_cert", hide_short_help = true)]
     pub(crate) client_key: Option<PathBuf>,
 
     /// Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable
@@ -64,7 +64,7 @@ pub(crate) struct SharedArgs {
     /// `mirror` publishes what it downloads. So it requests URLs from registries, redirects and
     /// downloaded modules without your credentials, and only on the public network. Allow your
     /// organisation on a shared server with its path, as in `github.com/acme`.
-    #[arg(long, value_name = "HOST[/PATH]")]
+    #[arg(long, value_name = "HOST[/PATH]", hide_short_help = true)]
     pub(crate) allow_host: Vec<AllowedHost>,
 
     /// Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)
@@ -72,7 +72,7 @@ pub(crate) struct SharedArgs {
     /// The signed SHA256SUMS document lists archives by name. By default, a name must show the type,
     /// version and platform of the package, so that a registry cannot pass off an old release as a
     /// new version.
-    #[arg(long)]
+    #[arg(long, hide_short_help = true)]
     pub(crate) trust_filenames: bool,
 }
 

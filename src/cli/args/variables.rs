@@ -22,6 +22,7 @@ impl Args for VariableArgs {
     fn augment_args(command: Command) -> Command {
         let value = Arg::new(VALUE)
             .long("var")
+            .hide_short_help(true)
             .value_name("NAME=VALUE")
             .action(ArgAction::Append)
             .value_parser(|text: &str| {
@@ -31,13 +32,14 @@ impl Args for VariableArgs {
 
         let file = Arg::new(FILE)
             .long("var-file")
+            .hide_short_help(true)
             .value_name("FILE")
             .action(ArgAction::Append)
             .value_parser(value_parser!(std::path::PathBuf))
             .help("File with values of variables, like `terraform.tfvars`; repeatable");
 
         let allow_env = Arg::new(ALLOW_ENV)
-            .long("allow-env")
+            .long("allow-env").hide_short_help(true)
             .value_name("NAME")
             .action(ArgAction::Append)
             .value_delimiter(',')

@@ -10,6 +10,7 @@ use provender_protocols::login::{auth_status, auth_token, install_as_helper};
 use crate::args::{Group, no_report, shared_options};
 use crate::commands::login::{LoginArgs, parse_host};
 use crate::commands::logout::LogoutArgs;
+use crate::help::HelpAttributes as _;
 use crate::output::AnyReport;
 use crate::session::Session;
 
@@ -34,6 +35,8 @@ pub(crate) enum AuthCommand {
     /// Without hosts, lists every host that has a token in an environment variable, a configuration
     /// file or the `provender` credentials helper. Other credentials helpers cannot list their
     /// hosts.
+    #[command(short_help_adds = &["tool", "json"])]
+    #[command(example = "auth status app.terraform.io")]
     Status {
         /// Hosts to look up
         #[arg(value_name = "HOST", value_parser = parse_host)]
@@ -41,6 +44,8 @@ pub(crate) enum AuthCommand {
     },
     /// Print the token for a host, for scripts
     #[command(args = no_report())]
+    #[command(short_help_adds = &["tool"])]
+    #[command(example = "auth token app.terraform.io")]
     Token {
         /// Host whose token to print
         #[arg(value_name = "HOST", value_parser = parse_host)]
@@ -51,6 +56,8 @@ pub(crate) enum AuthCommand {
     /// Creates a link where the tools look for helpers, and prints the block to add to the CLI
     /// configuration. Tokens are then stored in the operating system's keyring instead of a plain
     /// text file.
+    #[command(short_help_adds = &["tool"])]
+    #[command(example = "auth install-helper")]
     InstallHelper,
 }
 

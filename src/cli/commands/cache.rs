@@ -11,6 +11,7 @@ use provender_packages::report::WriteMode;
 use provender_settings::parse_duration;
 
 use crate::args::{Group, PreviewArgs, parse_size, shared_options};
+use crate::help::HelpAttributes as _;
 use crate::output::AnyReport;
 use crate::session::Session;
 
@@ -25,9 +26,13 @@ pub(crate) struct CacheArgs {
 pub(crate) enum CacheCommand {
     /// Show what the package cache contains, its location and its size
     #[command(args = shared_options(&[Group::CacheDir]))]
+    #[command(short_help_adds = &["cache-dir", "json"])]
+    #[command(example = "cache info --json")]
     Info,
     /// Print the directory of the package cache
     #[command(args = shared_options(&[Group::CacheDir]))]
+    #[command(short_help_adds = &["cache-dir", "json"])]
+    #[command(example = "cache dir")]
     Dir,
     /// Check every file in the package cache for damage
     ///
@@ -35,17 +40,23 @@ pub(crate) enum CacheCommand {
     /// the next time they are needed. Exits with 10 if contents differ, and with 11 if files are
     /// only missing.
     #[command(args = shared_options(&[Group::CacheDir, Group::Jobs]))]
+    #[command(short_help_adds = &["cache-dir", "json"])]
+    #[command(example = "cache verify --json")]
     Verify,
     /// Delete packages from the cache
     ///
     /// Without `--max-size` and `--unused-for`, deletes only leftovers of killed runs. Installed
     /// packages are not affected.
     #[command(alias = "prune", args = shared_options(&[Group::CacheDir]))]
+    #[command(short_help_adds = &["check", "cache-dir", "json"])]
+    #[command(example = "cache gc --max-size 5GiB")]
     Gc(CacheGcArgs),
     /// Delete all packages from the cache
     ///
     /// Installed packages are not affected.
     #[command(args = shared_options(&[Group::CacheDir]))]
+    #[command(short_help_adds = &["cache-dir", "json"])]
+    #[command(example = "cache clean")]
     Clean,
 }
 

@@ -63,11 +63,11 @@ pub(crate) struct InstallArgs {
     pub(crate) roots: RootArgs,
 
     /// Install only providers, using the modules that are already installed
-    #[arg(long, conflicts_with_all = ["modules_only", "addresses"])]
+    #[arg(long, conflicts_with_all = ["modules_only", "addresses"], hide_short_help = true)]
     pub(crate) providers_only: bool,
 
     /// Install only modules, leaving providers and their lock file alone
-    #[arg(long, conflicts_with = "addresses")]
+    #[arg(long, conflicts_with = "addresses", hide_short_help = true)]
     pub(crate) modules_only: bool,
 
     /// The mirror to read

@@ -32,7 +32,7 @@ pub(crate) struct LockArgs {
     pub(crate) upgrade: bool,
 
     /// Remove unused providers, even if a backend's state or another workspace may need them
-    #[arg(long, conflicts_with_all = ["addresses", "modules_only"])]
+    #[arg(long, conflicts_with_all = ["addresses", "modules_only"], hide_short_help = true)]
     pub(crate) prune: bool,
 
     /// Set for `providers lock`, which follows the rules of the tools' command
@@ -57,15 +57,15 @@ pub(crate) struct LockArgs {
     pub(crate) roots: RootArgs,
 
     /// What to do if a version is not published for a platform
-    #[arg(long, value_name = "WHAT", default_value = "error")]
+    #[arg(long, value_name = "WHAT", default_value = "error", hide_short_help = true)]
     pub(crate) missing_platform: MissingPlatform,
 
     /// Lock only providers, using the modules that are already installed
-    #[arg(long, conflicts_with = "modules_only")]
+    #[arg(long, conflicts_with = "modules_only", hide_short_help = true)]
     pub(crate) providers_only: bool,
 
     /// Lock only modules, leaving the providers' lock file alone
-    #[arg(long, conflicts_with = "addresses")]
+    #[arg(long, conflicts_with = "addresses", hide_short_help = true)]
     pub(crate) modules_only: bool,
 
     /// The mirror to read

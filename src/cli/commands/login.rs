@@ -32,6 +32,7 @@ pub(crate) struct LoginArgs {
 
     /// How long to wait for the browser, e.g. `90s`
     #[arg(long, value_name = "DURATION", value_parser = parse_timeout, default_value = "5m")]
+    #[arg(hide_short_help = true)]
     pub(crate) timeout: Duration,
 }
 

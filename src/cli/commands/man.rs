@@ -86,7 +86,9 @@ pub fn visible_subcommands(command: &Command) -> impl Iterator<Item = &Command> 
 /// The page of a built `command`: the program itself, or the subcommand `name`.
 fn render_page(command: &Command, name: Option<&str>) -> io::Result<String> {
     let source = format!("provender {}", env!("CARGO_PKG_VERSION"));
-    let man = Man::new(command.clone()).source(source);
+    // `clap_mangen` would omit the one-line description of an option that `-h` hides.
+    let documented = command.clone().mut_args(|arg| arg.hide_short_help(false));
+    let man = Man::new(documented).source(source);
 
     let mut page = Vec::new();
     man.render_title(&mut page)?;

@@ -27,7 +27,7 @@ pub(crate) struct OutdatedArgs {
 
     /// Platforms that a new version needs, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as
     /// for `lock`]
-    #[arg(long, value_name = "OS_ARCH", value_delimiter = ',')]
+    #[arg(long, value_name = "OS_ARCH", value_delimiter = ',', hide_short_help = true)]
     pub(crate) platform: Vec<String>,
 
     /// Which root modules to find

@@ -53,7 +53,7 @@ pub(crate) struct PublishArgs {
     mirror: Option<String>,
 
     /// Accept a key that has not signed this provider before; needs `--mirror` or `--from`
-    #[arg(long, requires = "key_source")]
+    #[arg(long, requires = "key_source", hide_short_help = true)]
     accept_new_keys: bool,
 
     /// Check and list the files, without contacting the destination

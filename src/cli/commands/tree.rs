@@ -17,7 +17,7 @@ pub(crate) struct TreeArgs {
     pub(crate) invert: Option<String>,
 
     /// Show only this many levels below the root module, or with `--invert` above the package
-    #[arg(long, value_name = "LEVELS")]
+    #[arg(long, value_name = "LEVELS", hide_short_help = true)]
     pub(crate) depth: Option<usize>,
 
     /// Which root modules to find

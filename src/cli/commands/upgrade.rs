@@ -38,7 +38,7 @@ pub(crate) struct UpgradeArgs {
     pub(crate) platform: Vec<String>,
 
     /// What to do if a version is not published for a platform; `error` holds a new one back
-    #[arg(long, value_name = "WHAT", default_value = "error")]
+    #[arg(long, value_name = "WHAT", default_value = "error", hide_short_help = true)]
     pub(crate) missing_platform: MissingPlatform,
 
     /// Which root modules to find

@@ -42,7 +42,8 @@ fn markdown(section: &Section) -> String {
 /// All commands, with the options that they share at the end.
 fn commands() -> String {
     let command = command();
-    let addresses = command.get_after_help().unwrap().to_string();
+    let addresses = sections(None).into_iter().find(|section| section.title == "ADDRESSES");
+    let addresses = addresses.unwrap().introduction;
     let mut page = format!("# Commands\n\n{addresses}\n");
 
     for verb in verbs(&command) {

@@ -38,7 +38,7 @@ pub(super) struct AddArgs {
     latest: Option<NonZeroUsize>,
 
     /// Mirror every matching version
-    #[arg(long)]
+    #[arg(long, hide_short_help = true)]
     all_versions: bool,
 
     /// Platforms, e.g. `linux_amd64,darwin_arm64`, or `all` for every published one; repeatable
@@ -48,7 +48,7 @@ pub(super) struct AddArgs {
     platform: Vec<String>,
 
     /// Let version constraints match prereleases
-    #[arg(long)]
+    #[arg(long, hide_short_help = true)]
     include_prereleases: bool,
 
     /// Take provider packages from this mirror instead of their registries: a directory, a bucket such
@@ -56,15 +56,16 @@ pub(super) struct AddArgs {
     ///
     /// To take everything that a mirror has, also its modules, use `mirror copy`.
     #[arg(long, value_name = "LOCATION", value_parser = NonEmptyStringValueParser::new())]
+    #[arg(hide_short_help = true)]
     from: Option<String>,
 
     /// What to do if a version is not published for a platform [default: `skip` for the
     /// platforms that the mirror already has, otherwise `error`]
-    #[arg(long, value_name = "WHAT")]
+    #[arg(long, value_name = "WHAT", hide_short_help = true)]
     missing_platform: Option<MissingPlatform>,
 
     /// Do not mirror the modules of root modules, but still the providers that they require
-    #[arg(long)]
+    #[arg(long, hide_short_help = true)]
     providers_only: bool,
 
     /// Set for `providers mirror`: whether lock files must match, or are ignored

@@ -26,12 +26,13 @@ pub(super) struct TargetArgs {
     root: Vec<PathBuf>,
 
     /// Mirror exactly the providers in these lock files, but no modules
-    #[arg(long, value_name = "FILE", num_args = 1..)]
+    #[arg(long, value_name = "FILE", num_args = 1.., hide_short_help = true)]
     lock: Vec<PathBuf>,
 
     /// With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable
     /// [default: `exclude` in the project file]
     #[arg(long, value_name = "GLOB", value_delimiter = ',', value_parser = DirPattern::parse)]
+    #[arg(hide_short_help = true)]
     exclude: Vec<DirPattern>,
 
     #[command(flatten)]
@@ -68,7 +69,7 @@ pub(super) struct DestinationArgs {
     to: Option<String>,
 
     /// Refuse packages that have only checksums and no signature
-    #[arg(long)]
+    #[arg(long, hide_short_help = true)]
     require_signature: bool,
 
     /// Accept packages signed by a key that has not signed the provider before
@@ -77,7 +78,7 @@ pub(super) struct DestinationArgs {
     /// other key (exit code 10), even if the registry lists that key: an attacker who takes over a
     /// registry can add keys to it. This option accepts the new key and remembers it. Revoked keys
     /// are never accepted.
-    #[arg(long)]
+    #[arg(long, hide_short_help = true)]
     accept_new_keys: bool,
 
     /// Accept releases and tags that differ from those in the mirror
@@ -85,7 +86,7 @@ pub(super) struct DestinationArgs {
     /// A package never changes under its name, so other bytes for a mirrored version are an error
     /// (exit code 10). This option compares the selected versions with their origins, and replaces
     /// those that differ. Lock files that have the old hashes will reject them.
-    #[arg(long)]
+    #[arg(long, hide_short_help = true)]
     replace: bool,
 
     /// File that lists the signing keys of providers; those of further providers are added
@@ -94,7 +95,7 @@ pub(super) struct DestinationArgs {
     /// must be signed by one of these keys. For other providers, the keys that their registries use
     /// in this run are added, never those that only a mirror names or this machine remembers. Check a
     /// mirror against it with `provender mirror verify --keys FILE`. With `--from`, the file must exist.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", hide_short_help = true)]
     keys: Option<PathBuf>,
 
     #[command(flatten)]

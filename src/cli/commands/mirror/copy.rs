@@ -24,7 +24,7 @@ pub(super) struct CopyArgs {
     platform: Vec<String>,
 
     /// Do not copy modules
-    #[arg(long)]
+    #[arg(long, hide_short_help = true)]
     providers_only: bool,
 }
 

@@ -39,12 +39,13 @@ pub(super) struct PruneArgs {
 
     /// How long to keep the files of a version that is no longer listed
     #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "14d")]
+    #[arg(hide_short_help = true)]
     grace: Duration,
 
     /// Also remove versions that another program has added, and that no run has requested since
     ///
     /// Other teams may use such versions. A mirror learns of that only through `provender serve`.
-    #[arg(long)]
+    #[arg(long, hide_short_help = true)]
     include_adopted: bool,
 
     /// Remove without asking; required without a terminal
@@ -52,7 +53,7 @@ pub(super) struct PruneArgs {
     yes: bool,
 
     /// Continue even if nothing would remain in the mirror
-    #[arg(long)]
+    #[arg(long, hide_short_help = true)]
     allow_empty: bool,
 
     #[command(flatten)]

@@ -19,7 +19,7 @@ pub(super) struct SettingsArgs {
     location: MirrorArg,
 
     /// Redirect this registry although that hides its other services; can be repeated
-    #[arg(long, value_name = "HOST", conflicts_with = "nginx")]
+    #[arg(long, value_name = "HOST", conflicts_with = "nginx", hide_short_help = true)]
     include: Vec<Hostname>,
 
     /// Print a `server` block for nginx instead

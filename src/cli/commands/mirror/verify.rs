@@ -38,18 +38,18 @@ pub(super) struct VerifyArgs {
     platform: Vec<String>,
 
     /// Do not require the modules of root modules
-    #[arg(long, requires = "locks")]
+    #[arg(long, requires = "locks", hide_short_help = true)]
     providers_only: bool,
 
     /// Report packages that have no verified signature
-    #[arg(long, conflicts_with = "locks")]
+    #[arg(long, conflicts_with = "locks", hide_short_help = true)]
     require_signature: bool,
 
     /// File that lists the signing keys of providers, written by `provender mirror --keys FILE`
     ///
     /// The keys in a mirror from another machine cannot be trusted on their own. Each provider in
     /// the file must be signed by one of the keys listed for it.
-    #[arg(long, value_name = "FILE", conflicts_with = "locks")]
+    #[arg(long, value_name = "FILE", conflicts_with = "locks", hide_short_help = true)]
     keys: Option<PathBuf>,
 
     /// Repair what can be repaired, then verify again

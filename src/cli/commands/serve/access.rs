@@ -24,13 +24,14 @@ pub(super) struct AccessArgs {
     /// File with a secret that signs logins and the URLs of downloads (or the secret in
     /// `PROVENDER_SERVE_SIGNING_SECRET`); all replicas need the same
     #[arg(long, value_name = "FILE", requires = "tokens", help_heading = HEADING)]
+    #[arg(hide_short_help = true)]
     signing_secret_file: Option<PathBuf>,
 
     /// Require no token for the providers and modules of the two public registries
     ///
     /// The server pulls them without its logins, and never from the hosts of `--upstream` on a
     /// private network.
-    #[arg(long, requires = "tokens", help_heading = HEADING)]
+    #[arg(long, requires = "tokens", help_heading = HEADING, hide_short_help = true)]
     open_public_packages: bool,
 
     /// URL of the proxy or load balancer through which clients reach this server

@@ -30,6 +30,7 @@ pub(crate) struct ServeArgs {
 
     /// Mirror to serve, instead of the argument
     #[arg(long = "mirror", value_name = "LOCATION", conflicts_with = "mirror")]
+    #[arg(hide_short_help = true)]
     mirror_option: Option<String>,
 
     /// Address and port to listen on; `0.0.0.0:8080` accepts other machines, and port 0 picks a
@@ -53,20 +54,21 @@ pub(crate) struct ServeArgs {
 
     /// Largest release that a token may publish
     #[arg(long, value_name = "SIZE", value_parser = parse_size, default_value = "2GiB", help_heading = "Own releases")]
+    #[arg(hide_short_help = true)]
     max_upload_size: u64,
 
     /// Serve public packages under this server's name, except in your own namespaces
     ///
     /// For Terragrunt's `TG_TF_DEFAULT_REGISTRY_HOST`. A server that neither accepts nor has own
     /// releases always does this. A typo in a namespace can then lead to a public package.
-    #[arg(long, help_heading = "Own releases")]
+    #[arg(long, help_heading = "Own releases", hide_short_help = true)]
     public_fallback: bool,
 
     /// File that lists the signing keys of providers, as `mirror --keys` writes it
     ///
     /// Versions of a provider in this file are served only if one of its keys has signed them. Like
     /// the project file, it is read again when it changes.
-    #[arg(long, value_name = "FILE", help_heading = "Rules")]
+    #[arg(long, value_name = "FILE", help_heading = "Rules", hide_short_help = true)]
     keys: Option<PathBuf>,
 }
 

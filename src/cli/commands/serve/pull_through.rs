@@ -25,16 +25,16 @@ pub(super) struct PullThroughArgs {
     upstream: Vec<Hostname>,
 
     /// Pull only from the hosts of `--upstream`
-    #[arg(long, requires = "upstream")]
+    #[arg(long, requires = "upstream", hide_short_help = true)]
     no_default_upstreams: bool,
 
     /// How long an upstream's version lists are used before it is asked again [default: 5m]
-    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration, hide_short_help = true)]
     list_ttl: Option<Duration>,
 
     /// Keep the mirror's packages within SIZE, e.g. `50GiB`, by evicting the least recently used
     /// ones that were pulled [default: no limit]
-    #[arg(long, value_name = "SIZE", value_parser = parse_size)]
+    #[arg(long, value_name = "SIZE", value_parser = parse_size, hide_short_help = true)]
     max_size: Option<u64>,
 }
 
