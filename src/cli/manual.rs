@@ -5,7 +5,7 @@
 use provender_foundation::diagnostic::ExitCode;
 use provender_packages::report::{FindingKind, Fixability};
 
-/// The forms of an address, for `--help` and every manual page.
+/// The forms of an address, for `--help` and the main manual page.
 pub(super) const ADDRESS_HELP: &str = "A provider address is `TYPE`, `NAMESPACE/TYPE` or `HOST/NAMESPACE/TYPE`, optionally \
      followed by `@` and a version constraint as in Terraform: \
      `hashicorp/aws@~>5.0`, `'acme/net@>= 2.1, != 2.3.0'`, `random@3.6.0`. A module address is \
@@ -23,20 +23,22 @@ pub struct Section {
 }
 
 /// The sections after the options, for the page of `command` (e.g. `cache-gc`), or for the main
-/// page if it is `None`.
+/// page if it is `None`. What applies to all commands is only on the main page.
 pub fn sections(command: Option<&str>) -> Vec<Section> {
-    let mut sections = vec![addresses(), exit_status(), environment(), files(command)];
-
-    if matches!(command, None | Some("mirror" | "mirror-verify")) {
-        let introduction = "Paths are relative to the directory of the mirror.";
-        sections.push(section("MIRROR LAYOUT", introduction, MIRROR_FILES));
+    match command {
+        None => vec![
+            addresses(),
+            exit_status(),
+            environment(),
+            files(),
+            mirror_layout(),
+            json_document(),
+        ],
+        Some("mirror") => vec![mirror_layout()],
+        Some("mirror-verify") => vec![mirror_layout(), problems()],
+        Some("verify") => vec![section("FILES", "", VERIFY_FILES), problems()],
+        Some(_) => Vec::new(),
     }
-    if matches!(command, Some("verify" | "mirror-verify")) {
-        sections.push(problems());
-    }
-
-    sections.push(json_document());
-    sections
 }
 
 fn addresses() -> Section {
@@ -66,22 +68,12 @@ fn environment() -> Section {
     )
 }
 
-fn files(command: Option<&str>) -> Section {
-    let entries: Vec<_> = match command {
-        Some("install" | "lock") => [CONFIGURATION_FILES, INSTALL_FILES, CACHE_FILES].concat(),
-        Some("mirror") => [CONFIGURATION_FILES, CACHE_FILES].concat(),
-        Some("verify") => [CONFIGURATION_FILES, VERIFY_FILES, CACHE_FILES].concat(),
-        Some(name) if name.starts_with("cache") => CACHE_FILES.to_vec(),
-        Some(name) if is_auth_command(name) => [CONFIGURATION_FILES, LOGIN_FILES].concat(),
-        Some(_) => CONFIGURATION_FILES.to_vec(),
-        None => [CONFIGURATION_FILES, INSTALL_FILES, CACHE_FILES, LOGIN_FILES].concat(),
-    };
-
-    section("FILES", "", &entries)
+fn files() -> Section {
+    section("FILES", "", &[CONFIGURATION_FILES, INSTALL_FILES, CACHE_FILES, LOGIN_FILES].concat())
 }
 
-fn is_auth_command(command: &str) -> bool {
-    command.starts_with("auth") || matches!(command, "login" | "logout")
+fn mirror_layout() -> Section {
+    section("MIRROR LAYOUT", "Paths are relative to the directory of the mirror.", MIRROR_FILES)
 }
 
 fn problems() -> Section {

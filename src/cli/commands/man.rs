@@ -15,6 +15,10 @@ use crate::manual::{Section, sections};
 use crate::output::stdout_error;
 use crate::session::Session;
 
+/// Ends the page of each command.
+const MAIN_PAGE_REFERENCE: &str = "provender(1) describes the global options, addresses, exit \
+     status, environment, files and the JSON document.";
+
 #[derive(Debug, Args)]
 pub(crate) struct ManArgs {
     /// Write all pages into this directory, instead of printing the main page
@@ -86,8 +90,11 @@ pub fn visible_subcommands(command: &Command) -> impl Iterator<Item = &Command> 
 /// The page of a built `command`: the program itself, or the subcommand `name`.
 fn render_page(command: &Command, name: Option<&str>) -> io::Result<String> {
     let source = format!("provender {}", env!("CARGO_PKG_VERSION"));
-    // `clap_mangen` would omit the one-line description of an option that `-h` hides.
-    let documented = command.clone().mut_args(|arg| arg.hide_short_help(false));
+    let documented = command.clone().mut_args(|arg| {
+        let is_hidden = arg.is_hide_set() || (arg.is_global_set() && name.is_some());
+        // `clap_mangen` would omit the one-line description of an option that `-h` hides.
+        arg.hide(is_hidden).hide_short_help(false)
+    });
     let man = Man::new(documented).source(source);
 
     let mut page = Vec::new();
@@ -144,7 +151,7 @@ fn commands_section(command: &Command, name: Option<&str>) -> Section {
 
 fn append_see_also(roff: &mut Roff, command: &Command, name: Option<&str>) {
     let pages: Vec<String> = match name {
-        Some(_) => vec!["provender(1)".to_owned()],
+        Some(_) => vec![MAIN_PAGE_REFERENCE.to_owned()],
         None => visible_subcommands(command)
             .map(|subcommand| format!("provender-{}(1)", subcommand.get_name()))
             .collect(),
