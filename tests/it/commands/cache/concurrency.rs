@@ -86,7 +86,7 @@ fn waits_for_the_cache_are_announced_and_can_be_interrupted() {
     for root in ["a", "b"] {
         fixture.cx.write(&format!("{root}/main.tf"), install_modules::far());
     }
-    fixture.install_in("a", []).expect_code(0);
+    fixture.run(["-C", "a", "install"]).expect_code(0);
 
     let locks = fs::read_dir(fixture.cx.cache().join("v1/locks")).unwrap();
     let locks = locks.map(|lock| File::open(lock.unwrap().path()).unwrap());

@@ -20,7 +20,7 @@ fn commands_print_the_envelope_with_documented_keys() {
     for (command, arguments) in [
         ("lock", "--dry-run"),
         ("install", "-r --platform linux_amd64"),
-        ("verify", ""),
+        ("verify", "--platform linux_amd64"),
         ("outdated", "--all"),
         ("upgrade", "--major --dry-run"),
         ("tree", ""),
