@@ -214,7 +214,7 @@ mod tests {
         symlink("a/b", base.join("near")).unwrap();
         symlink(dir.path().join("far"), base.join("out")).unwrap();
         symlink("loop", base.join("loop")).unwrap();
-        let far = dir.path().join("far").to_string_lossy().into_owned();
+        let far = dir.path().join("far").canonicalize().unwrap().to_string_lossy().into_owned();
 
         for (path, expected) in [
             ("a//b/", "a/b"),

@@ -351,7 +351,7 @@ fn variable_wins_over_the_setting_and_a_relative_path_counts_from_the_root_modul
     fixture.install_in("a", []).expect_code(0);
 
     assert_eq!(tree::names(&plugins(&fixture)), [""; 0]);
-    let own = fixture.cx.work_dir().join("a/own");
+    let own = fixture.cx.work_dir().join("a/own").canonicalize().unwrap();
     let target = fs::read_link(install_dir(&fixture, "a")).unwrap();
     assert_eq!(target, own.join(format!("{HOST}/acme/net/1.0.0/{LINUX}")));
     assert!(target.join(EXECUTABLE).is_file());
