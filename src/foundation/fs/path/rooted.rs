@@ -228,6 +228,10 @@ impl RootedPath {
 
     /// The directories between the root and the path, from the top.
     fn intermediate_dirs(&self) -> Result<Vec<PathBuf>, DiskError> {
+        if self.path == self.root {
+            return Ok(Vec::new());
+        }
+
         let relative = self.path.strip_prefix(&self.root).unwrap_or(&self.path);
         let is_name = |part: Component| matches!(part, Component::Normal(_) | Component::CurDir);
         if !relative.components().all(is_name) {
@@ -331,6 +335,8 @@ mod tests {
 
         // The link itself may be replaced, and links in the root's own path are the user's.
         root.join("link").check_no_symlink_parents().unwrap();
+        // Links above a root are the user's own.
+        RootedPath::new(root.unchecked().join("link/below")).check_no_symlink_parents().unwrap();
         RootedPath::new(dir.path().join("link")).join("a/b").create_all().unwrap();
         assert!(outside.path().join("a/b").is_dir());
     }
