@@ -7,7 +7,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-use provender_foundation::fs::{TempDir, available_space, is_mount_point};
+use provender_foundation::fs::{TempDir, available_space, canonicalize, is_mount_point};
 use provender_settings::{Environment, temp_dir};
 
 /// With fewer free bytes beside the mirror, the system's directory is used if it has more.
@@ -24,8 +24,12 @@ pub(super) struct TempLocation {
 
 impl TempLocation {
     pub(super) fn new(environment: &Environment) -> Self {
+        // Modules that are unpacked here may only read below their resolved directory, and
+        // `path.module` has to match it.
+        let system = temp_dir(environment);
+
         Self {
-            system: temp_dir(environment),
+            system: canonicalize(&system).unwrap_or(system),
             mirror: OnceLock::new(),
             beside_mirror: OnceLock::new(),
         }

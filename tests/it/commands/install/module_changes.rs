@@ -181,6 +181,11 @@ fn module_with_other_configuration_is_moved_aside() {
 fn file_that_a_source_reads_is_configuration() {
     let mut fixture = ModuleFixture::new();
     fixture.fixture.cx.env("PROVENDER_TOOL", "tofu");
+    // On macOS, the temporary directory is behind a symlink.
+    let linked_temp = fixture.fixture.cx.path("linked-tmp");
+    symlink("tmp", &linked_temp).unwrap();
+    fixture.fixture.cx.env("TMPDIR", linked_temp);
+
     let net = fixture.repository("net");
     let main = "module \"sub\" {\n  source = file(\"${path.module}/source.txt\")\n}\n";
     net.commit(
