@@ -171,12 +171,14 @@ fn list_modules(
     let listed = keys.into_iter().map(|key| {
         let entry = lock.calls.get(key);
         let record = installed.get(key);
-        let source = entry.map(|entry| &entry.source).or(record.map(|record| &record.source));
+        let source = entry
+            .map(|entry| entry.source.as_str())
+            .or(record.map(|record| record.source.as_str()));
         let installed = record.and_then(|record| record.version.as_ref());
 
         ListedPackage {
             kind: "module",
-            address: source.map(|source| redact_url(source)).unwrap_or_default(),
+            address: source.map(|source| redact_url(source).to_string()).unwrap_or_default(),
             key: Some(key.to_string()),
             root: None,
             is_locked: entry.is_some(),

@@ -73,7 +73,7 @@ impl Ancestor {
             if let (Some(call_id), Some(ancestor_id)) = (call_id, &current.call_id)
                 && call_id == ancestor_id
             {
-                return Err(ModuleCallErrorKind::Cycle(redact_url(ancestor_id)));
+                return Err(ModuleCallErrorKind::Cycle(redact_url(ancestor_id).to_string()));
             }
             if !current.is_callable && dir == Some(current.dir.as_str()) {
                 return Err(ModuleCallErrorKind::Cycle(current.dir.clone()));

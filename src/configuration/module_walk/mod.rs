@@ -292,6 +292,14 @@ impl ModuleWalk {
             || callers.any(|caller| self.waiting.contains_key(caller))
     }
 
+    /// The source of the call `key`, if the call has been found.
+    pub fn source_of(&self, key: &str) -> Option<&ModuleSource> {
+        match self.waiting.get(key) {
+            Some(waiting) => Some(&waiting.call.source),
+            None => self.modules.get(key)?.source.as_ref(),
+        }
+    }
+
     /// Drops an unresolved call whose module cannot be obtained. The caller reports the reason.
     pub fn skip_call(&mut self, key: &str) {
         self.waiting.remove(key);

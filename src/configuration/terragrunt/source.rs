@@ -71,7 +71,10 @@ impl UnitSource {
         }
 
         source.ok_or_else(|| {
-            EvalError::Invalid(format!("`{}` is not valid", redact_url(text).escape_debug()))
+            EvalError::Invalid(format!(
+                "`{}` is not valid",
+                redact_url(text).to_string().escape_debug()
+            ))
         })
     }
 
@@ -201,7 +204,7 @@ impl fmt::Display for UnitSource {
             Self::Local { package, subdir } => {
                 f.write_str(&join_subdir(&package.to_string_lossy(), subdir))
             }
-            Self::Package { source, version: None, .. } => f.write_str(&source.redacted()),
+            Self::Package { source, version: None, .. } => write!(f, "{}", source.redacted()),
             Self::Package { source, version: Some(version), .. } => write!(f, "{source} {version}"),
             Self::Unknown => f.write_str("unknown"),
         }

@@ -34,8 +34,8 @@ pub use hostname::{Hostname, HostnameError};
 pub(crate) use module::identifier_length;
 pub use module::{
     CallKey, Getter, ModuleAddr, ModulePattern, ModuleRequest, ModuleSource, ModuleSourceError,
-    Origin, OutsidePackageError, PackageDir, RegistryModule, RemoteModule, clean_path,
-    is_identifier, join_subdir, short_repository, short_source, split_subdir,
+    ModuleSourceId, Origin, OutsidePackageError, PackageDir, RegistryModule, RemoteModule,
+    clean_path, is_identifier, join_subdir, short_repository, short_source, split_subdir,
 };
 pub use oci_repository::{
     OciNameError, OciRepository, RepositoryTemplate, tag_to_version, version_to_tag,

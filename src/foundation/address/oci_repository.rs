@@ -68,7 +68,7 @@ impl OciRepository {
     /// Another repository of the same registry.
     pub fn with_name(&self, name: &str) -> Result<Self, OciNameError> {
         if name.len() > MAX_NAME_LEN || !name.split('/').all(is_component) {
-            return Err(OciNameError::InvalidName(redact_url(name)));
+            return Err(OciNameError::InvalidName(redact_url(name).to_string()));
         }
 
         Ok(Self { registry: self.registry.clone(), name: name.to_owned() })
@@ -79,7 +79,7 @@ impl FromStr for OciRepository {
     type Err = OciNameError;
 
     fn from_str(text: &str) -> Result<Self, OciNameError> {
-        let error = || OciNameError::NotARepository(redact_url(text));
+        let error = || OciNameError::NotARepository(redact_url(text).to_string());
         let (registry, name) = text.split_once('/').ok_or_else(error)?;
 
         let url = Url::parse(&format!("https://{registry}/")).ok();
@@ -143,7 +143,7 @@ const PLACEHOLDERS: [&str; 3] = ["hostname", "namespace", "type"];
 impl RepositoryTemplate {
     /// Parses a template. It must contain all three placeholders, unless `is_partial` is set.
     pub fn parse(text: &str, is_partial: bool) -> Result<Self, OciNameError> {
-        let error = || OciNameError::InvalidTemplate(redact_url(text));
+        let error = || OciNameError::InvalidTemplate(redact_url(text).to_string());
 
         let mut count = [0; PLACEHOLDERS.len()];
         for part in text.split("${").skip(1) {

@@ -4,10 +4,13 @@
 //! or changes its host, and such URLs are exactly those that appear in errors. If a character could
 //! belong to the password or to the path, it is treated as part of the password.
 
+use std::fmt;
+
 use crate::secret::known::redact_known_secrets;
 
-/// Query keys whose values are not secret.
-const PUBLIC_QUERY_KEYS: [&str; 12] = [
+/// Query keys whose values are not secret. Module locks have these values, so a new key makes the
+/// entries that use it stale.
+const PUBLIC_QUERY_KEYS: [&str; 14] = [
     "ref",
     "depth",
     "rev",
@@ -20,7 +23,13 @@ const PUBLIC_QUERY_KEYS: [&str; 12] = [
     "digest",
     "terraform-get",
     "path",
+    "sha",
+    "at",
 ];
+
+/// Query keys that the getters take credentials from.
+const CREDENTIAL_QUERY_KEYS: [&str; 4] =
+    ["sshkey", "aws_access_key_id", "aws_access_key_secret", "aws_access_token"];
 
 /// The characters that end the host part of a URL. A backslash does so only for some parsers.
 const AUTHORITY_ENDS: [char; 3] = ['/', '?', '#'];
@@ -36,6 +45,23 @@ const PAIR_STARTS: [char; 3] = ['?', '&', '#'];
 /// From this length on, a list of numbers counts as quoted bytes. Libraries print an invalid line
 /// of a PEM file as such a list. If the file lost its line breaks, the line is a whole private key.
 const MIN_BYTE_LIST_LEN: usize = 100;
+
+/// Text with masks in place of secrets. It can be printed but not compared, because different texts
+/// may look the same.
+#[derive(Debug, Clone)]
+pub struct Redacted(pub(crate) String);
+
+impl fmt::Display for Redacted {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl From<Redacted> for String {
+    fn from(text: Redacted) -> Self {
+        text.0
+    }
+}
 
 /// Masks the secrets of all URLs in a text, e.g. the output of another program, known secrets, and
 /// quoted bytes.
@@ -72,7 +98,7 @@ fn redact_urls(text: &str) -> String {
     let mut rest = text;
     while let Some((start, end)) = next_url(rest) {
         redacted.push_str(&rest[..start]);
-        redacted.push_str(&redact_url(&rest[start..end]));
+        redacted.push_str(&redact_url(&rest[start..end]).0);
         rest = &rest[end..];
     }
 
@@ -80,19 +106,37 @@ fn redact_urls(text: &str) -> String {
 }
 
 /// Masks the secrets of a single URL, even if it is invalid.
-pub fn redact_url(url: &str) -> String {
+pub fn redact_url(url: &str) -> Redacted {
+    Redacted(remove_secrets(url, "***@", &[]))
+}
+
+/// Whether [`redact_url`] would change the URL.
+pub fn may_have_secrets(url: &str) -> bool {
+    redact_url(url).0 != url
+}
+
+/// The URL without its login and its known credentials. Other values that may be secrets are masked.
+pub(crate) fn without_credentials(url: &str) -> String {
+    remove_secrets(url, "", &CREDENTIAL_QUERY_KEYS)
+}
+
+/// Replaces the login with `login_mask`, leaves out the `dropped_keys`, and masks other values.
+fn remove_secrets(url: &str, login_mask: &str, dropped_keys: &[&str]) -> String {
     let (getter, url) = url.split_at(getter_length(url));
     let (scheme, rest) = url.split_at(scheme_length(url));
     let has_userinfo = !scheme.is_empty() || is_bare_userinfo(url);
     let end = if has_userinfo { userinfo_end(rest) } else { None };
     let Some(end) = end else {
-        return format!("{getter}{scheme}{}", redact_query(rest));
+        return format!("{getter}{scheme}{}", redact_query(rest, dropped_keys));
     };
 
     let (userinfo, rest) = rest.split_at(end);
-    let rest = redact_query(rest.strip_prefix('@').unwrap_or_default());
-    let userinfo = if is_ssh_user(scheme, userinfo) { userinfo } else { "***" };
-    format!("{getter}{scheme}{userinfo}@{rest}")
+    let rest = redact_query(rest.strip_prefix('@').unwrap_or_default(), dropped_keys);
+    if is_ssh_user(scheme, userinfo) {
+        format!("{getter}{scheme}{userinfo}@{rest}")
+    } else {
+        format!("{getter}{scheme}{login_mask}{rest}")
+    }
 }
 
 /// Finds the start and the end of the next URL. A query without a URL counts too, and so does the
@@ -268,8 +312,8 @@ fn is_ssh_user(scheme: &str, userinfo: &str) -> bool {
     scheme.ends_with("ssh://") && name_start(userinfo) == 0
 }
 
-/// Masks the values in queries and fragments.
-fn redact_query(address: &str) -> String {
+/// Masks the values in queries and fragments, and leaves out the `dropped_keys`.
+fn redact_query(address: &str, dropped_keys: &[&str]) -> String {
     let (path, mut rest) = address.split_at(address.find(PAIR_STARTS).unwrap_or(address.len()));
     let mut redacted = match path.split_once(';') {
         Some((path, pair)) if is_pair(pair) => {
@@ -281,13 +325,17 @@ fn redact_query(address: &str) -> String {
     let mut separator = if address.starts_with('&') { '&' } else { '?' };
     // A fragment or a value can contain another query, whose keys mean nothing here.
     let mut is_nested = false;
+    let mut is_in_query = address.starts_with('&');
     while let Some(start) = rest.chars().next() {
         let after = &rest[1..];
         let (pair, next) = after.split_at(after.find(PAIR_STARTS).unwrap_or(after.len()));
         rest = next;
 
-        is_nested |= start == '#' || (start == '?' && separator == '&');
-        if !pair.is_empty() {
+        is_nested |= start == '#' || (start == '?' && is_in_query);
+        is_in_query |= !pair.is_empty();
+
+        let is_dropped = pair.split_once('=').is_some_and(|(key, _)| dropped_keys.contains(&key));
+        if !pair.is_empty() && !is_dropped {
             redacted.push(if start == '#' { '#' } else { separator });
             separator = '&';
             redacted.push_str(&redact_pair(pair, if is_nested { &[] } else { &PUBLIC_QUERY_KEYS }));
@@ -304,7 +352,7 @@ fn redact_pair(pair: &str, public_keys: &[&str]) -> String {
             let upper = value.to_ascii_uppercase();
             let may_contain_secret = (upper.contains("%40") && upper.contains("%2"))
                 || ["%3F", "%3D", "="].iter().any(|mark| upper.contains(mark));
-            let value = if may_contain_secret { "***" } else { &redact(value) };
+            let value = if may_contain_secret { "***" } else { &redact_urls(value) };
             format!("{key}={value}")
         }
         // A secret without a name can contain `=`, and programs that rewrite a query add one.
@@ -380,7 +428,7 @@ mod tests {
             ),
             ("https://h/a?checksum=file%3Ahttps%3A%2F%2Fu%3Apw%40h", "https://h/a?checksum=***"),
         ] {
-            assert_eq!(redact_url(url), expected);
+            assert_eq!(redact_url(url).0, expected);
             assert_eq!(redact(url), expected);
             assert_eq!(redact(expected), expected, "twice");
         }
@@ -460,7 +508,7 @@ mod tests {
     #[test]
     fn nested_queries_are_masked() {
         for url in ["https://h/a?next=https://x/?ref=hunter2", "https://h/a#b?ref=hunter2"] {
-            assert!(!redact_url(url).contains("hunter2"), "{url}");
+            assert!(!redact_url(url).0.contains("hunter2"), "{url}");
         }
     }
 }

@@ -12,14 +12,14 @@ use crate::serde_string::serialize_as_string;
 const MAX_URL_LEN: usize = 300;
 
 /// A URL for messages: without secrets and fragment, and cut to a readable length.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub struct RedactedUrl(String);
 
 impl RedactedUrl {
     /// Masks the secrets in `url`, drops its fragment, and shortens it if it is long.
     pub fn new(url: &Url) -> Self {
         let text = redact_url(url.as_str().split('#').next().unwrap_or_default());
-        Self(excerpt(&text, MAX_URL_LEN))
+        Self(excerpt(&text.0, MAX_URL_LEN))
     }
 }
 

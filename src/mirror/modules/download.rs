@@ -70,7 +70,7 @@ impl Downloader<'_> {
         &self,
         module: &SpecifiedModule,
     ) -> Result<Download, ModuleInstallError> {
-        let source = redact_known_secrets(&module.module.redacted());
+        let source = redact_known_secrets(&module.module.redacted().to_string());
         let has_bytes = module.module.getter() != Getter::Oci
             && is_archive(&module.module, self.origins.tool());
 

@@ -41,8 +41,8 @@ impl ExpectedModule {
     ) -> Result<(), ModuleInstallError> {
         for locked in &self.0 {
             if locked.version.is_some() {
-                let named =
-                    PackageDir::from_source(&locked.source).map_err(ModuleFetchError::from)?;
+                let named = PackageDir::from_source(locked.source.as_str())
+                    .map_err(ModuleFetchError::from)?;
                 check_directory(locked, &prefix.join(&named))?;
             }
 

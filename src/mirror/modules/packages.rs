@@ -188,7 +188,7 @@ impl<'r> ModulePackages<'r> {
 
         let source = match &call.package {
             ModulePackage::Release(addr, _) => addr.to_string(),
-            ModulePackage::Remote(module) => module.module.redacted(),
+            ModulePackage::Remote(module) => module.module.redacted().to_string(),
         };
         let version = call.job.version.as_ref();
         if action == Action::Mirrored {

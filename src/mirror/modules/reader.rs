@@ -82,9 +82,9 @@ impl ModuleReader {
 
         let id = archive_id(source.url()).ok_or_else(source_errors::bad_url)?;
         let catalog = self.mirror.read(&id).await?.catalog;
-        self.require_listed(&catalog, &source.redacted())?;
+        self.require_listed(&catalog, &source.redacted().to_string())?;
         let (package, file) = stored_package(&catalog, &EntryId::Source)
-            .ok_or_else(|| self.not_mirrored(&source.redacted()))?;
+            .ok_or_else(|| self.not_mirrored(&source.redacted().to_string()))?;
 
         unpack_checked(&self.mirror, &file, checksum(source)?, dest, self.getter.limits).await?;
         Ok(package.identity())

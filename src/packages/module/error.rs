@@ -81,7 +81,7 @@ impl Classify for ModuleInstallError {
     fn classify(&self) -> Classification {
         match self {
             Self::Fetch(error) => error.classify(),
-            Self::LockMismatch(mismatch) => ExitCode::Verification.hint(mismatch.hint()),
+            Self::LockMismatch(mismatch) => ExitCode::Verification.hint(mismatch.hint(None)),
             Self::Call(error) | Self::Other(error) => error.classify(),
         }
     }

@@ -62,7 +62,7 @@ impl ModuleOutcome {
 
     /// The outcome of an entry in the module lock.
     pub fn for_entry(key: &str, entry: &LockedModule, action: Action) -> Self {
-        Self::new(key, &entry.source, entry.version.as_ref(), action)
+        Self::new(key, entry.source.as_str(), entry.version.as_ref(), action)
     }
 
     /// Attaches the error, and changes the action to `Failed`.

@@ -26,7 +26,7 @@ impl Package {
         match source {
             ModuleSource::Registry(module) => Self::Module(module.addr.clone()),
             ModuleSource::Remote(_) | ModuleSource::Local(_) => {
-                Self::Remote(split_query(&source.redacted()).0.to_owned())
+                Self::Remote(split_query(source.id().as_str()).0.to_owned())
             }
         }
     }

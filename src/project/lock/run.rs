@@ -189,7 +189,7 @@ fn check_unit_is_locked(root: &RootContext<'_>, resolved: &ResolvedRoot) -> Opti
 }
 
 fn calls(resolved: &ResolvedRoot, name: &ModuleSelector) -> bool {
-    resolved.calls().iter().any(|(key, called)| name.matches(key, &called.call.source.redacted()))
+    resolved.calls().iter().any(|(key, called)| name.matches(key, called.call.source.id().as_str()))
 }
 
 /// Fails the first root module if none has a provider or module that the user named, since the

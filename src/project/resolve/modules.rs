@@ -158,8 +158,7 @@ impl<'t> ModuleTree<'t> {
         }
 
         let Some(record) = self.usable_record(&call).cloned() else {
-            let old =
-                self.locks.module(&call.key).filter(|old| old.source == call.source.redacted());
+            let old = self.locks.module(&call.key).filter(|old| old.source == call.source.id());
             let rejected = old.and_then(|old| old.version.clone());
             return Some(ModuleJob { rejected, ..ModuleJob::new(call, None) });
         };
@@ -310,7 +309,7 @@ async fn hash_module(
         locked
     } else {
         let new = LockedModule {
-            source: job.call.source.redacted(),
+            source: job.call.source.id(),
             version: job.version.clone(),
             identity: downloaded.identity.clone(),
             hash: hashes.for_package(&downloaded.identity).clone(),

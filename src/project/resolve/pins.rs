@@ -69,6 +69,6 @@ impl Pins {
         self.followed_branches.contains(&call.key)
             || self
                 .unpinned_modules
-                .includes(|named| named.matches(&call.key, &call.source.redacted()))
+                .includes(|named| named.matches(&call.key, call.source.id().as_str()))
     }
 }

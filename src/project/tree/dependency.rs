@@ -72,7 +72,7 @@ impl DependencyEdge {
         Self {
             required_by: call.caller.clone(),
             call: Some((key.clone(), call.name.clone())),
-            address: call.source.redacted(),
+            address: call.source.redacted().to_string(),
             version: module.version.as_ref().map(ToString::to_string),
             constraints: call.constraints.as_ref().map(ToString::to_string).unwrap_or_default(),
             location: call.location.clone(),

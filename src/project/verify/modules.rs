@@ -207,6 +207,15 @@ impl CallCheck<'_> {
             return Ok(Some(finding.because("another version is installed")));
         }
 
+        // A value that the lock does not show has changed. Only its package tells a new token from
+        // a new version.
+        if let Some(call) = self.call
+            && !record.satisfies(&call.written_source(), None)
+            && let Err(error) = self.finder.fetch(call, locked).await
+        {
+            return Err(self.finder.fetcher.resolver().call_error("verify", call, error));
+        }
+
         self.compare_files(record).await
     }
 
@@ -274,7 +283,7 @@ impl CallCheck<'_> {
     fn outcome(&self, is_ok: bool) -> ModuleOutcome {
         let action = if is_ok { Action::Verified } else { Action::Failed };
         let LockedModule { source, version, .. } = self.locked;
-        ModuleOutcome::new(&**self.key, source, version.as_ref(), action)
+        ModuleOutcome::new(&**self.key, source.as_str(), version.as_ref(), action)
     }
 }
 
@@ -442,11 +451,15 @@ impl ModuleTreeCheck<'_> {
 /// A record names another directory than the locked one. This is reported elsewhere.
 struct WrongDirectory;
 
-fn module_subject(key: &str, source: &str, version: Option<&ModuleVersion>) -> FindingSubject {
+fn module_subject(
+    key: &str,
+    source: &impl ToString,
+    version: Option<&ModuleVersion>,
+) -> FindingSubject {
     FindingSubject {
         module: Some(ModuleSubject {
             key: key.to_owned(),
-            source: source.to_owned(),
+            source: source.to_string(),
             version: version.map(ToString::to_string),
         }),
         ..FindingSubject::default()

@@ -334,7 +334,7 @@ impl GitWorkspace {
         match kind {
             CommandKind::Local => "running git".to_owned(),
             CommandKind::Remote => {
-                format!("fetching {}", short_repository(&redact_url(self.address())))
+                format!("fetching {}", short_repository(&redact_url(self.address()).to_string()))
             }
         }
     }

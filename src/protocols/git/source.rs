@@ -17,7 +17,7 @@ use url::Url;
 
 use provender_foundation::address::{Organisation, encode_pairs, query_pairs, unescape};
 use provender_foundation::hash::CommitId;
-use provender_foundation::secret::{Secret, redact_url};
+use provender_foundation::secret::{Secret, may_have_secrets};
 
 use crate::git::error::GitError;
 use crate::git::source_errors;
@@ -205,8 +205,8 @@ impl GitSource {
                 && organisation == Some(format!("/{}", credentials.user.to_lowercase()))
         };
 
-        let is_public = redact_url(&self.url) == self.url
-            && self.credentials.as_ref().is_none_or(is_organisation);
+        let is_public =
+            !may_have_secrets(&self.url) && self.credentials.as_ref().is_none_or(is_organisation);
         is_public.then(|| self.url_with_user())
     }
 
@@ -215,7 +215,7 @@ impl GitSource {
     pub fn public_address(&self) -> Option<String> {
         let url = self
             .public_url()
-            .or_else(|| Some(self.url.clone()).filter(|url| redact_url(url) == *url))?;
+            .or_else(|| Some(self.url.clone()).filter(|url| !may_have_secrets(url)))?;
         Some(self.fetch_address.clone().unwrap_or(url))
     }
 

@@ -44,7 +44,7 @@ impl FromStr for OciMirrorLocation {
     type Err = OciNameError;
 
     fn from_str(text: &str) -> Result<Self, OciNameError> {
-        let invalid = || OciNameError::NotARepository(redact_url(text));
+        let invalid = || OciNameError::NotARepository(redact_url(text).to_string());
         let text = text.strip_suffix('/').unwrap_or(text);
         let location = text.strip_prefix(SCHEME).ok_or_else(invalid)?;
 

@@ -110,7 +110,7 @@ impl BlockedRelease {
 impl BlockReason {
     /// The error for a repository or an archive that is denied for this reason.
     pub fn source_error(&self, package: &str) -> Diagnostic {
-        let name = short_repository(&redact_url(package));
+        let name = short_repository(&redact_url(package).to_string());
         let name = name.escape_debug();
 
         ExitCode::NotFound.error(format!("`{name}` is {self}")).hint(format!(

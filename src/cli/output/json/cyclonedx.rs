@@ -194,7 +194,7 @@ impl Component {
     }
 
     fn from_module(locked: &LockedModule) -> Self {
-        let name = locked.source.split('?').next().unwrap_or_default();
+        let name = locked.source.as_str().split('?').next().unwrap_or_default();
         let mut component = Self::new(module_id(locked), "module", name.to_owned());
         component.version = locked.version.as_ref().map(ToString::to_string);
         component.add_property("hash", locked.hash.all.as_str());
@@ -208,7 +208,7 @@ impl Component {
         }
 
         // The tool only decides the default host, and locked sources have a host.
-        match ModuleSource::parse(&locked.source, Tool::Terraform) {
+        match ModuleSource::parse(locked.source.as_str(), Tool::Terraform) {
             Ok(ModuleSource::Registry(module)) => {
                 component.add_location("distribution", &module.addr.hostname().url("/"));
             }
@@ -266,8 +266,12 @@ fn caller<'l>(lock: &'l ModuleLock, key: &CallKey) -> Option<&'l LockedModule> {
 /// e.g. if it names a branch.
 fn module_id(locked: &LockedModule) -> String {
     let version = locked.version.as_ref().map(ToString::to_string);
-    let parts =
-        json!([locked.source, version, locked.identity.to_string(), locked.hash.all.as_str()]);
+    let parts = json!([
+        locked.source.as_str(),
+        version,
+        locked.identity.to_string(),
+        locked.hash.all.as_str()
+    ]);
     format!("module:{}", &Sha256Digest::compute(parts.to_string().as_bytes()).to_string()[..32])
 }
 

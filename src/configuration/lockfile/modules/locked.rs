@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use provender_foundation::address::{CallKey, PackageDir};
+use provender_foundation::address::{CallKey, ModuleSourceId, PackageDir};
 use provender_foundation::hash::{ModuleHash, PackageIdentity};
 use provender_foundation::version::ModuleVersion;
 
@@ -19,8 +19,8 @@ pub struct ModuleLock {
 /// The module that a call resolved to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LockedModule {
-    /// The normalised source of the call, without secrets because the file is shared.
-    pub source: String,
+    /// The source of the call, with the real host in place of an alias.
+    pub source: ModuleSourceId,
     /// The version, for modules from registries.
     pub version: Option<ModuleVersion>,
     /// The identity of the package when it was downloaded.

@@ -15,7 +15,7 @@
 
 use std::collections::btree_map::Entry;
 
-use provender_foundation::address::{CallKey, OutsidePackageError, PackageDir};
+use provender_foundation::address::{CallKey, ModuleSourceId, OutsidePackageError, PackageDir};
 use provender_foundation::diagnostic::{Hint, hint};
 use provender_foundation::hash::{
     CommitIdError, HashScheme, ModuleHash, PackageHash, PackageIdentity, Sha256Digest,
@@ -192,7 +192,7 @@ impl Reader<'_> {
             };
 
         Some(LockedModule {
-            source,
+            source: ModuleSourceId::from_locked(source),
             version: arguments.version,
             identity,
             hash: ModuleHash {
@@ -208,7 +208,7 @@ impl Reader<'_> {
 fn placeholder() -> LockedModule {
     let hash = PackageHash::h1(Sha256Digest([0; 32]));
     LockedModule {
-        source: String::new(),
+        source: ModuleSourceId::from_locked(""),
         version: None,
         identity: PackageIdentity::Directory,
         hash: ModuleHash { visible: hash.clone(), all: hash },

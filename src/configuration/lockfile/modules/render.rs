@@ -42,7 +42,7 @@ impl Display for Block<'_> {
 }
 
 fn arguments(module: &LockedModule) -> Vec<(&'static str, String)> {
-    let mut arguments = vec![("source", module.source.clone())];
+    let mut arguments = vec![("source", module.source.to_string())];
     if let Some(version) = &module.version {
         arguments.push(("version", version.to_string()));
     }
@@ -58,7 +58,7 @@ fn arguments(module: &LockedModule) -> Vec<(&'static str, String)> {
         arguments.push(("hash_with_hidden", all.to_string()));
     }
 
-    if PackageDir::from_source(&module.source).as_ref() != Ok(&module.directory) {
+    if PackageDir::from_source(module.source.as_str()).as_ref() != Ok(&module.directory) {
         arguments.push(("directory", module.directory.to_string()));
     }
     arguments
@@ -66,6 +66,8 @@ fn arguments(module: &LockedModule) -> Vec<(&'static str, String)> {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::address::ModuleSourceId;
+
     use super::*;
 
     #[test]
@@ -77,7 +79,7 @@ mod tests {
             ("B", None, PackageIdentity::Directory),
         ] {
             let module = LockedModule {
-                source: "a${b".to_owned(),
+                source: ModuleSourceId::from_locked("a${b"),
                 version: version.map(|version| version.parse().unwrap()),
                 identity,
                 hash: ModuleHash {

@@ -69,6 +69,11 @@ impl CallKey {
         self.0 == UNIT_SOURCE
     }
 
+    /// The call as the tools print it and `lock --upgrade` takes it: `module.vpc.module.subnets`.
+    pub fn address(&self) -> String {
+        format!("module.{}", self.0.replace('.', ".module."))
+    }
+
     /// The key of a call made by this module. `name` is the name of the call, or `test.FILE.RUN`
     /// for a call in a test.
     pub fn call(&self, name: &str) -> Result<Self, CallKeyError> {

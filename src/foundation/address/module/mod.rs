@@ -2,7 +2,8 @@
 //!
 //! `source` classifies a `source` argument. `registry` parses registry addresses, `remote`
 //! everything that a getter fetches, and `detect` expands shorthands such as `github.com/…`.
-//! `subdir` and `package_dir` handle `//SUBDIR`, and `call_key` names a module call.
+//! `subdir` and `package_dir` handle `//SUBDIR`, and `call_key` names a module call. `source_id` is
+//! the identity of a source in the module lock.
 
 mod call_key;
 mod detect;
@@ -16,6 +17,7 @@ mod repository;
 mod request;
 mod source;
 mod source_error;
+mod source_id;
 mod subdir;
 
 pub(crate) use call_key::identifier_length;
@@ -31,4 +33,5 @@ pub use request::ModuleRequest;
 pub(crate) use request::invalid_constraint;
 pub use source::{ModuleSource, RegistryModule};
 pub use source_error::ModuleSourceError;
+pub use source_id::ModuleSourceId;
 pub use subdir::{clean_path, join as join_subdir, split as split_subdir};

@@ -15,7 +15,7 @@ use crate::address::module::source_error::ModuleSourceError;
 use crate::address::module::subdir::SplitSource;
 use crate::address::module::{Getter, detect, subdir};
 use crate::address::tool::Tool;
-use crate::secret::redact_url;
+use crate::secret::{Redacted, redact_url};
 
 /// A remote source in its normal form. `Display` prints it with its secrets.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -173,7 +173,7 @@ impl RemoteModule {
 
     /// The source for messages, without passwords and without the values of query keys that may be
     /// secrets.
-    pub fn redacted(&self) -> String {
+    pub fn redacted(&self) -> Redacted {
         redact_url(&self.to_string())
     }
 }
@@ -305,7 +305,7 @@ mod tests {
             ("https://token@h/a//b", "https://***@h/a//b"),
         ] {
             let module = RemoteModule::parse(text, Tool::Terraform).unwrap();
-            assert_eq!(module.redacted(), expected);
+            assert_eq!(module.redacted().to_string(), expected);
             assert_eq!(module.to_string(), text);
         }
     }

@@ -13,10 +13,11 @@ use crate::address::module::source_error::ModuleSourceError;
 use crate::address::module::subdir;
 use crate::address::module::subdir::clean_path;
 use crate::address::tool::Tool;
+use crate::secret::Redacted;
 
 /// The parsed `source` argument of a module call. `Display` prints the normal form, which is
 /// written to manifests and used for comparison. It may contain secrets (see
-/// [`ModuleSource::redacted`]).
+/// [`ModuleSource::id`] and [`ModuleSource::redacted`]).
 ///
 /// # Examples
 ///
@@ -117,10 +118,10 @@ impl ModuleSource {
     }
 
     /// The normal form without secrets, for messages.
-    pub fn redacted(&self) -> String {
+    pub fn redacted(&self) -> Redacted {
         match self {
             Self::Remote(module) => module.redacted(),
-            Self::Local(_) | Self::Registry(_) => self.to_string(),
+            Self::Local(_) | Self::Registry(_) => Redacted(self.to_string()),
         }
     }
 

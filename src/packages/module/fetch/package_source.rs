@@ -47,7 +47,7 @@ impl ModulePackageSource {
     /// The source without secrets, for messages.
     pub(crate) fn redacted(&self) -> String {
         match self {
-            Self::Source(module) => redact_known_secrets(&module.module.redacted()),
+            Self::Source(module) => redact_known_secrets(&module.module.redacted().to_string()),
             Self::Direct(archive) => RedactedUrl::new(&archive.url).to_string(),
             Self::Mirrored(release) => {
                 format!("{} {} from a mirror", release.addr, release.version)

@@ -369,7 +369,7 @@ fn validate_redirect(
     let request_url = Url::parse(url).map_err(|_| ModuleFetchError::bad_url())?;
     match next.module.redirect_refusal_reason(|to| is_safe_reference(&request_url, to)) {
         Some(reason) => {
-            Err(source_errors::refused_redirect(&next.module.redacted(), reason).into())
+            Err(source_errors::refused_redirect(&next.module.redacted().to_string(), reason).into())
         }
         None => Ok(next),
     }
@@ -426,5 +426,5 @@ fn detect_format(path: &Path) -> Result<ModuleFormat, ModuleFetchError> {
 }
 
 fn redact_and_truncate(text: &str) -> String {
-    excerpt(&redact_url(text), 200)
+    excerpt(&redact_url(text).to_string(), 200)
 }

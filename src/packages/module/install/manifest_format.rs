@@ -13,11 +13,10 @@ use std::ops::Bound;
 
 use serde::{Deserialize, Serialize};
 
-use provender_foundation::address::{CallKey, ModuleSource, Tool, clean_path};
+use provender_foundation::address::{CallKey, ModuleSource, ModuleSourceId, Tool, clean_path};
 use provender_foundation::diagnostic::{Classification, Classify, ExitCode};
 use provender_foundation::json;
 use provender_foundation::json::JsonError;
-use provender_foundation::secret::redact_url;
 use provender_foundation::version::{ModuleConstraints, ModuleVersion, ModuleVersionError};
 
 /// The name of the manifest in the directory of installed modules.
@@ -52,14 +51,14 @@ impl ModuleRecord {
 
     /// Whether its source is the `locked` one, which has no secrets, and the real host in place of
     /// an alias.
-    pub fn has_locked_source(&self, locked: &str, tool: Tool) -> bool {
+    pub fn has_locked_source(&self, locked: &ModuleSourceId, tool: Tool) -> bool {
         let parse = |text| ModuleSource::parse(text, tool);
 
-        match (parse(&self.source), parse(locked)) {
+        match (parse(&self.source), parse(locked.as_str())) {
             (Ok(recorded), Ok(locked)) if recorded.backend_alias().is_some() => {
                 locked.with_registry(recorded.backend_alias()) == recorded
             }
-            (_, _) => redact_url(&self.source) == locked,
+            (recorded, _) => recorded.is_ok_and(|recorded| recorded.id() == *locked),
         }
     }
 

@@ -13,8 +13,7 @@ use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::CallKey;
 use provender_foundation::fs;
 use provender_foundation::fs::DiskError;
-use provender_foundation::hash::PackageHash;
-use provender_foundation::secret::redact_url;
+use provender_foundation::hash::{PackageHash, Sha256Digest};
 
 use crate::module::install::manifest_format::ModuleRecord;
 use crate::module::install::modules_dir::ModulesDir;
@@ -24,8 +23,8 @@ const RECORDS_NAME: &str = "records.json";
 /// A package that `install` has installed or adopted. It had no hard links then.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct InstallRecord {
-    /// The source in the manifest, without secrets.
-    source: String,
+    /// The digest of the whole source in the manifest, which may have secrets (promise 5).
+    source_sha256: String,
     version: Option<String>,
     /// The hash in the lock entry. `None` if the package was not known to be a locked one.
     pub(crate) hash: Option<String>,
@@ -50,7 +49,7 @@ impl InstallRecord {
     /// A record that says no more than `entry` in the manifest.
     pub(crate) fn new(entry: &ModuleRecord) -> Self {
         Self {
-            source: redact_url(&entry.source),
+            source_sha256: Sha256Digest::compute(entry.source.as_bytes()).to_string(),
             version: entry.version.as_ref().map(ToString::to_string),
             hash: None,
             commit: None,
@@ -77,7 +76,7 @@ impl InstallRecord {
 
     fn describes(&self, entry: &ModuleRecord) -> bool {
         let expected = Self::new(entry);
-        self.source == expected.source && self.version == expected.version
+        self.source_sha256 == expected.source_sha256 && self.version == expected.version
     }
 }
 

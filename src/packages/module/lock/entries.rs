@@ -105,7 +105,7 @@ pub fn find_entry_of_source<'l>(
     walk: &ModuleWalk,
     rules: &ReleaseRules,
 ) -> Option<&'l LockedModule> {
-    if lock.calls.get(&call.key).is_some_and(|own| own.source == call.source.redacted()) {
+    if lock.calls.get(&call.key).is_some_and(|own| own.source == call.source.id()) {
         return None;
     }
 
@@ -115,8 +115,15 @@ pub fn find_entry_of_source<'l>(
             && rules.check_call(&call.source, locked.version.as_ref()).is_ok()
     };
 
+    // A value that the lock does not show may select another package for the other call.
+    let has_unknown_values = call.source.id().has_unknown_values();
+    let has_same_values = |key: &CallKey| {
+        !has_unknown_values || !walk.may_call(key) || walk.source_of(key) == Some(&call.source)
+    };
+
     // A renamed call leaves its old entry behind, and the calls in its module keep their names.
-    let usable = lock.calls.iter().filter(|(_, locked)| is_usable(locked));
+    let usable =
+        lock.calls.iter().filter(|(key, locked)| is_usable(locked) && has_same_values(key));
     let best = usable.max_by_key(|(key, locked)| {
         let has_same_name = key.rsplit('.').next() == call.key.rsplit('.').next();
         (!walk.may_call(key), has_same_name, locked.version.clone())
@@ -136,9 +143,7 @@ fn fits_call(locked: &LockedModule, call: &UnresolvedCall) -> bool {
         | (ModuleSource::Local(_), _) => false,
     };
 
-    is_allowed
-        && locked.source == call.source.redacted()
-        && call.source.matches_dir(&locked.directory)
+    is_allowed && locked.source == call.source.id() && call.source.matches_dir(&locked.directory)
 }
 
 /// Whether a lock entry identifies the package of a call. Only a local directory has neither a

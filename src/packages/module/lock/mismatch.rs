@@ -3,6 +3,7 @@
 use std::fmt;
 
 use provender_configuration::lockfile::LockedModule;
+use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{Hint, hint};
 use provender_foundation::hash::{ModuleHash, PackageIdentity};
 
@@ -16,19 +17,26 @@ pub struct ModuleMismatch {
     pub hash: Option<ModuleHash>,
 }
 
-/// The hint for a package that has changed.
-pub(crate) fn changed_hint() -> Hint {
-    hint!("ask the publisher why it changed").and(hint!(
+/// The hint for a package that differs from `locked`, the entry of the call `key`.
+pub(crate) fn changed_hint(locked: &LockedModule, key: Option<&CallKey>) -> Hint {
+    let name = key.map_or_else(|| "module.NAME".to_owned(), CallKey::address);
+    let cause = if locked.source.has_unknown_values() {
+        hint!("check whether a masked value in the source has changed")
+    } else {
+        hint!("ask the publisher why it changed")
+    };
+
+    cause.and(hint!(
         "if the change is legitimate, run ",
-        ["lock", "--upgrade", "module.NAME"],
+        ["lock", "--upgrade", name],
         " to lock it again"
     ))
 }
 
 impl ModuleMismatch {
-    pub(crate) fn hint(&self) -> Hint {
+    pub(crate) fn hint(&self, key: Option<&CallKey>) -> Hint {
         match self.identity {
-            Some(_) => changed_hint(),
+            Some(_) => changed_hint(&self.locked, key),
             None => hint!("find out who changed the files")
                 .and(hint!(["verify", "--fix"], " installs the locked files again")),
         }
@@ -98,13 +106,13 @@ pub fn describe_identity(identity: &PackageIdentity) -> String {
 
 #[cfg(test)]
 mod tests {
-    use provender_foundation::address::PackageDir;
+    use provender_foundation::address::{ModuleSourceId, PackageDir};
 
     use super::*;
 
     fn locked(identity: PackageIdentity) -> LockedModule {
         LockedModule {
-            source: "a.b/c/d/e".to_owned(),
+            source: ModuleSourceId::from_locked("a.b/c/d/e"),
             version: Some("1.0.0".parse().unwrap()),
             identity,
             hash: module_hash("h1:old"),

@@ -146,7 +146,7 @@ pub fn check_directory(
     let error = ExitCode::Verification.error(format!(
         "`{source}` is now in the directory `{actual}` of its package, but `{expected}` is locked"
     ));
-    Err(ModuleInstallError::Call(error.hint(changed_hint())))
+    Err(ModuleInstallError::Call(error.hint(changed_hint(locked, None))))
 }
 
 /// Whether either package may be an archive that `mirror` packed from the other's files. This

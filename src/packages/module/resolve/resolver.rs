@@ -402,7 +402,12 @@ impl ModuleResolver {
         call: &UnresolvedCall,
         error: ModuleInstallError,
     ) -> Diagnostic {
-        let mut error = Diagnostic::from(error);
+        let mut error = match error.mismatch() {
+            Some(mismatch) => ExitCode::Verification
+                .error(mismatch.to_string())
+                .hint(mismatch.hint(Some(&call.key))),
+            None => Diagnostic::from(error),
+        };
         if self.is_behind_mirror && self.mirror.is_none() && error.exit_code() == ExitCode::Remote {
             error = error.hint_first("to take modules from a mirror, pass `--mirror MIRROR`");
         }

@@ -113,7 +113,7 @@ impl RefsCache {
                 None => resolver.getter.git.list_refs(source).await.map_err(Diagnostic::from),
             };
 
-            let name = short_repository(&redact_url(&source.url));
+            let name = short_repository(&redact_url(&source.url).to_string());
             let message = format!("cannot list the tags and branches of `{name}`");
             refs.map(Arc::new).map_err(|error| error.context(message))
         };

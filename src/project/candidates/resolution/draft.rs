@@ -166,8 +166,8 @@ impl DraftReader<'_> {
         let package = Package::from_source(&call.source);
 
         let locked = self.resolved.locks().module(&call.key).filter(|entry| {
-            let source = ModuleSource::parse(&entry.source, self.root.tool);
-            entry.source == call.source.redacted()
+            let source = ModuleSource::parse(entry.source.as_str(), self.root.tool);
+            entry.source == call.source.id()
                 || source.is_ok_and(|source| Package::from_source(&source) == package)
         });
 

@@ -140,7 +140,7 @@ fn add_git_releases(dependency: &mut Dependency, git: &GitDraft, refs: &Refs) {
 
 /// The `ref` in the source of a lock entry, or `HEAD`.
 fn locked_reference(entry: &LockedModule) -> String {
-    let pairs = query_pairs(split_query(&entry.source).1).unwrap_or_default();
+    let pairs = query_pairs(split_query(entry.source.as_str()).1).unwrap_or_default();
     let reference = pairs.into_iter().find(|(key, value)| key == "ref" && !value.is_empty());
     reference.map_or_else(|| "HEAD".to_owned(), |(_, value)| value)
 }

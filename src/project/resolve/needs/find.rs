@@ -146,7 +146,15 @@ fn derive_needs(root: &RootModule, resolved: ResolvedRoot) -> (Needs, Vec<Unreac
 fn job_for_entry(root: &RootModule, module: UnreachedModule) -> Result<ModuleJob, Diagnostic> {
     let UnreachedModule { key, entry, origin } = module;
 
-    let Some(source) = parse_source(&entry.source, entry.version.is_some(), root.tool) else {
+    if entry.source.has_unknown_values() {
+        let message =
+            format!("module `{key}` is only known from the module lock, which masks its source");
+        let hint = "if it is no longer called, run `provender lock`; otherwise set the variables of its source";
+        return Err(ExitCode::Local.error(message).hint(hint));
+    }
+
+    let Some(source) = parse_source(entry.source.as_str(), entry.version.is_some(), root.tool)
+    else {
         let message = format!("the module lock has no usable source for module `{key}`");
         return Err(ExitCode::Local.error(message).hint("run `provender lock` to write it again"));
     };

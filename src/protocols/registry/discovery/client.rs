@@ -244,14 +244,15 @@ mod tests {
 
     #[test]
     fn accepts_an_object_null_and_404() {
-        assert_eq!(
-            parse(200, Some("Application/JSON; charset=x"), r#"{"a.v1":"x","b":1}"#),
-            Ok(services(&[("a.v1", Some("x")), ("b", None)]))
-        );
+        let object = parse(200, Some("Application/JSON; charset=x"), r#"{"a.v1":"x","b":1}"#);
 
-        let empty = services(&[]);
-        assert_eq!(parse(200, Some("application/json"), "null").as_ref(), Ok(&empty));
-        assert_eq!(parse(404, None, ""), Ok(empty));
+        for (parsed, expected) in [
+            (object, services(&[("a.v1", Some("x")), ("b", None)])),
+            (parse(200, Some("application/json"), "null"), services(&[])),
+            (parse(404, None, ""), services(&[])),
+        ] {
+            assert_eq!(format!("{:?}", parsed.unwrap()), format!("{expected:?}"));
+        }
     }
 
     #[test]

@@ -86,7 +86,7 @@ pub enum Grant {
 }
 
 /// Why the value of `login.v1` is unusable.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, thiserror::Error)]
 pub enum LoginServiceError {
     #[error("`login.v1` must be an object")]
     NotAnObject,

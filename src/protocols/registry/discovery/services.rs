@@ -70,7 +70,7 @@ impl RegistryKind {
 }
 
 /// The services of a host: service ids with their values, and the base URL for relative values.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub struct Services {
     host: Hostname,
     base: Url,

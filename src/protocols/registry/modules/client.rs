@@ -256,7 +256,7 @@ impl ModuleRegistryClient {
         }
 
         let location_error = |reason| {
-            let got = excerpt(&redact_url(&download.location), 200);
+            let got = excerpt(&redact_url(&download.location).to_string(), 200);
             protocol_violation(format!(
                 "the registry returned an unusable location `{got}` for module `{addr}` {version}: {reason}"
             ))

@@ -8,5 +8,6 @@ mod module_tree;
 pub(super) mod modules;
 mod platforms;
 mod providers;
+mod query_values;
 mod stacks;
 mod unused;

@@ -1,0 +1,76 @@
+//! [`ModuleSourceId`]: what the module lock knows about a source.
+
+use std::fmt;
+
+use crate::address::module::source::ModuleSource;
+use crate::secret::without_credentials;
+
+/// Identifies a module source in files that are shared, so it has no secrets (promise 5).
+///
+/// It is the normal form without the login and the getters' credentials. Known selectors such as
+/// `ref` keep their values. Any other value may be a token or a version, and is `***`. If two
+/// sources differ but have the same id, only a download shows whether they have the same package.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ModuleSourceId(String);
+
+impl ModuleSourceId {
+    /// The id that a module lock has as the `source` of an entry.
+    pub fn from_locked(text: impl Into<String>) -> Self {
+        Self(text.into())
+    }
+
+    /// The text for the module lock. It has the syntax of a source.
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+
+    /// Whether it lacks a value that may select the package.
+    pub fn has_unknown_values(&self) -> bool {
+        self.0.contains("***")
+    }
+}
+
+impl fmt::Display for ModuleSourceId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl ModuleSource {
+    /// Its identity in the module lock.
+    pub fn id(&self) -> ModuleSourceId {
+        ModuleSourceId(match self {
+            Self::Remote(module) => without_credentials(&module.to_string()),
+            Self::Local(_) | Self::Registry(_) => self.to_string(),
+        })
+    }
+
+    /// Whether its [id](Self::id) leaves out a login or a value.
+    pub fn has_hidden_parts(&self) -> bool {
+        self.id().0 != self.to_string()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::address::Tool;
+
+    #[test]
+    fn id_keeps_selectors_and_has_no_secrets() {
+        for (text, expected) in [
+            ("https://h/a.zip//m?sha=v1", "https://h/a.zip//m?sha=v1"),
+            ("https://h/a?at=refs%2Ftags%2Fv1", "https://h/a?at=refs%2Ftags%2Fv1"),
+            ("https://h/a.zip?build=7&token=x", "https://h/a.zip?build=***&token=***"),
+            ("git::https://u:p@h/a.git?ref=v1", "git::https://h/a.git?ref=v1"),
+            ("git::ssh://me@h/a.git?sshkey=AA==&ref=v1", "git::ssh://me@h/a.git?ref=v1"),
+            ("s3::https://h/a?aws_access_key_id=i&aws_access_key_secret=s", "s3::https://h/a"),
+            ("https://h/a?sshkey=x?ref=secret", "https://h/a?ref=***"),
+        ] {
+            let source = ModuleSource::parse(text, Tool::Terraform).unwrap();
+
+            assert_eq!(source.id().as_str(), expected);
+            assert_eq!(source.has_hidden_parts(), text != expected, "{text}");
+        }
+    }
+}
