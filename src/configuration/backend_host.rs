@@ -7,7 +7,7 @@ use provender_foundation::address::{Hostname, Tool};
 use provender_settings::Environment;
 
 use crate::eval::{InputValue, ModuleInputs, Value};
-use crate::root_module::RootModule;
+use crate::root_module::{ReadPurpose, RootModule};
 use crate::scan::{ServiceBackend, StateLocation, read_state_location};
 use crate::state::saved_backend_hostname;
 use crate::tfvars::load_var_file;
@@ -21,10 +21,31 @@ const DEFAULT_HOST: &str = "app.terraform.io";
 /// The host of the backend in the files of `dir`; `None` if it has another kind of backend, or
 /// none. Blocks.
 pub fn find_backend_host(dir: &Path, tool: Tool, environment: &Environment) -> Option<Hostname> {
+    read_backend_host(dir, tool, environment, ReadPurpose::Use)
+}
+
+/// Like [`find_backend_host`], but ignores the host that `init` has saved in the data directory,
+/// since a pull request can bring that file (promise 3). Blocks.
+pub fn find_declared_backend_host(
+    dir: &Path,
+    tool: Tool,
+    environment: &Environment,
+) -> Option<Hostname> {
+    read_backend_host(dir, tool, environment, ReadPurpose::Review)
+}
+
+fn read_backend_host(
+    dir: &Path,
+    tool: Tool,
+    environment: &Environment,
+    purpose: ReadPurpose,
+) -> Option<Hostname> {
     let state = read_state_location(dir, tool)?;
     let StateLocation::Service(_) = state else { return None };
 
-    RootModule::new(dir, environment, ToolChoice::explicit(tool)).backend_host(Some(&state))
+    let mut root = RootModule::new(dir, environment, ToolChoice::explicit(tool));
+    root.purpose = purpose;
+    root.backend_host(Some(&state))
 }
 
 impl RootModule {
@@ -41,10 +62,17 @@ impl RootModule {
             ServiceBackend::Remote { hostname } => self
                 .hostname_argument()
                 .or_else(|| hostname.clone())
-                .or_else(|| saved_backend_hostname(&self.data_dir)),
+                .or_else(|| self.saved_hostname()),
         };
 
         configured.as_deref().unwrap_or(DEFAULT_HOST).parse().ok()
+    }
+
+    fn saved_hostname(&self) -> Option<String> {
+        match self.purpose {
+            ReadPurpose::Use => saved_backend_hostname(&self.data_dir),
+            ReadPurpose::Review => None,
+        }
     }
 
     /// The last `hostname` that a `-backend-config` sets, directly or in a file.

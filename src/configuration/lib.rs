@@ -31,7 +31,7 @@ mod tool_choice;
 mod unread_part;
 mod working_copy;
 
-pub use backend_host::find_backend_host;
+pub use backend_host::{find_backend_host, find_declared_backend_host};
 pub use discovery::{
     ClassifiedDirectory, DirectoryRole, DiscoveredRootModule, DiscoveredRootModules,
     RootModuleSearch, RootSearchError, find_root_modules,

@@ -64,7 +64,7 @@ pub struct RootModule {
     env_args_names: Vec<&'static str>,
     /// The environment variables that `--allow-env` names.
     allowed_env: Vec<String>,
-    env_policy: EnvValuePolicy,
+    pub(crate) purpose: ReadPurpose,
     /// Values from command-line options.
     cli_variable_args: Vec<VariableArg>,
 }
@@ -82,13 +82,13 @@ pub enum RootKind {
     Stack,
 }
 
-/// Whether module sources may use environment variables that `--allow-env` does not name
-/// (promise 5).
+/// Why a root module is read, which decides what its sources may depend on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum EnvValuePolicy {
-    /// Allowed if the user chose the tool, and thereby accepts what the tool evaluates.
-    AllowIfToolIsNamed,
-    Deny,
+pub(crate) enum ReadPurpose {
+    /// To run it. A user who names the tool accepts the environment variables that it evaluates.
+    Use,
+    /// See [`RootModule::restrict_for_review`].
+    Review,
 }
 
 impl RootModule {
@@ -127,7 +127,7 @@ impl RootModule {
             env_variable_args: VariableArg::from_environment(environment),
             env_args_names,
             allowed_env: Vec::new(),
-            env_policy: EnvValuePolicy::AllowIfToolIsNamed,
+            purpose: ReadPurpose::Use,
             cli_variable_args: Vec::new(),
             data_dir,
             state_addresses: StateAddressMode::from_environment(choice.tool, environment),
@@ -164,9 +164,10 @@ impl RootModule {
         Self { allowed_env, ..self }
     }
 
-    /// Keeps all other environment variables out of module sources, even if the user named the tool.
-    pub fn deny_other_env(&mut self) {
-        self.env_policy = EnvValuePolicy::Deny;
+    /// Prepares for the check of a pull request. Sources may use no other environment variables
+    /// (promise 5), and the data directory does not choose the backend's host (promise 3).
+    pub fn restrict_for_review(&mut self) {
+        self.purpose = ReadPurpose::Review;
     }
 
     /// Why module sources may not use this environment variable; `None` if they may.
@@ -176,12 +177,12 @@ impl RootModule {
             return None;
         }
 
-        match self.env_policy {
-            EnvValuePolicy::AllowIfToolIsNamed => {
+        match self.purpose {
+            ReadPurpose::Use => {
                 let is_allowed = self.is_first_party && self.chosen_by == ChosenBy::User;
                 (!is_allowed).then_some(ValueRestriction::Environment { variable })
             }
-            EnvValuePolicy::Deny => Some(ValueRestriction::NotAllowed { variable }),
+            ReadPurpose::Review => Some(ValueRestriction::NotAllowed { variable }),
         }
     }
 

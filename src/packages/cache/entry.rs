@@ -148,8 +148,9 @@ impl CacheEntry {
         id: &PackageId,
         locked: &[PackageHash],
     ) -> Result<Option<(VerifiedPackage, PublishedHashes)>, CacheError> {
+        let real_id = self.cache.real_id(id);
         let verification =
-            self.read_record().and_then(|mut record| record.verifications.remove(id));
+            self.read_record().and_then(|mut record| record.verifications.remove(&real_id));
         let Some(verification) = verification else {
             return Ok(None);
         };
@@ -160,7 +161,7 @@ impl CacheEntry {
             tracing::info!("{id} is signed by a revoked key, so its cached archive is not used");
             return Ok(None);
         };
-        if self.cache.needs_signature(id) && !matches!(verdict, Verdict::Signed { .. }) {
+        if self.cache.needs_signature(&real_id) && !matches!(verdict, Verdict::Signed { .. }) {
             return Ok(None);
         }
 
@@ -394,7 +395,7 @@ impl CacheEntry {
             return Ok(());
         }
 
-        let id = package.id();
+        let id = &self.cache.real_id(package.id());
         record.verifications = old.map(|old| old.verifications.clone()).unwrap_or_default();
         let verification =
             CachedVerification { verdict: package.verdict().clone(), published: published.clone() };

@@ -26,7 +26,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::SystemTime;
 
-use provender_foundation::address::{PackageId, Platform, ProviderAddr};
+use provender_foundation::address::{Hostname, PackageId, Platform, ProviderAddr};
 use provender_foundation::fs::{DiskError, Durability, RootedPath, TempDir, TempFile};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::Version;
@@ -54,6 +54,8 @@ pub struct PackageCache {
     revocations: RevokedKeys,
     /// Whether packages from OpenTofu's registry count without a signature.
     enforcement: GpgEnforcement,
+    /// What `localterraform.com` stands for. Packages are recorded under their real host.
+    backend_host: Option<Hostname>,
     /// Whether this handle or a clone of it has added anything.
     has_grown: Arc<AtomicBool>,
     /// The directory of a temporary cache, which is deleted with the last handle.
@@ -124,6 +126,7 @@ impl PackageCache {
             trust,
             revocations: RevokedKeys::default(),
             enforcement: GpgEnforcement::default(),
+            backend_host: None,
             has_grown: Arc::default(),
             temporary: None,
         }
@@ -149,6 +152,17 @@ impl PackageCache {
         enforcement: GpgEnforcement,
     ) -> Self {
         Self { revocations, enforcement, ..self }
+    }
+
+    /// A handle for the root modules whose backend is on this host.
+    #[must_use]
+    pub fn with_backend_host(&self, backend_host: Option<&Hostname>) -> Self {
+        Self { backend_host: backend_host.cloned(), ..self.clone() }
+    }
+
+    /// The name of package `id` in the records and the index.
+    pub(crate) fn real_id(&self, id: &PackageId) -> PackageId {
+        PackageId { addr: id.addr.resolve_alias(self.backend_host.as_ref()), ..id.clone() }
     }
 
     /// Whether a package counts only if it is signed.
@@ -209,7 +223,7 @@ impl PackageCache {
 
     /// The known archives of package `id`. Blocks.
     pub(crate) fn archive_digests(&self, id: &PackageId) -> Result<Vec<Sha256Digest>, CacheError> {
-        let names = list_names(self.layout.index(id).unchecked())?;
+        let names = list_names(self.layout.index(&self.real_id(id)).unchecked())?;
         Ok(names.iter().filter_map(|name| parse_digest(name, "")).collect())
     }
 
@@ -219,7 +233,8 @@ impl PackageCache {
         addr: &ProviderAddr,
         version: &Version,
     ) -> Result<Vec<Platform>, CacheError> {
-        let names = list_names(self.layout.version_index(addr, version).unchecked())?;
+        let addr = addr.resolve_alias(self.backend_host.as_ref());
+        let names = list_names(self.layout.version_index(&addr, version).unchecked())?;
         Ok(names.iter().filter_map(|name| name.parse().ok()).collect())
     }
 

@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use provender_configuration::{RootModule, ToolChoice, find_backend_host, plugin_dirs};
+use provender_configuration::{
+    RootModule, ToolChoice, find_backend_host, find_declared_backend_host, plugin_dirs,
+};
 use provender_foundation::address::{Hostname, Platform, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::parallel_map;
@@ -49,7 +51,12 @@ impl RootSources {
 
         let roots: Vec<_> = roots.into_iter().collect();
         let environment = context.environment;
-        let hosts = parallel_map(&roots, |(dir, tool)| find_backend_host(dir, *tool, environment));
+        let find_host = if purpose == Purpose::VerifyRegistry {
+            find_declared_backend_host
+        } else {
+            find_backend_host
+        };
+        let hosts = parallel_map(&roots, |(dir, tool)| find_host(dir, *tool, environment));
 
         let mut sources = Self { clients: Vec::new(), roots: Vec::new() };
         let mut keys = Vec::new();

@@ -5,7 +5,7 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::thread;
 
-use provender_configuration::{ToolChoice, find_backend_host};
+use provender_configuration::{ToolChoice, find_backend_host, find_declared_backend_host};
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::{Purpose, RunContext};
@@ -108,12 +108,20 @@ async fn check_published(
     let reporter = context.reporter();
     let cache = context.writable_cache();
 
+    let lock_dirs = locks.iter().filter_map(|lock| Some((lock.path.parent()?, lock.tool)));
+    let root_dirs = roots.iter().map(|(_, root)| (root.dir.as_path(), root.tool));
+    let has_saved_host = lock_dirs.chain(root_dirs).any(|(dir, tool)| {
+        find_backend_host(dir, tool, context.environment).is_some_and(|host| {
+            Some(host) != find_declared_backend_host(dir, tool, context.environment)
+        })
+    });
+
     // Each tool has its own CLI configuration and its own rules for signatures, and each backend
     // host has its own providers under the name `localterraform.com`.
     let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for lock in locks {
         let dir = lock.path.parent().unwrap_or(&context.dir);
-        let backend_host = find_backend_host(dir, lock.tool, context.environment);
+        let backend_host = find_declared_backend_host(dir, lock.tool, context.environment);
         groups.entry((lock.tool, backend_host)).or_default().push(lock);
     }
 
@@ -142,6 +150,12 @@ async fn check_published(
     };
 
     let report = verify_published(request).await;
+    if has_saved_host && !report.errors().is_empty() {
+        context.note(
+            "note: the backend's host in `.terraform` is ignored; for `localterraform.com`, set `TF_CLI_ARGS_init=-backend-config=hostname=HOST`",
+        );
+    }
+
     Ok(VerifyReport { fix_state: FixState::Unavailable, ..report })
 }
 

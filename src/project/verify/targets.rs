@@ -46,7 +46,7 @@ impl PublishedTargets {
 
         // A job that checks a pull request does not run its configuration (promise 5).
         for (_, root) in &mut roots {
-            root.deny_other_env();
+            root.restrict_for_review();
         }
 
         let mut locks = if lock_files.is_empty() {

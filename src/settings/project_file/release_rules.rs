@@ -25,7 +25,8 @@ pub struct ReleaseRules {
     pub(super) is_selection_only: bool,
     /// The rules of the project files below this one. Each has to accept a release, too.
     pub(super) nested: Vec<Self>,
-    /// What `localterraform.com` stands for. A rule may use either name.
+    /// What `localterraform.com` stands for. A checkout chooses it, so a rule that names the alias
+    /// can block a release, but cannot allow one that is blocked under its real host.
     pub(super) backend_host: Option<Hostname>,
 }
 
@@ -84,6 +85,11 @@ impl ReleaseRules {
         Self { backend_host, ..self }
     }
 
+    /// The host that `localterraform.com` stands for.
+    pub fn backend_host(&self) -> Option<&Hostname> {
+        self.backend_host.as_ref()
+    }
+
     /// Whether this file has no rule of any kind.
     pub(super) fn is_empty(&self) -> bool {
         self.rules.is_empty() && self.age == AgeRules::none()
@@ -130,6 +136,9 @@ impl ReleaseRules {
         version: &Version,
     ) -> Result<(), Box<BlockedRelease>> {
         let name = || ReleaseName::provider(addr, version);
+        let real = addr.resolve_alias(self.backend_host());
+
+        self.check(name, |releases| releases.matches_provider(&real, version))?;
         self.check(name, self.provider_matcher(addr, version))
     }
 
@@ -142,6 +151,8 @@ impl ReleaseRules {
         version: &ModuleVersion,
     ) -> Result<(), Box<BlockedRelease>> {
         let name = || ReleaseName::module(addr, version);
+
+        self.check(name, |releases| releases.matches_module(addr, version))?;
         self.check(name, self.module_matcher(addr, version))
     }
 
@@ -210,12 +221,21 @@ impl ReleaseRules {
 
     /// The limit for the age of a provider's version; `None` if it may have any age.
     pub fn provider_age_limit(&self, addr: &ProviderAddr, version: &Version) -> Option<AgeLimit> {
-        self.age_limit(self.provider_matcher(addr, version))
+        let real = addr.resolve_alias(self.backend_host());
+        let limits = [
+            self.age_limit(|releases| releases.matches_provider(&real, version)),
+            self.age_limit(self.provider_matcher(addr, version)),
+        ];
+        limits.into_iter().flatten().reduce(AgeLimit::strictest)
     }
 
     /// The limit for the age of a module's version; `None` if it may have any age.
     pub fn module_age_limit(&self, addr: &ModuleAddr, version: &ModuleVersion) -> Option<AgeLimit> {
-        self.age_limit(self.module_matcher(addr, version))
+        let limits = [
+            self.age_limit(|releases| releases.matches_module(addr, version)),
+            self.age_limit(self.module_matcher(addr, version)),
+        ];
+        limits.into_iter().flatten().reduce(AgeLimit::strictest)
     }
 
     fn provider_matcher(

@@ -72,6 +72,11 @@ impl Drop for AcquiredPackage {
 }
 
 impl CachedFetcher<'_> {
+    /// The package cache, which resolves `localterraform.com` as the source does.
+    pub fn cache(&self) -> Option<PackageCache> {
+        Some(self.fetcher.cache?.with_backend_host(self.source.policy().rules.backend_host()))
+    }
+
     /// Archives in the cache that may be the package. Empty if the package is not locked, or if the
     /// cache is shared.
     ///
@@ -82,16 +87,15 @@ impl CachedFetcher<'_> {
         id: &PackageId,
         locked_hashes: LockedHashes<'_>,
     ) -> Result<Vec<Sha256Digest>, PackageError> {
-        let (Some(cache), Some(_)) = (self.fetcher.cache, locked_hashes.hashes()) else {
+        let (Some(cache), Some(_)) = (self.cache(), locked_hashes.hashes()) else {
             return Ok(Vec::new());
         };
         if cache.is_shared() {
             return Ok(Vec::new());
         }
 
-        let handle = cache.clone();
         let id = id.clone();
-        let candidates = run_blocking(move || handle.archive_digests(&id)).await;
+        let candidates = run_blocking(move || cache.archive_digests(&id)).await;
         Ok(tolerate_cache_error(candidates)?.unwrap_or_default())
     }
 
@@ -105,7 +109,7 @@ impl CachedFetcher<'_> {
         id: &PackageId,
         locked_hashes: LockedHashes<'_>,
     ) -> Result<Option<AcquiredPackage>, PackageError> {
-        let (Some(cache), Some(locked)) = (self.fetcher.cache, locked_hashes.hashes()) else {
+        let (Some(cache), Some(locked)) = (self.cache(), locked_hashes.hashes()) else {
             return Ok(None);
         };
 
@@ -119,7 +123,7 @@ impl CachedFetcher<'_> {
         }
 
         for digest in candidates {
-            let entry = lock_entry(cache, digest, id, self.fetcher.reporter).await?;
+            let entry = lock_entry(&cache, digest, id, self.fetcher.reporter).await?;
             let Some(entry) = entry else { continue };
 
             let id = id.clone();
@@ -165,8 +169,8 @@ impl CachedFetcher<'_> {
         slot: &WorkerSlot,
         unpack_mode: UnpackMode,
     ) -> Result<AcquiredPackage, PackageError> {
-        let cache = if meta.trust == SourceTrust::Trusted { self.fetcher.cache } else { None };
-        let (own, shared) = match cache {
+        let cache = if meta.trust == SourceTrust::Trusted { self.cache() } else { None };
+        let (own, shared) = match cache.as_ref() {
             Some(cache) if cache.is_shared() => (None, Some(cache)),
             own => (own, None),
         };

@@ -107,3 +107,46 @@ fn rule_may_name_the_real_host_or_the_alias() {
         fixture.install(["--root", "a"]).expect_code(12);
     }
 }
+
+#[test]
+fn rule_for_the_alias_does_not_allow_a_denied_host() {
+    let (fixture, _other) = two_hosts();
+
+    for package in ["acme/net", "acme/far/any"] {
+        let rules = format!("deny \"{OTHER}/{package}\" {{}}\nallow \"{ALIAS}/**\" {{}}\n");
+        fixture.cx.write("provender.hcl", rules);
+
+        fixture.install(["--root", "b"]).expect_code(12);
+    }
+}
+
+#[test]
+fn cache_does_not_supply_the_provider_of_another_host() {
+    let (fixture, _other) = two_hosts();
+    fixture.install(["--root", "b"]).expect_code(0);
+
+    fixture.cx.write("a/.terraform.lock.hcl", fixture.cx.read("b/.terraform.lock.hcl"));
+    fixture.install(["--root", "a"]).expect_code(10);
+
+    fixture.uninstall_in("b");
+    fixture.install(["--root", "b", "--offline"]).expect_code(0);
+}
+
+#[test]
+fn verify_registry_ignores_the_host_in_the_data_directory() {
+    let (mut fixture, other) = two_hosts();
+    let text = fixture.cx.read("b/main.tf").replace(&format!("hostname = \"{OTHER}\""), "");
+    fixture.cx.write("b/main.tf", text);
+    let saved = serde_json::json!({"backend": {"type": "remote", "config": {"hostname": OTHER}}});
+    fixture.cx.write("b/.terraform/terraform.tfstate", saved.to_string());
+    fixture.run(["lock", "--root", "b", "--platform", LINUX]).expect_code(0);
+
+    fixture
+        .cx
+        .config(&(fixture.registry.host_block("app.terraform.io") + &other.host_block(OTHER)));
+    let requests = other.requests().len();
+    let outcome = fixture.run(["verify", "--registry", "--root", "b", "--platform", LINUX]);
+
+    assert!(outcome.code != 0 && outcome.stderr.contains("-backend-config"), "{outcome}");
+    assert_eq!(other.requests().len(), requests);
+}
