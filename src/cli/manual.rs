@@ -189,6 +189,11 @@ const ENVIRONMENT: &[(&str, &str)] = &[
         "TG_TF_DEFAULT_REGISTRY_HOST",
         "The registry of `tfr:///` sources in Terragrunt units, instead of the tool's own.",
     ),
+    (
+        "TG_DOWNLOAD_DIR, TERRAGRUNT_DOWNLOAD",
+        "Where `list` and `verify` look for the working copies of Terragrunt units.",
+    ),
+    ("TG_WORKING_DIR", "Where Terragrunt starts. `exec` looks for units there."),
     ("TG_TF_PATH", "The program that Terragrunt runs. Its name is a hint for `--tool`."),
     (
         "TERRAGRUNT_TFPATH, ATMOS_COMPONENTS_TERRAFORM_COMMAND",

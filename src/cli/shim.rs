@@ -119,7 +119,7 @@ impl<'s> Shim<'s> {
         *printer = Printer::new(printer_options(&cli.global, environment));
         install_logger(printer);
 
-        let dir = WorkingDir::new(dir, invocation.dir());
+        let dir = WorkingDir::new(dir, &invocation, environment)?;
         cli.global.chdir = Some(dir.project_dir.clone());
         cli.global.tool = Some(match tool {
             Tool::Terraform => ToolName::Terraform,

@@ -43,7 +43,7 @@ pub use module_walk::{
     DependencyGraph, GraphCall, GraphModule, ModuleWalk, PACKAGE_PLACEHOLDER, ParsedPackages,
     TreeModule, UnresolvedCall,
 };
-pub use root_kind::{has_configuration, has_unit_file, is_working_copy};
+pub use root_kind::{has_configuration, has_unit_file};
 pub use root_module::{RootKind, RootModule, data_dir};
 pub use scan::{
     CallSource, Declarations, DeclaredProvider, DeclaredValue, ModuleCall, ModuleInterface,
@@ -52,9 +52,11 @@ pub use scan::{
 };
 pub use state::{STATE_FILE, read_state_providers, read_workspace_providers, state_files};
 pub use terragrunt::{
-    OtherEdits, STACK_LOCKS_DIR, Unit, UnitDownload, UnitEnvironment, UnitSource, UnknownPart,
+    GenerateEffect, STACK_LOCKS_DIR, Unit, UnitDownload, UnitEnvironment, UnitSource, UnknownPart,
     has_stack_file, stack_lock_dir,
 };
 pub use tool_choice::{ChosenBy, ToolChoice};
 pub use unread_part::{NotUnderstood, PartKind, UnreadPart};
-pub use working_copy::{DownloadedSource, unit_of_working_copy};
+pub use working_copy::{
+    COPY_MANIFEST_FILE, DownloadedSource, SOURCE_VERSION_FILE, enclosing_unit, is_working_copy,
+};

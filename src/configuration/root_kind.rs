@@ -1,20 +1,22 @@
 //! Root modules that are Terragrunt units or Terraform Stacks, and the copies in which Terragrunt
 //! runs the tool.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::fs;
-use provender_foundation::fs::RootedPath;
+use provender_foundation::fs::{Durability, ReadRoot, RootedPath};
 
 use crate::eval::EvalError;
 use crate::root_module::{RootKind, RootModule};
 use crate::scan::{ScanError, is_configuration_file, is_stack};
 use crate::terragrunt::{Unit, UnitDownload, UnitEnvironment, UnitSource, UnknownPart, unit_file};
+use crate::working_copy::{DOWNLOAD_DIR, DownloadedSource, is_working_copy, path_hash};
 
-/// The directory in a unit below which Terragrunt makes working copies.
-pub(super) const DOWNLOAD_DIR: &str = ".terragrunt-cache";
-/// Marks a working copy, even in another download directory.
-pub(super) const SOURCE_VERSION_FILE: &str = ".terragrunt-source-version";
+/// The directory in the user's data directory that has the path of each unit's last working copy.
+const COPY_RECORDS_DIR: &str = "working-copies";
+/// The maximum size of the file with the path of a working copy.
+const MAX_PATH_BYTES: u64 = 32 * 1024;
 
 impl RootModule {
     /// Detects the kind of the root module. A directory with a `terragrunt.hcl` is a unit, unless
@@ -60,18 +62,20 @@ impl RootModule {
         Ok(Some(unit))
     }
 
-    /// What Terragrunt downloads for it; `None` unless it is a unit with a known source. Blocks.
-    pub fn read_download(&self) -> Option<UnitDownload> {
-        let RootKind::Unit(environment) = &self.kind else { return None };
+    /// What Terragrunt downloads for it, as far as that is known. Blocks.
+    pub fn read_download(&self) -> UnitDownload {
+        let RootKind::Unit(environment) = &self.kind else { return UnitDownload::default() };
         Unit::read_download(&self.dir, &self.repository, environment)
     }
 
     /// The root module that has the installed packages: this one, or for a unit, the working copy
     /// that Terragrunt has used last. `None` if `init` has not run in any, and for a stack. Blocks.
     pub fn working_copy(&self) -> Option<Self> {
-        if !self.is_cache_only() {
-            return Some(self.clone());
-        }
+        let environment = match &self.kind {
+            RootKind::Plain => return Some(self.clone()),
+            RootKind::Stack => return None,
+            RootKind::Unit(environment) => environment,
+        };
 
         let subdir = match self.read_unit().ok().flatten()?.source {
             UnitSource::None | UnitSource::Unknown => PathBuf::new(),
@@ -80,21 +84,85 @@ impl RootModule {
         };
         let data_dir = self.data_dir.unchecked().strip_prefix(&self.dir).ok()?;
 
-        // The two levels are hashes of the unit's path and of its source.
-        let packages =
-            subdirs(&self.dir.join(DOWNLOAD_DIR)).into_iter().flat_map(|dir| subdirs(&dir));
-        let dirs = packages.map(|package| fs::normalize_path(&package.join(&subdir)));
-        let modified = |dir: &PathBuf| dir.metadata().and_then(|metadata| metadata.modified()).ok();
-        let dir = dirs.filter(|dir| dir.join(data_dir).is_dir()).max_by_key(modified)?;
-        let relative = dir.strip_prefix(fs::normalize_path(&self.dir)).ok()?;
+        let newest = |dirs: Vec<RootedPath>| {
+            let dirs = dirs.into_iter().filter(|dir| dir.join(data_dir).unchecked().is_dir());
+            dirs.max_by_key(|dir| dir.unchecked().metadata().and_then(|dir| dir.modified()).ok())
+        };
 
+        let configured = environment.download_dir.clone().or_else(|| self.read_download().dir);
+        let dirs =
+            configured.map_or_else(|| self.default_downloads(), |dir| self.downloads_in(&dir));
+        let copies = |downloads: Vec<RootedPath>| {
+            downloads.into_iter().map(|dir| {
+                subdir.iter().filter(|name| *name != ".").fold(dir, |dir, name| dir.join(name))
+            })
+        };
+
+        let dir = newest(self.recorded_copy().into_iter().chain(copies(dirs)).collect())
+            .or_else(|| newest(copies(self.default_downloads()).collect()))?;
+        self.moved_to(&dir, data_dir)
+    }
+
+    /// The plain root module in `dir`, with the lock files of this one. `None` if a symlink leads to
+    /// its data directory (promise 2).
+    fn moved_to(&self, dir: &RootedPath, data_dir: &Path) -> Option<Self> {
         let mut copy = self.clone();
-        copy.data_dir = RootedPath::new(&self.dir).join(relative).join(data_dir);
-        copy.data_dir.check_no_symlinks().ok()?;
-        copy.dir = self.dir.join(relative);
-        copy.working_dir = self.working_dir.join(relative);
         copy.kind = RootKind::Plain;
+        copy.dir = dir.unchecked().into();
+        copy.working_dir = fs::real_path(&copy.dir).ok()?;
+        copy.data_dir = dir.join(data_dir);
+        copy.data_dir.check_no_symlinks().ok()?;
+
+        if self.repository.resolve(&copy.working_dir).is_err()
+            && let Some(downloaded) = DownloadedSource::find(&copy.working_dir)
+        {
+            copy.repository = ReadRoot::for_checkout(&downloaded.dir);
+        }
         Some(copy)
+    }
+
+    fn default_downloads(&self) -> Vec<RootedPath> {
+        let units = subdirs(&RootedPath::new(&self.dir).join(DOWNLOAD_DIR));
+        units.iter().flat_map(subdirs).collect()
+    }
+
+    /// The unit's downloads in `dir`. That may be relative to any directory in which Terragrunt starts.
+    fn downloads_in(&self, dir: &Path) -> Vec<RootedPath> {
+        let spellings = fs::canonicalize(&self.dir).into_iter().chain([self.working_dir.clone()]);
+
+        let mut dirs = BTreeSet::new();
+        for unit in spellings {
+            let tops = unit.ancestors().map(|start| fs::normalize_path(&start.join(dir)));
+            dirs.extend(tops.map(|top| (top, path_hash(&unit))));
+        }
+
+        dirs.iter().flat_map(|(top, unit)| subdirs(&RootedPath::new(top).join(unit))).collect()
+    }
+
+    /// Remembers that the tool runs in the canonical directory `copy`, for [`Self::working_copy`].
+    /// Nothing else shows where `--download-dir` has put it. A failure is only logged. Blocks.
+    pub fn record_working_copy(&self, copy: &Path) {
+        let (Some(dir), Some(file)) = (&self.user_data_dir, self.copy_record()) else { return };
+        let text = copy.as_os_str().as_encoded_bytes();
+
+        let written = fs::create_private_dir_all(&dir.join(COPY_RECORDS_DIR))
+            .and_then(|()| fs::write_atomically(&file, text, Durability::Unsynced));
+        if let Err(error) = written {
+            tracing::info!("{error}: {}", error.source);
+        }
+    }
+
+    fn recorded_copy(&self) -> Option<RootedPath> {
+        let text = fs::read_capped(self.copy_record()?.unchecked(), MAX_PATH_BYTES).ok()?;
+        let dir = PathBuf::from(String::from_utf8(text).ok()?);
+
+        // A later checkout may have put a symlink there (promise 2).
+        (fs::canonicalize(&dir).ok()? == dir).then(|| RootedPath::new(dir))
+    }
+
+    fn copy_record(&self) -> Option<RootedPath> {
+        let name = fs::sha256_path_text(&fs::canonicalize(&self.dir).ok()?).to_string();
+        Some(RootedPath::new(self.user_data_dir.as_ref()?).join(COPY_RECORDS_DIR).join(name))
     }
 }
 
@@ -110,12 +178,7 @@ pub fn has_unit_file(dir: &Path) -> bool {
     unit_file(dir).is_some()
 }
 
-/// Whether Terragrunt has made `dir` to run the tool in.
-pub fn is_working_copy(dir: &Path) -> bool {
-    dir.iter().any(|name| name == DOWNLOAD_DIR) || dir.join(SOURCE_VERSION_FILE).exists()
-}
-
 /// The entries of `dir`; none if it cannot be listed.
-fn subdirs(dir: &Path) -> Vec<PathBuf> {
-    fs::file_names(dir).unwrap_or_default().iter().map(|name| dir.join(name)).collect()
+fn subdirs(dir: &RootedPath) -> Vec<RootedPath> {
+    fs::file_names(dir.unchecked()).unwrap_or_default().iter().map(|name| dir.join(name)).collect()
 }

@@ -1,4 +1,7 @@
-//! Finds the Terragrunt unit that a working copy belongs to, and the download that it is in.
+//! Finds the download that a working copy is in, and the Terragrunt unit that it belongs to.
+//!
+//! Terragrunt runs the tool in `DOWNLOADS/UNIT/SOURCE/SUBDIR`, where `UNIT` and `SOURCE` are hashes
+//! of the unit's path and of the source's URL. A download chooses everything below `SOURCE`.
 
 use std::path::{Path, PathBuf};
 
@@ -10,37 +13,51 @@ use provender_foundation::address::{ModuleSource, query_pairs, split_query, spli
 use provender_foundation::fs::{self, WalkLimits};
 use provender_settings::find_repository_root;
 
-use crate::root_kind::{DOWNLOAD_DIR, SOURCE_VERSION_FILE};
-use crate::terragrunt::{GENERATED_UNITS_DIR, UnitDownload, unit_file};
+use crate::terragrunt::{UnitDownload, unit_file};
+
+/// The directory in a unit below which Terragrunt makes working copies by default.
+pub(crate) const DOWNLOAD_DIR: &str = ".terragrunt-cache";
+/// Has the hash of the source's query. Terragrunt writes it after each download.
+pub const SOURCE_VERSION_FILE: &str = ".terragrunt-source-version";
+/// Lists the files that Terragrunt has copied from the unit into a directory.
+pub const COPY_MANIFEST_FILE: &str = ".terragrunt-module-manifest";
 
 /// The maximum size of the version file, which contains one hash.
 const MAX_VERSION_FILE_BYTES: u64 = 1024;
+/// How far above a directory without a repository the units that it depends on are searched.
+const MAX_PARENTS: usize = 3;
 
 /// The directory into which Terragrunt has downloaded a source.
 #[derive(Debug)]
 pub struct DownloadedSource {
+    /// Has the part of the source before `//`.
     pub dir: PathBuf,
-    /// Terragrunt writes this file after the download, and before it adds the unit's files.
-    pub version_file: PathBuf,
 }
 
 impl DownloadedSource {
-    /// The download that contains the working copy `copy`. Blocks.
+    /// The download that contains the directory `copy`. Blocks.
     pub fn find(copy: &Path) -> Option<Self> {
-        // Take the outermost: a package may have a file of that name.
-        let is_copy = |dir: &&Path| !dir.ends_with(DOWNLOAD_DIR);
-        let dirs = copy.ancestors().take_while(is_copy);
-        let dir = dirs.filter(|dir| dir.join(SOURCE_VERSION_FILE).is_file()).last()?;
+        // A download can make Terragrunt delete the version file, but not the manifest.
+        let is_download = |dir: &&Path| {
+            let names = dir.iter().rev().take(2);
+            let markers = [dir.join(SOURCE_VERSION_FILE), copy.join(COPY_MANIFEST_FILE)];
 
-        Some(Self { dir: dir.to_owned(), version_file: dir.join(SOURCE_VERSION_FILE) })
+            names.filter(|name| is_hash(name.as_encoded_bytes())).count() == 2
+                && markers.iter().any(|file| file.symlink_metadata().is_ok())
+        };
+
+        // Take the outermost: a package may have directories with such names.
+        let dir = copy.ancestors().filter(is_download).last()?;
+        Some(Self { dir: dir.to_owned() })
     }
 
-    /// Whether it comes from the unit's own `source`, and not from `--source` or `--source-map`.
+    /// Whether `--source` or `--source-map` has replaced the unit's own `source`.
     ///
     /// Terragrunt passes these options on to nothing. But the directory is named by the hash of the
     /// URL, and the version file has the hash of the query. Blocks.
-    pub fn is_from(&self, download: &UnitDownload, source: &ModuleSource) -> bool {
-        let written = split_subdir(&download.source).package;
+    pub fn is_replaced(&self, download: &UnitDownload, source: &ModuleSource) -> bool {
+        let Some(written) = &download.source else { return false };
+        let written = split_subdir(written).package;
         let (written_url, query) = split_query(&written);
 
         let mut urls = vec![written_url];
@@ -48,17 +65,111 @@ impl DownloadedSource {
             urls.push(split_query(module.package()).0);
         }
         if !urls.iter().any(|url| self.dir.ends_with(hash(url.as_bytes()))) {
-            return false;
+            return true;
         }
 
         // Terragrunt adds the version that it selects.
         if query.is_empty() && matches!(source, ModuleSource::Registry(_)) {
-            return true;
+            return false;
         }
 
-        let version = fs::read_capped(&self.version_file, MAX_VERSION_FILE_BYTES);
-        version.is_ok_and(|version| version == hash(canonical_query(query).as_bytes()).as_bytes())
+        let expected = hash(canonical_query(query).as_bytes());
+        self.read_version().is_some_and(|version| version != expected.as_bytes())
     }
+
+    /// The hash in the version file. `None` if a link in the download has diverted a write from or
+    /// to that file (promise 4).
+    fn read_version(&self) -> Option<Vec<u8>> {
+        let file = self.dir.join(SOURCE_VERSION_FILE);
+        if file.is_symlink() {
+            return None;
+        }
+
+        fs::read_capped(&file, MAX_VERSION_FILE_BYTES).ok().filter(|version| is_hash(version))
+    }
+
+    /// The canonical directory of the unit whose path has the hash in the download's path. `starts`
+    /// are the absolute directories in which Terragrunt may have started, as it spells them. Blocks.
+    pub fn find_unit(&self, starts: &[PathBuf]) -> Option<PathBuf> {
+        let unit_hash = self.dir.parent()?.file_name()?.to_str()?;
+
+        // Terragrunt does not resolve the links in a unit's path.
+        let spelled = starts.iter().flat_map(|start| start.ancestors());
+        let mut links: Vec<_> =
+            spelled.filter_map(|dir| Some((fs::canonicalize(dir).ok()?, dir))).collect();
+        links.retain(|(real, spelled)| real != spelled);
+
+        let is_unit = |dir: &Path| {
+            let others = links.iter().filter_map(|(real, spelled)| {
+                Some(fs::normalize_path(&spelled.join(dir.strip_prefix(real).ok()?)))
+            });
+            others.chain([dir.to_owned()]).any(|path| path_hash(&path) == unit_hash)
+        };
+
+        let mut nearby = self.dir.ancestors().chain(starts.iter().map(PathBuf::as_path));
+        let unit = match nearby.find(|dir| is_unit(dir)) {
+            Some(dir) => dir.to_owned(),
+            None => search_roots(starts).iter().find_map(|top| find_dir(top, is_unit))?,
+        };
+        fs::canonicalize(unit).ok()
+    }
+}
+
+/// Whether Terragrunt has made `dir` to run the tool in. Blocks.
+pub fn is_working_copy(dir: &Path) -> bool {
+    dir.iter().any(|name| name == DOWNLOAD_DIR) || DownloadedSource::find(dir).is_some()
+}
+
+/// The unit whose `.terragrunt-cache` contains `dir`, unless `dir` has the file of another unit.
+/// Blocks.
+pub fn enclosing_unit(dir: &Path) -> Option<PathBuf> {
+    // Take the outermost: a nested unit would be part of a downloaded source.
+    let owner = dir.ancestors().filter(|dir| dir.ends_with(DOWNLOAD_DIR)).last()?.parent()?;
+
+    let digest = |dir: &Path| fs::sha256_file(&fs::real_path(&unit_file(dir)?).ok()?).ok();
+    let own = digest(owner)?;
+    digest(dir).is_none_or(|copied| copied == own).then(|| owner.to_owned())
+}
+
+/// The directories that may contain the units of a run, nearest first.
+fn search_roots(starts: &[PathBuf]) -> Vec<PathBuf> {
+    let mut roots = Vec::new();
+    for start in starts {
+        if let Some(repository) = find_repository_root(start, None) {
+            roots.push(repository);
+        } else if let Ok(start) = fs::canonicalize(start) {
+            let dirs = start.ancestors().take(MAX_PARENTS + 1);
+            roots.extend(dirs.filter(|dir| dir.parent().is_some()).map(Path::to_owned));
+        }
+    }
+
+    roots.dedup();
+    roots
+}
+
+/// The first directory in `top`, or link to one, that `is_match` accepts. Skips downloads.
+fn find_dir(top: &Path, is_match: impl Fn(&Path) -> bool) -> Option<PathBuf> {
+    if is_match(top) {
+        return Some(top.to_owned());
+    }
+
+    let mut entries = fs::walk_unsorted(top, WalkLimits::default());
+    while let Some(entry) = entries.next() {
+        // Skip unreadable directories, since Terragrunt cannot read them either.
+        let Ok(entry) = entry else { continue };
+        let path = entry.path();
+        if entry.file_type().is_file() {
+            continue;
+        }
+
+        if path.ends_with(".git") || path.ends_with(".terraform") || is_working_copy(path) {
+            entries.exclude(&entry);
+        } else if is_match(path) {
+            return Some(path.to_owned());
+        }
+    }
+
+    None
 }
 
 /// The query as Go's `url.Values.Encode` writes it.
@@ -70,43 +181,16 @@ fn canonical_query(query: &str) -> String {
     encoded.replace('*', "%2A").replace("%7E", "~")
 }
 
+/// The name of the directory with the downloads of the unit at the absolute path `unit`.
+pub(crate) fn path_hash(unit: &Path) -> String {
+    hash(unit.as_os_str().as_encoded_bytes())
+}
+
 /// The form in which Terragrunt names paths and URLs.
 fn hash(bytes: &[u8]) -> String {
     URL_SAFE_NO_PAD.encode(Sha1::digest(bytes))
 }
 
-/// Finds the directory of the unit that owns the working copy at the canonical path `copy`. If the
-/// copy is not inside a unit, searches the repository that contains `near`. Blocks.
-pub fn unit_of_working_copy(copy: &Path, near: Option<&Path>) -> Option<PathBuf> {
-    let downloads = copy.ancestors().filter(|dir| dir.ends_with(DOWNLOAD_DIR));
-    let owners = downloads.filter_map(Path::parent).filter(|dir| unit_file(dir).is_some());
-    // Take the outermost unit: a nested unit would be part of a downloaded source.
-    owners.last().map(Path::to_owned).or_else(|| find_by_hash(copy, near?))
-}
-
-/// With Terragrunt's `--download-dir`, one name in `copy` is the SHA-1 of the unit's path.
-fn find_by_hash(copy: &Path, near: &Path) -> Option<PathBuf> {
-    let is_unit = |dir: &Path| {
-        let hash = hash(dir.as_os_str().as_encoded_bytes());
-        copy.iter().any(|name| name == hash.as_str())
-    };
-
-    let top = find_repository_root(near, None).or_else(|| fs::canonicalize(near).ok())?;
-    if is_unit(&top) {
-        return Some(top);
-    }
-
-    let mut entries = fs::walk_unsorted(&top, WalkLimits::default());
-    while let Some(entry) = entries.next() {
-        // Skip unreadable directories, since Terragrunt cannot read them either.
-        let Ok(entry) = entry else { continue };
-        let name = entry.file_name().to_string_lossy();
-        if name.starts_with('.') && name != GENERATED_UNITS_DIR {
-            entries.exclude(&entry);
-        } else if entry.file_type().is_dir() && is_unit(entry.path()) {
-            return Some(entry.path().to_owned());
-        }
-    }
-
-    None
+fn is_hash(text: &[u8]) -> bool {
+    URL_SAFE_NO_PAD.decode(text).is_ok_and(|bytes| bytes.len() == Sha1::output_size())
 }

@@ -112,6 +112,15 @@ pub const TG_TF_PATH: &str = "TG_TF_PATH";
 /// The former name of [`TG_TF_PATH`]. Ignored if empty.
 pub const TERRAGRUNT_TFPATH: &str = "TERRAGRUNT_TFPATH";
 
+/// The directory with Terragrunt's working copies. Ignored if empty.
+pub const TG_DOWNLOAD_DIR: &str = "TG_DOWNLOAD_DIR";
+
+/// The former name of [`TG_DOWNLOAD_DIR`]. Ignored if empty.
+pub const TERRAGRUNT_DOWNLOAD: &str = "TERRAGRUNT_DOWNLOAD";
+
+/// The directory that Terragrunt starts in. Ignored if empty.
+pub const TG_WORKING_DIR: &str = "TG_WORKING_DIR";
+
 /// The program that Atmos runs. Ignored if empty.
 pub const ATMOS_COMPONENTS_TERRAFORM_COMMAND: &str = "ATMOS_COMPONENTS_TERRAFORM_COMMAND";
 

@@ -156,7 +156,7 @@ const UNIT_TERRAFORM: BodySchema = BodySchema {
 };
 
 const fn hook(kind: &'static str) -> BlockSchema {
-    evaluated(kind, 1, deferred(&[], Names::Only(&["commands"])))
+    evaluated(kind, 1, deferred(&[], Names::Only(&[])))
 }
 
 const STACK_MEMBER: BodySchema =

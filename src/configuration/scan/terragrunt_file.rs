@@ -27,8 +27,8 @@ pub(crate) struct TerragruntFile {
     pub(crate) terraform: Expressions,
     /// The lines of the arguments in the `terraform` block, by name.
     pub(crate) terraform_lines: BTreeMap<String, usize>,
-    /// The hooks in the `terraform` block, each named `TYPE.LABEL`.
-    pub(crate) hooks: Vec<(String, Expressions)>,
+    /// Whether the `terraform` block has hooks.
+    pub(crate) has_hooks: bool,
     pub(crate) remote_state: Expressions,
     /// The `include` blocks with their labels, which may be empty.
     pub(crate) includes: Vec<(String, Expressions)>,
@@ -74,9 +74,9 @@ impl TerragruntFile {
             terraform_lines: merged("terraform")
                 .map(|attribute| (attribute.name.clone(), attribute.location.line))
                 .collect(),
-            hooks: (content.blocks("terraform"))
-                .flat_map(|block| named_blocks(&block.content, &HOOKS))
-                .collect(),
+            has_hooks: content
+                .blocks("terraform")
+                .any(|block| !named_blocks(&block.content, &HOOKS).is_empty()),
             remote_state: expressions(merged("remote_state")),
             includes: content.blocks("include").map(labelled).collect(),
             generate: content.blocks("generate").map(labelled).collect(),

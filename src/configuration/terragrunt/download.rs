@@ -1,96 +1,131 @@
 //! What Terragrunt downloads for a unit, and what it changes in these files before the tool runs.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use provender_foundation::address::clean_path;
 
-use crate::eval::{EvalError, Value};
-use crate::terragrunt::scope::{Scope, optional_text};
-
-/// The command of the hooks that run before Terragrunt records a download.
-const DOWNLOAD_COMMAND: &str = "init-from-module";
+use crate::eval::{EvalError, EvalResult};
+use crate::terragrunt::scope::{ARGUMENTS, Scope, optional_text};
 
 /// The download of a unit's source.
 #[derive(Debug, Default)]
 pub struct UnitDownload {
-    /// The `source` argument as it is evaluated. It may contain secrets.
-    pub(crate) source: Arc<str>,
-    /// The generated files of any kind, as clean paths below the module's directory.
-    pub generated: BTreeSet<String>,
-    pub other_edits: OtherEdits,
+    /// The `source` argument as it is evaluated, if it is known. It may contain secrets.
+    pub(crate) source: Option<Arc<str>>,
+    /// The `download_dir` argument, if it is known.
+    pub(crate) dir: Option<PathBuf>,
+    /// The generated files of any kind, by clean path below the module's directory.
+    pub generated: BTreeMap<String, GenerateEffect>,
+    /// Whether a hook, or a part that cannot be computed, may change any file.
+    pub has_other_edits: bool,
 }
 
-/// When a hook or an unknown part of a unit may change the downloaded files.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum OtherEdits {
-    #[default]
-    Never,
-    /// There are hooks, or parts that cannot be computed.
-    AfterDownload,
-    /// A hook runs as a part of the download.
-    DuringDownload,
+/// What a `generate` block does to its file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum GenerateEffect {
+    /// No downloaded file stays at its path.
+    Replaces,
+    /// It keeps a downloaded file.
+    AddsIfMissing,
+    /// It depends on a value that cannot be computed, or on the downloaded file.
+    Unknown,
 }
+
+/// The path and the effect of a `generate` block; `None` if it does nothing.
+type Generated = Result<Option<(String, GenerateEffect)>, EvalError>;
 
 impl UnitDownload {
     /// `files` are the merged files of the unit, with `None` for an unreadable one.
-    pub(super) fn new(source: Arc<str>, files: &[Option<Scope<'_>>]) -> Self {
-        let mut download = Self { source, ..Self::default() };
+    pub(super) fn new(source: Option<Arc<str>>, files: &[Option<Scope<'_>>]) -> Self {
+        let may_edit =
+            |file: &Option<Scope<'_>>| file.as_ref().is_none_or(|scope| scope.file.has_hooks);
+        let dir = files.iter().flatten().rev().find_map(|scope| {
+            scope.text(ARGUMENTS, &scope.file.arguments, "download_dir", 0).transpose()
+        });
 
-        for file in files {
-            let edits = match file {
-                Some(scope) if download.add_generated(scope).is_ok() => hook_edits(scope),
-                Some(scope) => hook_edits(scope).max(OtherEdits::AfterDownload),
-                None => OtherEdits::AfterDownload,
-            };
-            download.other_edits = download.other_edits.max(edits);
+        let mut download = Self {
+            source,
+            dir: dir.and_then(Result::ok).map(|dir| PathBuf::from(&*dir)),
+            generated: BTreeMap::new(),
+            has_other_edits: files.iter().any(may_edit),
+        };
+
+        let by_name: BTreeMap<_, _> = files.iter().flatten().flat_map(generate_blocks).collect();
+        for block in by_name.into_values() {
+            match block {
+                Ok(file) => download.generated.extend(file),
+                Err(_) => download.has_other_edits = true,
+            }
         }
 
         download
     }
-
-    fn add_generated(&mut self, scope: &Scope<'_>) -> Result<(), EvalError> {
-        let file = &scope.file;
-        let mut paths = Vec::new();
-
-        for (label, block) in &file.generate {
-            paths.push(scope.block(&format!("generate.{label}"), block, &["path"], 0));
-        }
-        if file.arguments.contains_key("generate") {
-            let blocks = scope.argument(&["generate"], 0)?;
-            let labels = blocks.as_mapping().into_iter().flat_map(|(_, blocks)| blocks.keys());
-            paths.extend(labels.map(|label| scope.argument(&["generate", label, "path"], 0)));
-        }
-        if file.remote_state.contains_key("generate") {
-            paths.push(scope.block("remote_state", &file.remote_state, &["generate", "path"], 0));
-        }
-        if file.arguments.contains_key("remote_state") {
-            paths.push(scope.argument(&["remote_state", "generate", "path"], 0));
-        }
-
-        let mut result = Ok(());
-        for path in paths {
-            match path.and_then(|path| optional_text(&path)) {
-                Ok(path) => self.generated.extend(path.as_deref().map(clean_path)),
-                Err(error) => result = Err(error),
-            }
-        }
-        result
-    }
 }
 
-fn hook_edits(scope: &Scope<'_>) -> OtherEdits {
-    let is_download = |command: &Value| {
-        optional_text(command).is_ok_and(|text| text.as_deref() == Some(DOWNLOAD_COMMAND))
-    };
+/// The blocks and arguments of a file that generate a file, by the name under which they are merged.
+fn generate_blocks(scope: &Scope<'_>) -> Vec<(String, Generated)> {
+    let file = &scope.file;
+    let mut blocks = Vec::new();
 
-    let edits = scope.file.hooks.iter().map(|(name, block)| {
-        let commands = scope.block(name, block, &["commands"], 0).unwrap_or(Value::Null);
-        if commands.as_sequence().is_some_and(|(_, commands)| commands.iter().any(is_download)) {
-            OtherEdits::DuringDownload
-        } else {
-            OtherEdits::AfterDownload
+    for (label, block) in &file.generate {
+        let name = format!("generate.{label}");
+        let generated = decode(|argument| scope.text(&name, block, argument, 0));
+        blocks.push((name, generated));
+    }
+
+    if file.arguments.contains_key("generate") {
+        match scope.argument(&["generate"], 0) {
+            Ok(value) => {
+                for (label, block) in value.as_mapping().into_iter().flat_map(|(_, all)| all) {
+                    blocks.push((format!("generate.{label}"), decode_object(Ok(block.clone()))));
+                }
+            }
+            Err(reason) => blocks.push(("generate".to_owned(), Err(reason))),
         }
-    });
-    edits.max().unwrap_or_default()
+    }
+
+    let name = "remote_state";
+    if file.remote_state.contains_key("generate") {
+        let block = scope.block(name, &file.remote_state, &["generate"], 0);
+        blocks.push((name.to_owned(), decode_object(block)));
+    }
+    if file.arguments.contains_key(name) {
+        blocks.push((name.to_owned(), decode_object(scope.argument(&[name, "generate"], 0))));
+    }
+
+    blocks
+}
+
+fn decode_object(block: EvalResult) -> Generated {
+    let block = block?;
+
+    decode(|name| {
+        let value = block.as_mapping().and_then(|(_, arguments)| arguments.get(name));
+        value.map_or(Ok(None), optional_text)
+    })
+}
+
+fn decode(argument: impl Fn(&str) -> Result<Option<Arc<str>>, EvalError>) -> Generated {
+    let Some(path) = argument("path")? else { return Ok(None) };
+
+    let effect = decode_effect(argument).unwrap_or(Some(GenerateEffect::Unknown));
+    Ok(effect.map(|effect| (clean_path(&path), effect)))
+}
+
+fn decode_effect(
+    argument: impl Fn(&str) -> Result<Option<Arc<str>>, EvalError>,
+) -> Result<Option<GenerateEffect>, EvalError> {
+    if argument("disable")?.as_deref() == Some("true") {
+        return Ok(match argument("if_disabled")?.as_deref() {
+            None | Some("skip") => None,
+            Some("remove") => Some(GenerateEffect::Replaces),
+            Some(_) => Some(GenerateEffect::Unknown),
+        });
+    }
+
+    // With the other values, Terragrunt overwrites the file or fails.
+    let skips = argument("if_exists")?.as_deref() == Some("skip");
+    Ok(Some(if skips { GenerateEffect::AddsIfMissing } else { GenerateEffect::Replaces }))
 }

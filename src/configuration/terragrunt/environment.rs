@@ -1,6 +1,7 @@
 //! The part of the environment that a unit may depend on.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 use provender_settings::{Environment, environment};
 
@@ -13,6 +14,8 @@ pub struct UnitEnvironment {
     allowed: BTreeMap<String, Option<String>>,
     /// The host of `tfr:///` sources, instead of the tool's registry.
     pub(super) registry_host: Option<String>,
+    /// Where Terragrunt makes working copies, instead of `.terragrunt-cache`.
+    pub(crate) download_dir: Option<PathBuf>,
 }
 
 impl UnitEnvironment {
@@ -21,7 +24,14 @@ impl UnitEnvironment {
         let allowed =
             allowed.iter().map(|name| (name.clone(), environment.get(name).map(str::to_owned)));
         let registry_host = environment.non_empty(environment::TG_TF_DEFAULT_REGISTRY_HOST);
-        Self { allowed: allowed.collect(), registry_host: registry_host.map(str::to_owned) }
+        let download_dir = environment.non_empty(environment::TG_DOWNLOAD_DIR);
+        let download_dir = download_dir.or(environment.non_empty(environment::TERRAGRUNT_DOWNLOAD));
+
+        Self {
+            allowed: allowed.collect(),
+            registry_host: registry_host.map(str::to_owned),
+            download_dir: download_dir.map(PathBuf::from),
+        }
     }
 
     /// The names from `--allow-env`.

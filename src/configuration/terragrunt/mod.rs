@@ -25,7 +25,7 @@ mod stack;
 mod tests;
 mod unit;
 
-pub use download::{OtherEdits, UnitDownload};
+pub use download::{GenerateEffect, UnitDownload};
 pub use environment::UnitEnvironment;
 pub(crate) use file_names::{GENERATED_UNITS_DIR, STACK_FILE, unit_file};
 pub(crate) use generate::IfExists;

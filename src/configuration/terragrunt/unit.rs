@@ -80,19 +80,19 @@ impl Unit {
         program.ok().flatten()
     }
 
-    /// The download of the unit in `dir`; `None` if it has no source that is known.
+    /// The download of the unit in `dir`, as far as it is known.
     pub(crate) fn read_download(
         dir: &Path,
         repository: &ReadRoot,
         environment: &UnitEnvironment,
-    ) -> Option<UnitDownload> {
+    ) -> UnitDownload {
         let download = with_scope(dir, repository, environment, |file, own| {
             let mut unit = Self::empty(file);
             let files = unit.merged_files(own);
-            let (_, source) = unit.terraform_argument(&files, "source").ok()??;
-            Some(UnitDownload::new(source, &files))
+            let source = unit.terraform_argument(&files, "source").ok().flatten();
+            UnitDownload::new(source.map(|(_, text)| text), &files)
         });
-        download.ok().flatten()
+        download.unwrap_or_else(|_| UnitDownload::new(None, &[None]))
     }
 
     /// Whether it is known to have neither a source nor generated configuration.

@@ -35,6 +35,7 @@ pub use install::installer::{InstalledModules, ModuleInstaller, start_walk};
 pub use install::manifest_format::{ModuleRecord, ModulesManifest, ModulesManifestError};
 pub use install::modules_dir::ModulesDir;
 pub use job::{ModuleJob, ModulePackage, ResolvedModuleJob};
+pub use lock::current::check_current_package;
 pub use lock::entries::{
     ModuleLockGap, find_entry_of_source, find_lock_entry, find_lock_gap, locked_versions_note,
     module_lock_differs, note_unlocked_calls, pins_package, read_module_lock,

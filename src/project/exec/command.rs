@@ -64,7 +64,7 @@ pub fn exec(context: &RunContext<'_>, request: &ExecRequest<'_>) -> Result<Infal
         marker = detect_bypass(context, Path::new(request.program));
     }
 
-    let invocation = Invocation::new(&context.dir, request.options, marker.as_deref());
+    let invocation = Invocation::new(&context.dir, request, marker.as_deref());
     command.env(environment::PROVENDER_EXEC, invocation.encode());
 
     let Some(marker) = marker else {

@@ -6,8 +6,12 @@ use std::path::{Path, PathBuf};
 use serde::Deserialize;
 use serde_json::json;
 
+use provender_configuration::is_working_copy;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::fs;
 use provender_settings::{Environment, environment};
+
+use crate::exec::command::ExecRequest;
 
 /// How `provender exec` was called.
 #[derive(Debug, Deserialize)]
@@ -16,16 +20,19 @@ pub struct Invocation {
     dir: Option<PathBuf>,
     /// The command line up to the command to run.
     args: Vec<String>,
+    /// The `--working-dir` of the command, in case it is Terragrunt.
+    working_dir: Option<String>,
     /// A file that the first call of a shim deletes. If it remains, no shim was used.
     unused_marker: Option<PathBuf>,
 }
 
 impl Invocation {
-    pub(super) fn new(dir: &Path, args: &[OsString], unused_marker: Option<&Path>) -> Self {
-        let args = args.iter().map(|arg| arg.to_string_lossy().into_owned());
+    pub(super) fn new(dir: &Path, request: &ExecRequest<'_>, unused_marker: Option<&Path>) -> Self {
+        let args = request.options.iter().map(|arg| arg.to_string_lossy().into_owned());
         Self {
             dir: Some(dir.to_owned()),
             args: args.collect(),
+            working_dir: working_dir_option(request.args),
             unused_marker: unused_marker.map(Path::to_owned),
         }
     }
@@ -35,7 +42,13 @@ impl Invocation {
         let dir = self.dir().map(Path::to_string_lossy);
         let unused_marker = self.unused_marker.as_deref().map(Path::to_string_lossy);
 
-        json!({ "dir": dir, "args": self.args, "unused_marker": unused_marker }).to_string()
+        json!({
+            "dir": dir,
+            "args": self.args,
+            "working_dir": self.working_dir,
+            "unused_marker": unused_marker,
+        })
+        .to_string()
     }
 
     /// Deletes the marker file, which tells an enclosing `provender exec` that a shim was used.
@@ -55,6 +68,7 @@ impl Invocation {
             None => Ok(Self {
                 dir: None,
                 args: ["provender", "exec"].map(str::to_owned).into(),
+                working_dir: None,
                 unused_marker: None,
             }),
         }
@@ -63,6 +77,21 @@ impl Invocation {
     /// The base of the relative paths in [`Self::args`]; `None` if a shim runs without `exec`.
     pub fn dir(&self) -> Option<&Path> {
         self.dir.as_deref()
+    }
+
+    /// The absolute directories in which Terragrunt may have started. It passes its own `PWD` on to
+    /// the tool.
+    pub(super) fn start_dirs(&self, environment: &Environment) -> Vec<PathBuf> {
+        let option =
+            self.working_dir.as_deref().or(environment.non_empty(environment::TG_WORKING_DIR));
+        let current = environment.non_empty(environment::PWD).map(Path::new);
+
+        // A wrapper script sets `PWD` to the working copy.
+        let bases = current
+            .into_iter()
+            .chain(self.dir())
+            .filter(|dir| dir.is_absolute() && !is_working_copy(dir));
+        bases.map(|dir| fs::normalize_path(&dir.join(option.unwrap_or(".")))).collect()
     }
 
     /// The command line of `provender exec`, up to the command to run.
@@ -78,4 +107,11 @@ impl Invocation {
             .error(format!("the environment variable `{name}` is invalid"))
             .hint("unset it; only `provender exec` sets it")
     }
+}
+
+fn working_dir_option(args: &[OsString]) -> Option<String> {
+    let mut words = args.iter().filter_map(|arg| arg.to_str()).flat_map(|arg| arg.splitn(2, '='));
+
+    words.find(|word| matches!(*word, "--working-dir" | "--terragrunt-working-dir"))?;
+    words.next().map(str::to_owned)
 }

@@ -28,14 +28,19 @@ pub(super) async fn prepare_unit(
     }
     locate_lock_files(context, [&mut unit]).await;
 
+    // Terragrunt runs `init` before the other commands, so that says everything once.
+    let warnings = if call.command == ToolCommand::Run { Warnings::Hide } else { Warnings::Show };
+    if let Some(downloaded) = &dir.downloaded {
+        check_unit_source(context, &unit, downloaded, warnings).await?;
+    }
+
     // A hook may run the tool in another directory of the download.
     if !has_unit_file(&dir.path) {
         return Ok(Some(unit));
     }
-
-    // Terragrunt runs `init` before the other commands, so that says everything once.
-    let warnings = if call.command == ToolCommand::Run { Warnings::Hide } else { Warnings::Show };
-    check_unit_source(context, &unit, &dir.path, warnings).await?;
+    if dir.downloaded.is_some() {
+        unit.record_working_copy(&dir.path);
+    }
 
     let file = &unit.lock_files.providers;
     if file.copy.is_some() && file.exists() {

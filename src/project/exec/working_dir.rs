@@ -2,14 +2,21 @@
 
 use std::path::{Path, PathBuf};
 
-use provender_configuration::{has_unit_file, is_working_copy, unit_of_working_copy};
-use provender_foundation::diagnostic::UserDisplay as _;
+use provender_configuration::{
+    COPY_MANIFEST_FILE, DownloadedSource, enclosing_unit, has_unit_file, is_working_copy,
+};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
+use provender_settings::Environment;
+
+use crate::exec::invocation::Invocation;
 
 /// Where a tool runs.
 pub struct WorkingDir {
     pub(super) path: PathBuf,
     /// The Terragrunt unit that is in `path`, or has been copied there.
     pub(super) unit: Option<PathBuf>,
+    /// The download of Terragrunt that contains `path`.
+    pub(super) downloaded: Option<DownloadedSource>,
     /// Where `provender exec` has started its command.
     pub(super) exec_dir: Option<PathBuf>,
     /// Where the search for the project file starts. It is never in a unit's downloaded source.
@@ -17,33 +24,55 @@ pub struct WorkingDir {
 }
 
 impl WorkingDir {
-    /// Finds the Terragrunt unit and the project directory for the canonical `path`. `exec_dir` is
-    /// where `provender exec` has started its command.
-    pub fn new(path: PathBuf, exec_dir: Option<&Path>) -> Self {
-        if !is_working_copy(&path) {
-            let unit = has_unit_file(&path).then(|| path.clone());
-            return Self {
-                project_dir: path.clone(),
-                path,
-                unit,
-                exec_dir: exec_dir.map(Path::to_owned),
-            };
-        }
+    /// Finds the unit of the canonical directory `path`.
+    ///
+    /// Fails for a working copy whose unit is unknown, since its locks would not apply (promise 4).
+    pub fn new(
+        path: PathBuf,
+        invocation: &Invocation,
+        environment: &Environment,
+    ) -> Result<Self, Diagnostic> {
+        let exec_dir = invocation.dir().map(Path::to_owned);
+        let downloaded = DownloadedSource::find(&path);
+        let is_copy = is_working_copy(&path);
 
-        let unit = unit_of_working_copy(&path, exec_dir);
-        if unit.is_none() {
-            tracing::warn!(
-                "cannot find the Terragrunt unit of `{}`, so its module lock does not apply",
-                path.user_display()
-            );
-        }
+        let unit = match &downloaded {
+            Some(downloaded) => {
+                let unit = downloaded.find_unit(&invocation.start_dirs(environment));
+                let unit = unit.or_else(|| enclosing_unit(&path));
+                Some(unit.ok_or_else(|| unknown_unit(&path))?)
+            }
+            None if path.join(COPY_MANIFEST_FILE).exists() => return Err(outside_download(&path)),
+            // Terragrunt reads the outputs of a dependency in a directory without a source.
+            None if is_copy => enclosing_unit(&path),
+            None => has_unit_file(&path).then(|| path.clone()),
+        };
 
-        let project_dir = unit.as_deref().or(exec_dir).or(path.ancestors().last());
-        Self {
-            project_dir: project_dir.unwrap_or(&path).to_owned(),
-            path,
-            unit,
-            exec_dir: exec_dir.map(Path::to_owned),
-        }
+        let outside = unit.as_deref().or(exec_dir.as_deref()).or(path.ancestors().last());
+        let project_dir = outside.filter(|_| is_copy).unwrap_or(&path).to_owned();
+        Ok(Self { path, unit, downloaded, exec_dir, project_dir })
     }
+}
+
+fn unknown_unit(copy: &Path) -> Diagnostic {
+    let message = format!(
+        "cannot find the Terragrunt unit of `{}`, so its module lock cannot be checked",
+        copy.user_display()
+    );
+
+    ExitCode::Local
+        .error(message)
+        .hint("start Terragrunt in the unit's directory, or use its default download directory")
+}
+
+fn outside_download(copy: &Path) -> Diagnostic {
+    let message = format!(
+        "Terragrunt has copied a unit to `{}`, outside of its download, so the module lock cannot be checked",
+        copy.user_display()
+    );
+
+    ExitCode::Verification
+        .error(message)
+        .hint("if the directory after `//` in the source is a symlink, name its target instead")
+        .hint(format!("if Terragrunt does not run here, delete `{COPY_MANIFEST_FILE}`"))
 }

@@ -37,6 +37,7 @@ const FOREIGN: &[&str] = &[
     "--profile",
     "--parallel-plan",
     "--repo-config",
+    "--download-dir",
     "--source",
     "--source-map",
     "--source-update",

@@ -106,6 +106,12 @@ impl Live {
         self.fixture.context.run(start.into_iter().chain(arguments.split(' ')))
     }
 
+    /// The path of the file `name` in the only working copy below `dir`.
+    fn copied_file(&self, dir: &str, name: &str) -> String {
+        let names = tree::names(&self.fixture.context.work_dir().join(dir));
+        format!("{dir}/{}", names.iter().find(|path| path.ends_with(name)).unwrap())
+    }
+
     /// Runs `init`, and returns the versions of `acme/net` in the unit's working copies.
     fn running_versions(&self, dir: &str) -> Vec<String> {
         let outcome = self.exec(dir, "-- init").expect_code(0);
@@ -122,6 +128,16 @@ impl Live {
 
 fn unit(source: &str, hooks: &str) -> String {
     format!("terraform {{\n  source = \"{source}\"\n{hooks}}}\n")
+}
+
+/// Serves `files` in the directory `app` of `/module.zip`.
+fn publish_archive(registry: &TestRegistry, files: &[(&str, &str)]) {
+    let entries = files.iter().map(|&(name, text)| ArchiveEntry {
+        name: format!("app/{name}"),
+        mode: 0o644,
+        content: text.into(),
+    });
+    registry.route("/module.zip", Reply::body(zip(&entries.collect::<Vec<_>>())));
 }
 
 #[track_caller]
@@ -182,13 +198,10 @@ fn archive_is_compared_without_the_files_that_terragrunt_and_hooks_write() {
     let Some(live) = Live::new(&registry) else { return };
     let context = &live.fixture.context;
     let publish = |main: &str| {
-        let files = [("main.tf", main), ("own.tf", ""), ("made.tf", ""), ("data.txt", "")];
-        let entries = files.map(|(name, text)| ArchiveEntry {
-            name: format!("app/{name}"),
-            mode: 0o644,
-            content: text.into(),
-        });
-        registry.route("/module.zip", Reply::body(zip(&entries)));
+        publish_archive(
+            &registry,
+            &[("main.tf", main), ("own.tf", ""), ("made.tf", ""), ("data.txt", "")],
+        );
     };
 
     let source = registry.url("/module.zip") + "//app";
@@ -207,4 +220,82 @@ fn archive_is_compared_without_the_files_that_terragrunt_and_hooks_write() {
     publish("# replaced\n");
     assert_is_stopped(&live.exec("plain", "--source-update -- init"));
     assert_is_stopped(&live.exec("hooked", "--source-update --no-auto-init -- plan"));
+}
+
+#[test]
+fn data_file_stays_only_while_the_source_and_the_lock_are_unchanged() {
+    let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
+    let Some(live) = Live::new(&registry) else { return };
+    let context = &live.fixture.context;
+    let publish = |data| publish_archive(&registry, &[("main.tf", ""), ("data.txt", data)]);
+    context.write("unit/terragrunt.hcl", unit(&registry.url("/module.zip//app"), ""));
+    publish("one");
+    live.fixture.provender(&["lock", "-r"]);
+    live.exec("unit", "-- plan -out=saved").expect_code(0);
+
+    // The download has been checked, so the added plan file is no reason to ask the source.
+    publish("two");
+    assert!(!live.exec("unit", "-- plan").expect_code(0).stderr.contains("warning"));
+
+    live.fixture.provender(&["lock", "-r", "--upgrade"]);
+    assert_is_stopped(&live.exec("unit", "-- plan"));
+    assert_is_stopped(&live.exec("unit", "-- plan"));
+    live.exec("unit", "--source-update -- plan").expect_code(0);
+
+    context.write(&live.copied_file("unit", "data.txt"), "rebuilt");
+    assert!(live.exec("unit", "-- plan").expect_code(0).stderr.contains("changed `app/data.txt`"));
+
+    publish("three");
+    assert_is_stopped(&live.exec("unit", "-- plan"));
+}
+
+#[test]
+fn download_cannot_add_a_file_under_a_name_that_the_unit_uses() {
+    let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
+    let Some(live) = Live::new(&registry) else { return };
+    let context = &live.fixture.context;
+    let generate =
+        "generate \"g\" {\n  path = \"made.tf\"\n  if_exists = \"skip\"\n  contents = \"\"\n}\n";
+    let source = registry.url("/${get_env(\"NAME\", \"module\")}.zip//app");
+    context.write(
+        "unit/terragrunt.hcl",
+        unit(&source, "  exclude_from_copy = [\"own.tf\"]\n") + generate,
+    );
+    context.write("unit/own.tf", "");
+    publish_archive(&registry, &[("main.tf", "")]);
+
+    // Only `lock` can compute the source.
+    live.fixture.provender(&["lock", "-r", "--allow-env", "NAME"]);
+    assert!(!live.exec("unit", "-- init").expect_code(0).stderr.contains("warning"));
+
+    for name in ["made.tf", "own.tf", ".hidden.auto.tfvars", ".terraform.lock.hcl"] {
+        publish_archive(&registry, &[("main.tf", ""), (name, "# added\n")]);
+        assert_is_stopped(&live.exec("unit", "--source-update -- init"));
+    }
+}
+
+#[test]
+fn exec_and_verify_find_a_working_copy_in_a_shared_directory() {
+    let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
+    let Some(live) = Live::new(&registry) else { return };
+    let context = &live.fixture.context;
+    live.release("v1", "1.0.0", "v1");
+    context.write(".hidden/unit/terragrunt.hcl", unit(&live.source("module", "v1"), ""));
+    live.fixture.provender(&["lock", "-C", ".hidden/unit"]);
+
+    // The directory seems to be that of another unit, and a link changes the hash of the unit.
+    context.write("../other/terragrunt.hcl", "");
+    symlink(context.work_dir(), context.path("link")).unwrap();
+    let option = format!("--download-dir {}", context.path("other/.terragrunt-cache").display());
+    let init = || live.exec("../link/.hidden/unit", &format!("{option} -- init"));
+    init().expect_code(0);
+
+    let license = context.work_dir().join(live.copied_file("../other", "LICENSE.txt"));
+    fs::remove_file(&license).unwrap();
+    context.run(["verify", "-C", ".hidden/unit"]).expect_code(10);
+    live.fixture.provender(&["verify", "--fix", "-C", ".hidden/unit"]);
+    assert!(license.exists());
+
+    context.write(&live.copied_file("../other", "module/main.tf"), "# edited\n");
+    assert_is_stopped(&init());
 }

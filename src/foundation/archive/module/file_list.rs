@@ -35,6 +35,29 @@ impl FileList {
         Ok(Self::from_lines(read_lines(dir, None)?, identity))
     }
 
+    /// Like [`Self::read`], for the entries that `filter` accepts. It gets a relative path, and
+    /// whether that is a directory.
+    ///
+    /// Fails if one of them cannot be hashed.
+    pub fn read_matching(
+        dir: &Path,
+        identity: &PackageIdentity,
+        filter: &dyn Fn(&Path, bool) -> bool,
+    ) -> Result<Self, ModuleHashError> {
+        Ok(Self::from_lines(read_lines(dir, Some(filter))?, identity))
+    }
+
+    /// The files in the directory `dir` of the package, relative to it. All files if `dir` is empty.
+    #[must_use]
+    pub fn below(&self, dir: &str) -> Self {
+        let prefix = if dir.is_empty() { String::new() } else { format!("{dir}/") };
+        let files = self.0.iter().filter_map(|(name, digest)| {
+            Some((name.strip_prefix(prefix.as_bytes())?.to_vec(), *digest))
+        });
+
+        Self(files.collect())
+    }
+
     fn from_lines(lines: Vec<HashLine>, identity: &PackageIdentity) -> Self {
         let files = lines.into_iter().map(|line| match identity {
             PackageIdentity::Archive(_) => (line.name, line.exact),
@@ -106,7 +129,7 @@ impl FileList {
     }
 
     /// The files and links below `dir` that the list lacks. Skips unreadable directories.
-    fn find_added(&self, dir: &Path) -> Vec<String> {
+    pub fn find_added(&self, dir: &Path) -> Vec<String> {
         let mut added = Vec::new();
         let mut entries = walk(dir, WalkLimits::default());
         while let Some(entry) = entries.next() {

@@ -127,6 +127,20 @@ pub fn fingerprint_tree(dir: &Path) -> Result<Sha256Digest, DiskError> {
     Ok(Sha256Digest::compute(&bytes))
 }
 
+/// Like [`fingerprint_tree`], for exactly these `paths`.
+///
+/// Fails if one of them is missing or inaccessible.
+pub fn fingerprint_paths(
+    paths: impl Iterator<Item = impl AsRef<Path>>,
+) -> Result<Sha256Digest, DiskError> {
+    let mut bytes = Vec::new();
+    for path in paths {
+        append_fingerprint(&mut bytes, path.as_ref())?;
+    }
+
+    Ok(Sha256Digest::compute(&bytes))
+}
+
 fn append_fingerprint(bytes: &mut Vec<u8>, path: &Path) -> Result<(), DiskError> {
     let read = || FileFingerprint::from_entry_metadata(&fs::symlink_metadata(path)?);
     let fingerprint = read().map_err(DiskError::wrap("access", path))?;

@@ -3,6 +3,7 @@
 //! `entries` finds the entry of a call, `verify` compares a package with it, and `mismatch`
 //! describes the difference.
 
+pub(super) mod current;
 pub(super) mod entries;
 pub(super) mod mismatch;
 pub(super) mod verify;

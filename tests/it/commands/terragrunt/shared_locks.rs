@@ -95,7 +95,7 @@ fn ignored_file_of_a_unit_follows_the_source() {
     // After a pull, Terragrunt copies the stale file over that of the source.
     fixture.cx.write(&format!("live/a/{LOCK}"), &old);
     let copy = "live/a/.terragrunt-cache/x/y";
-    fixture.cx.write(&format!("{copy}/terragrunt.hcl"), "");
+    fixture.cx.write(&format!("{copy}/terragrunt.hcl"), fixture.cx.read("live/a/terragrunt.hcl"));
     fixture.cx.write(&format!("{copy}/{LOCK}"), &old);
     write_program(&fixture, "bin/tofu", "true");
 

@@ -1,0 +1,31 @@
+//! Asks a source whether it still serves the locked package.
+
+use provender_configuration::UnresolvedCall;
+use provender_configuration::lockfile::LockedModule;
+
+use crate::module::error::ModuleInstallError;
+use crate::module::fetch::cached_fetcher::CachedModuleFetcher;
+use crate::module::fetch::scratch_dir::ScratchDir;
+use crate::module::job::ModuleJob;
+use crate::module::lock::verify::{check_directory, check_package};
+use crate::module::resolve::resolver::ModuleResolver;
+
+/// Downloads what the source of `call` serves for the locked version now, without the cache.
+///
+/// Fails if that is not the package `locked`, or cannot be downloaded.
+pub async fn check_current_package(
+    resolver: &ModuleResolver,
+    scratch: &ScratchDir,
+    call: &UnresolvedCall,
+    locked: &LockedModule,
+) -> Result<(), ModuleInstallError> {
+    // With the lock entry, a repository would supply the locked commit.
+    let job = ModuleJob { version: locked.version.clone(), ..ModuleJob::new(call.clone(), None) };
+    let fetcher = CachedModuleFetcher::new(resolver, None);
+    let job =
+        resolver.resolve(job, fetcher.offline_versions()).await.map_err(|(_, error)| error)?;
+
+    let package = Box::pin(fetcher.fetch(&job, scratch)).await?;
+    check_package(&package.downloaded, Some(locked)).await?;
+    check_directory(locked, &package.subdir.locate(&package.downloaded.root_dir).await?)
+}

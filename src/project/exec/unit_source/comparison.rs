@@ -1,0 +1,271 @@
+//! Gathers the facts about the download of a locked source, and reports the result.
+
+use std::collections::BTreeSet;
+
+use provender_configuration::lockfile::{LockedModule, ModuleLock};
+use provender_configuration::{
+    DownloadedSource, RootModule, UnitDownload, UnresolvedCall, data_dir,
+};
+use provender_foundation::address::{CallKey, PackageDir};
+use provender_foundation::archive::{FileChanges, FileList};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, with_causes};
+use provender_foundation::fs;
+use provender_packages::context::{Purpose, RunContext};
+use provender_packages::module::{
+    CachedModuleFetcher, ChangeFinder, GitModule, ModuleChanges, ModuleInstallError, ModulesDir,
+    RefsCache, ScratchDir, check_current_package,
+};
+use provender_protocols::git::checked_out_commit;
+
+use crate::RootContext;
+use crate::exec::unit_source::decision::{Change, Decision, Evidence, FileKind, decide};
+use crate::exec::unit_source::files::{Difference, DownloadFiles, Record};
+use crate::roots::MovingSource;
+
+const UPDATE_HINT: &str = "to download the source again, run Terragrunt with `--source-update`";
+
+/// The download of a unit, and the lock entry that it has to match.
+pub(super) struct Comparison<'c> {
+    pub(super) context: &'c RunContext<'c>,
+    pub(super) unit: &'c RootModule,
+    pub(super) downloaded: &'c DownloadedSource,
+    pub(super) download: &'c UnitDownload,
+    pub(super) call: &'c UnresolvedCall,
+    pub(super) lock: &'c ModuleLock,
+    pub(super) locked: &'c LockedModule,
+}
+
+impl Comparison<'_> {
+    /// Names the files that differ and may stay. Fails if the tool must not start.
+    pub(super) async fn run(self) -> Result<(), Diagnostic> {
+        let evidence = self.check_commit()?;
+        let files = self.files();
+
+        let mut record = files.read_record();
+        let earlier = record.take_if(|record| !record.package.matches(&self.locked.hash.all));
+        let record = match record {
+            Some(record) => record,
+            None => match self.locked_files(&files).await {
+                Ok(package) => Record { package, fingerprint: None },
+                Err(error) => return self.without_files(error, evidence),
+            },
+        };
+
+        let expected = files.downloaded_part(&record.package);
+        let fingerprint = files.fingerprint(&expected);
+        if fingerprint.is_some() && fingerprint == record.fingerprint {
+            return self.report(&files.find_added(&expected), Evidence::Locked, &expected);
+        }
+
+        let differences = files.compare(&expected).map_err(unreadable)?;
+        let evidence = match evidence {
+            Some(evidence) => evidence,
+            None if differences.is_empty() => Evidence::Locked,
+            None => self.ask_source(&describe(&differences, &expected)).await?,
+        };
+        if let Some(earlier) = earlier {
+            self.reject_earlier_package(&files, &earlier, &differences)?;
+        }
+        self.report(&differences, evidence, &expected)?;
+
+        let is_intact = evidence != Evidence::Missing && !differences.iter().any(is_package_file);
+        files.write_record(&Record { fingerprint: fingerprint.filter(|_| is_intact), ..record });
+        Ok(())
+    }
+
+    fn files(&self) -> DownloadFiles<'_> {
+        let Self { download, locked, .. } = *self;
+        let dir = &self.downloaded.dir;
+
+        let subdir = self.call.source.directory().unwrap_or_else(|_| PackageDir::root());
+        let module_dir = subdir.to_path(dir);
+        let module_dir = fs::canonicalize(&module_dir).unwrap_or(module_dir);
+        let data_dir = fs::normalize_path(&module_dir.join(data_dir(self.context.environment)));
+
+        let unit_dir = &self.unit.dir;
+        DownloadFiles { dir, subdir, module_dir, data_dir, unit_dir, download, locked }
+    }
+
+    /// Fails for a clone at another commit. `None` if no commit decides.
+    fn check_commit(&self) -> Result<Option<Evidence>, Diagnostic> {
+        let Some(locked) = self.locked.identity.commit() else { return Ok(None) };
+        let Some(commit) = checked_out_commit(&self.downloaded.dir) else { return Ok(None) };
+        if commit != *locked {
+            return Err(self.moved(&format!("it has commit {commit}, but {locked} is locked")));
+        }
+
+        // Only git writes `.git` for certain. A registry may name an archive that brings its own.
+        Ok(GitModule::from_call(self.call).map(|_| Evidence::Locked))
+    }
+
+    /// Lists the locked package from the download, or else from the cache or the source.
+    async fn locked_files(
+        &self,
+        files: &DownloadFiles<'_>,
+    ) -> Result<FileList, ModuleInstallError> {
+        if let Some(package) = files.read_package() {
+            return Ok(package);
+        }
+
+        let clients = self.context.clients(Purpose::Install)?;
+        let cache = self.context.writable_cache();
+        let finder = ChangeFinder {
+            fetcher: &CachedModuleFetcher::new(&clients.modules, cache.as_ref()),
+            scratch: &ScratchDir::new(&self.context.temp_dir()),
+            modules_dir: &ModulesDir::for_root(self.unit),
+            lock: self.lock,
+        };
+
+        let package = finder.fetch(self.call, self.locked).await?;
+        Ok(FileList::read(&package, &self.locked.identity)?)
+    }
+
+    /// Fails, unless the commit has been compared. `error` is why the locked package is missing.
+    fn without_files(
+        &self,
+        error: ModuleInstallError,
+        evidence: Option<Evidence>,
+    ) -> Result<(), Diagnostic> {
+        if evidence.is_some() {
+            tracing::warn!(
+                "the unit's source has the locked commit, but its files are not compared: {}",
+                with_causes(&error)
+            );
+            return Ok(());
+        }
+        if let Some(mismatch) = error.mismatch() {
+            return Err(self.moved(&mismatch.to_string()));
+        }
+
+        let dir = self.unit.dir.user_display();
+        let hint = if error.is_offline() {
+            format!("to cache the locked source, run `provender install` in `{dir}` while online")
+        } else {
+            format!("if the source has moved, update the unit and run `provender lock` in `{dir}`")
+        };
+        Err(not_compared(error).hint(hint))
+    }
+
+    /// Fails if Terragrunt would not get the locked package now. The cache cannot tell that.
+    async fn ask_source(&self, changes: &ModuleChanges) -> Result<Evidence, Diagnostic> {
+        let clients = self.context.clients(Purpose::Install)?;
+        let root = RootContext::new(&clients, self.unit.clone());
+        let Err(error) = self.check_source(&root).await else { return Ok(Evidence::SourceAgrees) };
+
+        let has_asked_origin = self.context.is_online() && clients.modules.mirror.is_none();
+        let is_unavailable =
+            matches!(error.exit_code(), ExitCode::Remote | ExitCode::Authentication);
+        if error.exit_code() == ExitCode::Verification || (has_asked_origin && !is_unavailable) {
+            return Err(self.moved(&changes.to_string()).caused_by(&error));
+        }
+
+        if self.context.is_online() {
+            tracing::warn!("cannot check the unit's source for changes: {}", with_causes(&error));
+        }
+        Ok(Evidence::Missing)
+    }
+
+    async fn check_source(&self, root: &RootContext<'_>) -> Result<(), Diagnostic> {
+        let moving = MovingSource::find(root, self.call, &RefsCache::default()).await?;
+        if let Some((newest, locked)) = moving.and_then(|moving| moving.difference(self.locked)) {
+            let message = format!("the source is now at {newest}, but {locked} is locked");
+            return Err(ExitCode::Verification.error(message));
+        }
+
+        let scratch = ScratchDir::new(&self.context.temp_dir());
+        Ok(check_current_package(root.module_resolver, &scratch, self.call, self.locked).await?)
+    }
+
+    /// Fails if a file differs because it is still that of the package that was locked `earlier`.
+    fn reject_earlier_package(
+        &self,
+        files: &DownloadFiles<'_>,
+        earlier: &Record,
+        differences: &[Difference],
+    ) -> Result<(), Diagnostic> {
+        let package = files.downloaded_part(&earlier.package);
+        let written = files.compare(&package).map_err(unreadable)?;
+        let written: BTreeSet<_> = written.iter().map(|file| &file.name).collect();
+
+        let old = differences.iter().filter(|file| !written.contains(&file.name));
+        let old = describe(old.filter(|file| is_package_file(file)), &package);
+        if old.is_empty() { Ok(()) } else { Err(self.mismatch(&old.to_string())) }
+    }
+
+    fn report(
+        &self,
+        differences: &[Difference],
+        evidence: Evidence,
+        expected: &FileList,
+    ) -> Result<(), Diagnostic> {
+        let [refused, named] = [Decision::Stop, Decision::Name].map(|decision| {
+            let is_match =
+                |file: &&Difference| decide(file.kind, file.change, evidence) == decision;
+            describe(differences.iter().filter(is_match), expected)
+        });
+
+        if !refused.is_empty() {
+            return Err(self.mismatch(&refused.to_string()));
+        }
+        if !named.is_empty() {
+            let writer = if self.download.has_other_edits { "a hook or a plan" } else { "a plan" };
+            tracing::warn!(
+                "the unit's source differs from the module lock: {named}; {writer} may have done this, and `--source-update` undoes it"
+            );
+        }
+
+        Ok(())
+    }
+
+    fn mismatch(&self, difference: &str) -> Diagnostic {
+        let message = format!(
+            "Terragrunt has downloaded another source than `{}` locks: {difference}",
+            self.unit.lock_files.modules.current.user_display()
+        );
+
+        ExitCode::Verification.error(message).hint(UPDATE_HINT)
+    }
+
+    /// A mismatch that a new download may have, too.
+    fn moved(&self, difference: &str) -> Diagnostic {
+        self.mismatch(difference).hint(format!(
+            "to accept a newer source, run `provender lock --upgrade module.{}` in `{}`",
+            CallKey::unit_source(),
+            self.unit.dir.user_display()
+        ))
+    }
+}
+
+/// Whether the package has the file, and the tool does not write it.
+fn is_package_file(file: &Difference) -> bool {
+    file.change != Change::Added && file.kind != FileKind::Tool
+}
+
+/// Names the files of the tool only if nothing else differs.
+fn describe<'d>(
+    differences: impl IntoIterator<Item = &'d Difference>,
+    package: &FileList,
+) -> ModuleChanges {
+    let (of_tool, others): (Vec<_>, Vec<_>) =
+        differences.into_iter().partition(|file| file.kind == FileKind::Tool);
+
+    let mut changes = FileChanges::default();
+    for file in if others.is_empty() { of_tool } else { others } {
+        let names = match file.change {
+            Change::Changed => &mut changes.changed,
+            Change::Removed => &mut changes.removed,
+            Change::Added => &mut changes.added,
+        };
+        names.push(file.name.clone());
+    }
+
+    ModuleChanges::new(changes, package)
+}
+
+fn not_compared(error: impl Into<Diagnostic>) -> Diagnostic {
+    error.into().context("cannot compare the unit's source with the module lock")
+}
+
+fn unreadable(error: impl Into<Diagnostic>) -> Diagnostic {
+    not_compared(error).hint(UPDATE_HINT)
+}

@@ -1,0 +1,96 @@
+//! Compares the source that Terragrunt has downloaded for a unit with the module lock (promise 4).
+//!
+//! `files` finds the files that differ from the locked package, and that the unit does not explain.
+//! They may have come with the download, or a plan or a hook may have written them. Only the commit
+//! of a clone or the source itself can tell, so `comparison` asks these. `decision` has the rules.
+
+mod comparison;
+mod decision;
+mod files;
+
+use provender_configuration::lockfile::{LockedModule, MODULE_LOCK_NAME};
+use provender_configuration::{
+    DownloadedSource, ModuleWalk, RootModule, UnitSource, UnresolvedCall,
+};
+use provender_foundation::address::{CallKey, ModuleSource, Origin};
+use provender_foundation::diagnostic::{Diagnostic, Location};
+use provender_packages::context::RunContext;
+use provender_packages::module::{find_lock_entry, read_module_lock};
+use provender_packages::report::Warnings;
+
+use comparison::Comparison;
+
+/// Fails if the source of `unit` is denied, or if it is locked and `downloaded` is another one or
+/// cannot be compared. `warnings` applies only to a source that is not locked.
+pub(super) async fn check_unit_source(
+    context: &RunContext<'_>,
+    unit: &RootModule,
+    downloaded: &DownloadedSource,
+    warnings: Warnings,
+) -> Result<(), Diagnostic> {
+    let lock = read_module_lock(unit)?;
+    let call = source_call(unit);
+
+    let locked =
+        lock.as_ref().zip(call.as_ref()).and_then(|(lock, call)| find_lock_entry(lock, call));
+    if let Some(call) = &call {
+        let version = locked.and_then(|locked| locked.version.as_ref());
+        context.policy().rules.check_call(&call.source, version)?;
+    }
+
+    let Some(lock) = &lock else { return Ok(()) };
+    let download = &unit.read_download();
+    let compare = async |call: &UnresolvedCall, locked: &LockedModule| {
+        Box::pin(Comparison { context, unit, downloaded, download, call, lock, locked }.run()).await
+    };
+
+    let Some(call) = &call else {
+        let Some(locked) = lock.calls.get(&CallKey::unit_source()) else { return Ok(()) };
+        if has_local_source(unit) {
+            warnings.log("the unit's source is local, so it is not compared with the module lock");
+            return Ok(());
+        }
+
+        let hint = "the unit's source cannot be computed; if it reads an environment variable, add `--allow-env NAME`";
+        let call = locked_call(unit, locked).map_err(|error| error.hint(hint))?;
+        return compare(&call, locked).await.map_err(|error| error.hint(hint));
+    };
+
+    if downloaded.is_replaced(download, &call.source) {
+        context.note("note: `--source` or `--source-map` replaces the unit's source, so it is not compared with the module lock");
+    } else if let Some(locked) = locked {
+        compare(call, locked).await?;
+    } else if call.needs_lock_entry() {
+        warnings.log(&format!(
+            "the unit's source is not in `{MODULE_LOCK_NAME}`; run `provender lock` to lock it"
+        ));
+    }
+
+    Ok(())
+}
+
+/// The call that stands for the source of `unit`; `None` if that is local or unknown.
+fn source_call(unit: &RootModule) -> Option<UnresolvedCall> {
+    let calls = ModuleWalk::start(unit, &unit.inputs()).ok()?.advance();
+    calls.into_iter().find(|call| call.key.is_unit_source())
+}
+
+fn has_local_source(unit: &RootModule) -> bool {
+    let Ok(Some(unit)) = unit.read_unit() else { return false };
+    matches!(unit.source, UnitSource::None | UnitSource::Local { .. })
+}
+
+/// The call for the source in a lock entry.
+fn locked_call(unit: &RootModule, locked: &LockedModule) -> Result<UnresolvedCall, Diagnostic> {
+    let version = locked.version.as_ref().map(ToString::to_string);
+
+    Ok(UnresolvedCall {
+        key: CallKey::unit_source(),
+        source: ModuleSource::parse(locked.source.as_str(), unit.tool)?,
+        alias: None,
+        constraints: version.as_deref().map(str::parse).transpose()?,
+        location: Location::new(&unit.lock_files.modules.current, 1),
+        origin: Origin::FirstParty,
+        is_checkout_relative: false,
+    })
+}
