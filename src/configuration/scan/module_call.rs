@@ -81,8 +81,6 @@ pub(super) struct ModuleBlock {
     pub(super) name: String,
     pub(super) source: Option<Attribute>,
     pub(super) version: Option<Attribute>,
-    /// Whether `version` is from an override file, and replaces another one.
-    is_version_replaced: bool,
     /// The values for the module's variables. Later ones replace earlier ones.
     pub(super) arguments: Vec<(String, ExpressionText)>,
     pub(super) location: Location,
@@ -103,7 +101,6 @@ impl ModuleBlock {
             name: block.labels[0].clone(),
             source: block.content.attribute("source").cloned(),
             version: block.content.attribute("version").cloned(),
-            is_version_replaced: false,
             // If an argument is also in the `_` block, `init` takes the plain argument. Only `plan`
             // fails.
             arguments: escaped.chain(arguments).map(Attribute::to_name_and_text).collect(),
@@ -121,7 +118,6 @@ impl ModuleBlock {
             name: run.labels[0].clone(),
             source: module.content.attribute("source").cloned(),
             version: module.content.attribute("version").cloned(),
-            is_version_replaced: false,
             arguments: variables.map(Attribute::to_name_and_text).collect(),
             location: module.location.clone(),
             test_file: Some(test_file.to_owned()),
@@ -130,7 +126,6 @@ impl ModuleBlock {
 
     pub(super) fn override_with(&mut self, later: Self) {
         self.source = later.source.or(self.source.take());
-        self.is_version_replaced |= self.version.is_some() && later.version.is_some();
         self.version = later.version.or(self.version.take());
         self.arguments.extend(later.arguments);
     }
@@ -251,11 +246,6 @@ impl ModuleBlock {
                 let text = constraint.to_text().ok_or_else(|| CONSTRAINT_NOT_STRING.to_owned());
                 let text = text.and_then(|text| validate_constraint(text.to_string()));
                 Some(text.map_err(|text| problem(&version.location, text))?)
-            }
-            // Terraform keeps the earlier constraint, and OpenTofu drops it.
-            (Some(version), None) if self.is_version_replaced => {
-                let text = format!("an override must not set the `version` of `{name}` to null");
-                return Err(problem(&version.location, text));
             }
             (_, _) => None,
         };

@@ -556,13 +556,17 @@ mod tests {
     }
 
     #[test]
-    fn override_cannot_remove_a_version() {
-        let call = |version| format!("module \"m\" {{\nsource = \"a/b/c\"\n{version}\n}}\n");
-        for (first, is_accepted) in [("version = \"1.0.0\"", false), ("", true)] {
-            let first = call(first);
-            let second = call("version = null");
-            let scan = scan(&[("a.tf", &first), ("override.tf", &second)], Tool::Terraform);
-            assert_eq!(scan.is_ok(), is_accepted, "{first}");
+    fn null_in_an_override_removes_the_version() {
+        let call = "module \"m\" {\nsource = \"a/b/c\"\nversion = \"1.0.0\"\n}\n";
+        for source in ["./fork", "git::https://h.example/fork.git", "a/b/c"] {
+            let native = format!("module \"m\" {{\nsource = \"{source}\"\nversion = null\n}}\n");
+            let json =
+                format!(r#"{{"module": {{"m": {{"source": "{source}", "version": null}}}}}}"#);
+
+            for (name, text) in [("override.tf", native), ("override.tf.json", json)] {
+                let scan = scan(&[("a.tf", call), (name, &text)], Tool::Terraform).unwrap();
+                assert_eq!(scan.module_calls[0].version, None, "{text}");
+            }
         }
     }
 

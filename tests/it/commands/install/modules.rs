@@ -260,3 +260,19 @@ fn versions_of_modules_are_listed_with_the_newest_first() {
     fixture.run(["versions", &format!("{far}@>=3")]).expect_code(12);
     fixture.run(["versions", "--offline", &far]).expect_code(12);
 }
+
+#[test]
+fn override_with_a_null_version_installs_a_local_copy_and_keeps_the_lock() {
+    let fixture = registry_with_modules();
+    fixture.cx.write("main.tf", far().replace('}', "  version = \"1.0.0\"\n}"));
+    fixture.run(["lock", "--modules-only"]).expect_code(0);
+    fixture.install([]).expect_code(0);
+    let locked = fixture.cx.read(".provender.lock.hcl");
+
+    fixture.cx.write("fork/main.tf", "");
+    fixture.cx.write("dev_override.tf", call("far", "./fork").replace('}', "  version = null\n}"));
+    fixture.install([]).expect_code(0);
+
+    assert!(fixture.cx.read(MANIFEST).contains(r#""Source":"./fork","Dir":"fork""#));
+    assert_eq!(fixture.cx.read(".provender.lock.hcl"), locked);
+}
