@@ -3,12 +3,13 @@
 //! The tools will always know more than this program. A form that it does not know is therefore
 //! *not understood*, and not invalid: commands say so, go by the lock files, and remove nothing.
 
-use provender_foundation::address::{ProviderAddr, Tool};
+use provender_foundation::address::{ProviderAddr, RemoteModule, Tool};
 use provender_foundation::diagnostic::{
     Citation, Classification, Classify, Diagnostic, ExitCode, Location,
 };
 
 use crate::eval::EvalError;
+use crate::scan::escape_for_message;
 
 /// A form that may belong to a newer release of the tools. Holds its name, such as "the function
 /// `convert`".
@@ -17,6 +18,20 @@ use crate::eval::EvalError;
 pub struct NotUnderstood(pub String);
 
 impl NotUnderstood {
+    /// The kind of a source that is left to the tool: it has an unknown getter, or needs the git
+    /// helper of AWS, which this program does not start. `None` for other sources.
+    pub(crate) fn from_source(module: &RemoteModule, tool: Tool) -> Option<Self> {
+        let kind = if module.is_codecommit() {
+            "git::codecommit".to_owned()
+        } else if module.has_getter(tool) {
+            return None;
+        } else {
+            module.getter().to_string()
+        };
+
+        Some(Self(format!("the kind of source `{}`", escape_for_message(&kind))))
+    }
+
     /// `None` if the expression has no value for another reason, which the user can correct.
     pub(crate) fn from_evaluation(error: &EvalError) -> Option<Self> {
         let EvalError::UnsupportedFunction { name } = error else { return None };

@@ -57,6 +57,7 @@ pub use module_call::{CallSource, ModuleCall};
 pub(crate) use overlay::Overlay;
 pub use problem::ScanError;
 pub(crate) use problem::VALIDATE_HINT;
+pub(crate) use problem::escape_for_message;
 pub use requirements::{DeclaredProvider, Requirements};
 pub(crate) use scanner::ParsedModule;
 pub use scanner::{Declarations, ModuleScan, scan_module};

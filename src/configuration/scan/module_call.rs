@@ -254,7 +254,7 @@ impl ModuleBlock {
     }
 }
 
-/// Names the kind of a source for which neither tool has a getter. A linked file outside the
+/// Names the kind of a source that is left to the tool. A linked file outside the
 /// repository is not quoted (promise 5).
 fn unknown_kind(address: &str, is_external: bool) -> Option<NotUnderstood> {
     // OpenTofu has all the getters of Terraform.
@@ -263,17 +263,13 @@ fn unknown_kind(address: &str, is_external: bool) -> Option<NotUnderstood> {
     };
 
     // Known mistakes stay errors, such as a host with a port, or a repository without `git::`.
-    let getter = module.getter();
     let has_kind = address.contains("://") || address.contains("::");
-    if module.has_getter(Tool::Tofu) || !has_kind || getter.name() == "ssh" {
+    if !has_kind || module.getter().name() == "ssh" {
         return None;
     }
 
-    Some(NotUnderstood(if is_external {
-        "its kind of source".to_owned()
-    } else {
-        format!("the kind of source `{}`", escape_for_message(getter.name()))
-    }))
+    let kind = NotUnderstood::from_source(&module, Tool::Tofu)?;
+    Some(if is_external { NotUnderstood("its kind of source".to_owned()) } else { kind })
 }
 
 fn validate_constraint(text: String) -> Result<String, String> {

@@ -137,7 +137,7 @@ pub(super) fn invalid_constraint_message(text: &str) -> String {
 }
 
 /// The start of a text from a configuration for messages, with control characters escaped.
-pub(super) fn escape_for_message(text: &str) -> String {
+pub(crate) fn escape_for_message(text: &str) -> String {
     /// Modules can repeat a problem thousands of times.
     const MAX_LEN: usize = 200;
 

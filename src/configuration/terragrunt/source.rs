@@ -64,9 +64,8 @@ impl UnitSource {
 
         // Generated units may name a source in Terragrunt's own store.
         if let Some(Self::Package { source: ModuleSource::Remote(module), .. }) = &source
-            && !module.has_getter(tool)
+            && let Some(cause) = NotUnderstood::from_source(module, tool)
         {
-            let cause = NotUnderstood(format!("the kind of source `{}`", module.getter()));
             return Err(EvalError::Invalid(cause.to_string()));
         }
 

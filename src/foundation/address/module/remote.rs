@@ -88,6 +88,21 @@ impl RemoteModule {
         !matches!(getter, Getter::Unknown(_)) && (getter != Getter::Oci || tool == Tool::Tofu)
     }
 
+    /// Whether git reads it through the remote helper of AWS: `git::codecommit[::REGION]://NAME`. A
+    /// further transport nested in that does not count (promise 1).
+    pub fn is_codecommit(&self) -> bool {
+        let rest = self.package.strip_prefix("git::codecommit");
+        let Some((region, name)) = rest.and_then(|rest| rest.split_once("://")) else {
+            return false;
+        };
+
+        let is_region = |text: &str| {
+            text.contains('-') && text.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
+        };
+        (region.is_empty() || region.strip_prefix("::").is_some_and(is_region))
+            && !go_url::split_query(name).0.contains(':')
+    }
+
     /// Parses an address that must already have a scheme.
     ///
     /// Fails if `text` is a shorthand or an absolute path, or [`Self::parse`] refuses it.
@@ -275,6 +290,23 @@ mod tests {
             ("www.googleapis.com/storage/v1/b/é.zip", false),
         ] {
             assert_eq!(RemoteModule::parse(text, Tool::Terraform).is_ok(), is_accepted, "{text}");
+        }
+    }
+
+    #[test]
+    fn codecommit_is_told_from_other_remote_helpers() {
+        for (text, expected) in [
+            ("git::codecommit::eu-west-1://vpc?ref=v1", true),
+            ("git::codecommit::us-gov-west-1://dev@vpc//modules/a", true),
+            ("git::codecommit://vpc", true),
+            ("git::codecommit2://vpc", false),
+            ("git::codecommit::ext::sh -c x://a", false),
+            ("git::codecommit::file:///srv/vpc", false),
+            ("git::codecommit::eu-west-1://ext::sh", false),
+            ("git::ext::codecommit://vpc", false),
+        ] {
+            let module = RemoteModule::parse(text, Tool::Terraform).unwrap();
+            assert_eq!(module.is_codecommit(), expected, "{text}");
         }
     }
 

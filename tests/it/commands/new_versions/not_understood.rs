@@ -218,3 +218,17 @@ fn unknown_flag_may_have_a_separate_value() {
 
     fixture.run(["exec", "terraform", "get", "-update", "dir"]).expect_code(1);
 }
+
+#[test]
+fn codecommit_is_the_only_git_helper_that_is_left_to_the_tool() {
+    let fixture = with_feature("new.tf", &call("vpc", "git::codecommit://dev@vpc//a?ref=v1"));
+
+    assert_is_named(&fixture.install([]).expect_code(0));
+    assert_eq!(fixture.run(["exec", "terraform", "get"]).expect_code(0).stdout, "started\n");
+
+    for source in ["git::other::eu-west-1://vpc", "git::codecommit::ext::sh"] {
+        fixture.cx.write("new.tf", call("vpc", source));
+        let outcome = fixture.install([]);
+        assert!(outcome.code != 0 && outcome.stderr.contains("are not supported"), "{outcome}");
+    }
+}
