@@ -3,11 +3,12 @@
 //! Each has a module and a function of that name, which returns its report.
 //! `resolve` finds out what a root module depends on, for all of
 //! them. `candidates` finds newer versions, for `upgrade` and `outdated`.
-//! `roots` has their other shared parts.
+//! `hash_owners` finds the platforms of locked hashes. `roots` has their other shared parts.
 
 mod candidates;
 mod exec;
 mod explain;
+mod hash_owners;
 mod install;
 mod inventory;
 mod list;
@@ -28,6 +29,7 @@ pub use exec::{
     ToolCall, ToolProgram, Violation, WorkingDir, create_shims, exec, install_for_call,
 };
 pub use explain::{ExplainReport, HostReport, explain_provider};
+pub use hash_owners::{HashOwners, LockCoverage, has_checksum_list};
 pub use install::{
     InstallOptions, InstallReport, InstallRequest, install, install_addresses, install_roots,
     preview_install,

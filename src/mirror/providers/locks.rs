@@ -1,6 +1,6 @@
 //! Finds mirrored packages that the lock files of their root modules will reject.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use parking_lot::Mutex;
 
@@ -8,14 +8,15 @@ use provender_foundation::address::{PackageId, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
-use provender_packages::provider::{ProviderRequirement, VersionChoice};
+use provender_packages::provider::{CachedFetcher, ProviderRequirement, VersionChoice};
+use provender_project::{HashOwners, LockCoverage, has_checksum_list};
 
 /// The hashes in lock files, by version. A package has to match each of these lists.
 #[derive(Debug, Default)]
 pub(super) struct HashesByVersion<'a> {
     locked: BTreeMap<(&'a ProviderAddr, &'a Version), Vec<&'a [PackageHash]>>,
-    /// The packages that differ from the release that a lock file records.
-    replaced: Mutex<BTreeSet<PackageId>>,
+    /// The packages that a lock file has no hash of, with their hashes.
+    unmatched: Mutex<BTreeMap<PackageId, Vec<PackageHash>>>,
 }
 
 impl<'a> HashesByVersion<'a> {
@@ -29,45 +30,65 @@ impl<'a> HashesByVersion<'a> {
             }
         }
 
-        Self { locked, replaced: Mutex::default() }
+        Self { locked, unmatched: Mutex::default() }
     }
 
-    /// Notices if a lock file has none of the `hashes` of a package. That is only a warning if the
-    /// lock file may just lack the platform.
-    pub(super) fn compare(&self, id: &PackageId, hashes: &[PackageHash], tool: Tool) {
-        let locks = self.locked.get(&(&id.addr, &id.version)).into_iter().flatten();
+    /// Notices if a lock file has none of the `hashes` of a package.
+    pub(super) fn compare(&self, id: &PackageId, hashes: &[PackageHash]) {
+        if self.locks(id).iter().any(|locked| !locked.iter().any(|hash| hashes.contains(hash))) {
+            self.unmatched.lock().insert(id.clone(), hashes.to_vec());
+        }
+    }
 
-        for locked in locks.filter(|locked| !locked.iter().any(|hash| hashes.contains(hash))) {
-            if has_all_platforms(locked) {
-                self.replaced.lock().insert(id.clone());
+    /// The errors for the packages that have replaced locked ones. If a lock file may just lack the
+    /// platform, that is only a warning.
+    pub(super) async fn find_errors(
+        &self,
+        source: CachedFetcher<'_>,
+        tool: Tool,
+    ) -> Vec<Diagnostic> {
+        let unmatched = std::mem::take(&mut *self.unmatched.lock());
+
+        let mut errors = Vec::new();
+        for (id, hashes) in unmatched {
+            let problem = format!("none of the hashes in the lock file matches {id}");
+            if self.is_replaced(source, &id, &hashes).await {
+                let message = format!("{problem}, so it cannot be installed");
+                errors.push(ExitCode::Verification.error(message).hint(hint!(
+                    "run ",
+                    ["verify", "--registry"],
+                    " to find out whether the release was replaced"
+                )));
             } else {
                 tracing::warn!(
-                    "none of the hashes in the lock file matches {id}; `{} init` with that lock file will reject the package",
+                    "{problem}; `{} init` with that lock file will reject the package",
                     tool.name()
                 );
             }
         }
+
+        errors
     }
 
-    /// The errors for the packages that a lock file rejects although it covers their platforms.
-    pub(super) fn into_errors(self) -> impl Iterator<Item = Diagnostic> {
-        self.replaced.into_inner().into_iter().map(|id| {
-            ExitCode::Verification
-                .error(format!(
-                    "none of the hashes in the lock file matches {id}, so it cannot be installed"
-                ))
-                .hint(hint!(
-                    "run ",
-                    ["verify", "--registry"],
-                    " to find out whether the release was replaced"
-                ))
+    /// Goes by the checksums alone, so that no run downloads platforms that are not mirrored.
+    async fn is_replaced(
+        &self,
+        source: CachedFetcher<'_>,
+        id: &PackageId,
+        hashes: &[PackageHash],
+    ) -> bool {
+        let mut owners = HashOwners::new(&id.addr, &id.version, [id.platform.clone()]);
+        let locks = self.locks(id);
+        owners.read_checksums(source, &locks.concat()).await;
+
+        locks.iter().any(|locked| match owners.compare(&id.platform, hashes, locked) {
+            LockCoverage::Locked | LockCoverage::PlatformNotLocked => false,
+            LockCoverage::Mismatch => true,
+            LockCoverage::Unknown => has_checksum_list(locked),
         })
     }
-}
 
-/// Whether the `zh` hashes come from a signed document, which lists every platform. Otherwise each
-/// comes with the `h1` hash of its package.
-pub(crate) fn has_all_platforms(hashes: &[PackageHash]) -> bool {
-    let count = |scheme| hashes.iter().filter(|hash| hash.scheme() == scheme).count();
-    count(HashScheme::Zh) > count(HashScheme::H1)
+    fn locks<'s>(&'s self, id: &'s PackageId) -> &'s [&'s [PackageHash]] {
+        self.locked.get(&(&id.addr, &id.version)).map_or(&[], Vec::as_slice)
+    }
 }

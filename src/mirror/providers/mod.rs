@@ -13,7 +13,6 @@ mod requirements;
 mod run;
 
 pub use batch::find_package;
-pub(crate) use locks::has_all_platforms;
 pub(crate) use package::pinned_key;
 pub use package::preview_package;
 pub(crate) use requirements::{

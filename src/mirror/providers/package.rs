@@ -285,7 +285,7 @@ impl Run<'_> {
 
         let package = &addition.package;
         let hashes = [PackageHash::zh(package.sha256), package.h1.clone(), h1_directory];
-        self.locked.compare(&job.id, &hashes, options.tool);
+        self.locked.compare(&job.id, &hashes);
         source.policy().check_package(meta, &hashes)?;
 
         addition.package.foreign_name = foreign_name(job).cloned();

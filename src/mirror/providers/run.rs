@@ -16,7 +16,7 @@ use provender_foundation::task::run_blocking;
 use provender_foundation::version::Prereleases;
 use provender_packages::provider::verify::TrustSource;
 use provender_packages::provider::{
-    MissingPlatformPolicy, PackageSource, PlatformChoice, Prepared, ProviderFetcher,
+    CachedFetcher, MissingPlatformPolicy, PackageSource, PlatformChoice, Prepared, ProviderFetcher,
     ProviderRequirement, Resolution, SourceError, resolve, run_largest_first,
 };
 use provender_packages::report::{
@@ -190,8 +190,11 @@ impl<'a> Run<'a> {
             WriteMode::DryRun => self.preview_jobs(jobs, &unlisted).await,
         }
 
+        let source = CachedFetcher { source: self.context.source, fetcher: self.context.fetcher };
+        let replaced = self.locked.find_errors(source, self.context.options.tool).await;
+
         let mut summary = self.summary.into_inner();
-        summary.failures.extend(self.locked.into_errors());
+        summary.failures.extend(replaced);
 
         // A package that the catalog rejected has two outcomes, and the failure is the later one.
         summary.packages.reverse();
@@ -415,7 +418,7 @@ impl<'a> Run<'a> {
         let package = find_package(&provider.catalog, &id).map(|(_, package)| package);
         if let Some(package) = package {
             let hashes = [PackageHash::zh(package.sha256), package.h1.clone()];
-            self.locked.compare(&id, &hashes, self.context.options.tool);
+            self.locked.compare(&id, &hashes);
         }
 
         let (verdict, size) =

@@ -3,9 +3,6 @@
 //!
 //! Packages that are not on this machine's disk are downloaded and then deleted, because a mirror's
 //! index is not signed. Nothing comes from the package cache, which is not what the mirror serves.
-//!
-//! A lock file does not say which platform a hash belongs to. A platform counts as never locked if
-//! the packages of other platforms account for every hash.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -23,20 +20,19 @@ use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::task::{SingleFlightCache, run_blocking};
 use provender_packages::provider::verify::UnpackedPackage;
 use provender_packages::provider::{
-    PackageError, PackageLocation, PackageMeta, PackageSource, Prepared, ProviderFetcher,
-    SourceError, UnpackMode, WorkerSlot, open_download_file, run_largest_first,
+    CachedFetcher, PackageError, PackageLocation, PackageMeta, PackageSource, Prepared,
+    ProviderFetcher, SourceError, UnpackMode, WorkerSlot, open_download_file, run_largest_first,
 };
 use provender_packages::report::{
     Action, CheckedDetails, Finding, FindingKind, PackageOutcome, VerifyReport, package_span,
 };
 use provender_project::{
-    LockFileSet, PackageLocks, VerifyLocksRequest, VerifyResults, comparable_hashes, finding_kind,
-    format_hashes,
+    HashOwners, LockCoverage, LockFileSet, PackageLocks, VerifyLocksRequest, VerifyResults,
+    comparable_hashes, finding_kind, format_hashes,
 };
 use provender_protocols::signature::Verdict;
 
 use crate::catalog::{CatalogId, EntryId};
-use crate::providers::has_all_platforms;
 use crate::trust::TrustPolicy;
 use crate::verify::lock_catalogs::compare_with_catalogs;
 use crate::{CatalogSnapshot, Mirror};
@@ -118,10 +114,12 @@ enum Hashes {
 }
 
 impl Hashes {
-    fn all(&self) -> Vec<&PackageHash> {
+    fn all(&self) -> Vec<PackageHash> {
         match self {
-            Self::Archive { zh, contents } => vec![zh, &contents.h1_zip, &contents.h1_directory],
-            Self::Directory(h1) => vec![h1],
+            Self::Archive { zh, contents } => {
+                vec![zh.clone(), contents.h1_zip.clone(), contents.h1_directory.clone()]
+            }
+            Self::Directory(h1) => vec![h1.clone()],
         }
     }
 }
@@ -211,7 +209,7 @@ impl LockCheckRun<'_> {
                         continue;
                     };
                     let others = if wrong.kind == FindingKind::Mismatch {
-                        self.locked_platforms(&id, locked, &slot).await
+                        Box::pin(self.locked_platforms(&id, hashes, locked, &slot)).await
                     } else {
                         None
                     };
@@ -233,43 +231,25 @@ impl LockCheckRun<'_> {
     async fn locked_platforms(
         &self,
         id: &PackageId,
+        hashes: &Hashes,
         lock: &ProviderLock,
         slot: &WorkerSlot,
-    ) -> Option<Vec<Platform>> {
-        if has_all_platforms(&lock.hashes) {
-            return None;
-        }
-
-        let mut left = comparable_hashes(lock, |hash| hash.scheme() != HashScheme::Other);
-        let mut platforms = Vec::new();
-        for platform in self.other_platforms(id).await {
-            let other = PackageId { platform: platform.clone(), ..id.clone() };
-            let Ok(meta) = self.source.package_meta(&other).await else {
-                continue;
-            };
-
-            let examined = self.hashes(&meta, slot).await.ok();
-            if let Some(CheckResult::Hashes(hashes, _)) = examined.as_deref() {
-                let count = left.len();
-                left.retain(|hash| !hashes.all().contains(hash));
-                platforms.extend((left.len() < count).then_some(platform));
+    ) -> Option<BTreeSet<Platform>> {
+        let source = CachedFetcher { source: self.source, fetcher: self.fetcher };
+        let hash = async |meta: &PackageMeta| match &*self.hashes(meta, slot).await? {
+            CheckResult::Hashes(hashes, _) => Ok(hashes.all()),
+            CheckResult::Invalid(_, reason) => {
+                Err(PackageError::Other(ExitCode::Verification.error(reason.clone())))
             }
-        }
+        };
 
-        left.is_empty().then_some(platforms)
-    }
+        let mut owners = HashOwners::new(&id.addr, &id.version, self.platforms.iter().cloned());
+        let coverage = owners
+            .search_and_compare(source, &id.platform, &hashes.all(), &lock.hashes, hash)
+            .await;
 
-    /// The other platforms that are verified, and those that a directory has for the version. A
-    /// network mirror lists none.
-    async fn other_platforms(&self, id: &PackageId) -> BTreeSet<Platform> {
-        let mut platforms = self.platforms.clone();
-        if let Ok(offered) = self.source.available_versions(&id.addr).await {
-            let same = offered.versions.iter().filter(|listed| listed.version == id.version);
-            platforms.extend(same.flat_map(|listed| listed.platforms.iter().cloned()));
-        }
-
-        platforms.remove(&id.platform);
-        platforms
+        let platforms = owners.platforms(&lock.hashes);
+        (coverage == LockCoverage::PlatformNotLocked && !platforms.is_empty()).then_some(platforms)
     }
 
     /// Determines the hashes of a package, once.
@@ -435,7 +415,7 @@ fn compare(id: &PackageId, hashes: &Hashes, lock: &ProviderLock, path: &str) -> 
 
 /// Reports that a platform is not locked, instead of a mismatch. The locked hashes belong to the
 /// platforms `others`.
-fn never_locked(mismatch: Finding, others: &[Platform]) -> Finding {
+fn never_locked(mismatch: Finding, others: &BTreeSet<Platform>) -> Finding {
     let others: Vec<String> = others.iter().map(|platform| format!("`{platform}`")).collect();
     let finding = Finding { kind: FindingKind::Unlocked, ..mismatch };
     finding.because(format!(

@@ -1,7 +1,7 @@
 //! Read-only queries of the cache: the hashes that it has recorded for a provider
 //! package, and the hash of an installed directory.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
@@ -26,7 +26,7 @@ impl PackageCache {
     }
 
     /// The platforms that these locked `hashes` of a provider cover, as far as the cache knows its
-    /// packages. Blocks.
+    /// packages, each with its locked `h1:` hashes. Blocks.
     ///
     /// Fails if the cache cannot be read.
     pub fn locked_platforms(
@@ -34,13 +34,14 @@ impl PackageCache {
         addr: &ProviderAddr,
         version: &Version,
         hashes: &[PackageHash],
-    ) -> Result<BTreeSet<Platform>, CacheError> {
-        let mut locked = BTreeSet::new();
+    ) -> Result<BTreeMap<Platform, Vec<PackageHash>>, CacheError> {
+        let mut locked = BTreeMap::new();
         for platform in self.platforms(addr, version)? {
             let id = PackageId { addr: addr.clone(), version: version.clone(), platform };
-            let known = self.known_contents(&id)?;
-            if known.iter().any(|(_, known)| hashes.contains(&known.h1_directory)) {
-                locked.insert(id.platform);
+            let known = self.known_contents(&id)?.into_iter().map(|(_, known)| known.h1_directory);
+            let known: Vec<_> = known.filter(|hash| hashes.contains(hash)).collect();
+            if !known.is_empty() {
+                locked.insert(id.platform, known);
             }
         }
 

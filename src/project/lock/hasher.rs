@@ -138,6 +138,19 @@ impl<'a> PackageHasher<'a> {
         .await
     }
 
+    /// The hashes of a package that is only compared, and so has no outcome.
+    pub(crate) async fn hash_for_comparison(
+        &self,
+        meta: &PackageMeta,
+        slot: &WorkerSlot,
+    ) -> Result<Vec<PackageHash>, PackageError> {
+        tracing::info!("hashing {} to find out whether it is locked", meta.id);
+
+        let package = self.hash_ignoring_age(meta, slot).await;
+        self.cached_fetcher.fetcher.reporter.on_download_end(&meta.id);
+        Ok(package?.hashes().cloned().collect())
+    }
+
     fn check_min_age(
         &self,
         meta: &PackageMeta,

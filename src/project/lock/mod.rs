@@ -24,6 +24,6 @@ pub use command::{LockDifference, LockReport, LockRules, LockSelection, lock};
 pub(crate) use hasher::{HashedPackage, PackageHasher};
 pub(crate) use keep::Keep;
 pub(crate) use plan::{LockPlan, apply_plans};
-pub(crate) use platforms::{LockedPlatforms, likely_platforms};
+pub(crate) use platforms::LockedPlatforms;
 pub(crate) use providers::hash_providers;
 pub use request::LockOptions;

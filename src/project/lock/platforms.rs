@@ -1,32 +1,24 @@
 //! Finds the platforms that a provider is locked for, so that an upgrade keeps them.
-//!
-//! A lock file has one `h1:` hash for each platform, but does not say for which. The package cache
-//! and some sources know the hashes. Other packages are downloaded, the likely platforms first,
-//! until every hash is explained.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use tokio::sync::Semaphore;
+use tokio::sync::{Mutex, Semaphore};
 use tracing::Instrument;
 
 use provender_configuration::lockfile::ProviderLock;
-use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{ExitCode, with_causes};
+use provender_foundation::address::{Platform, ProviderAddr};
+use provender_foundation::diagnostic::with_causes;
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::task::{SingleFlightCache, run_blocking};
-use provender_packages::provider::{
-    PackageError, PackageMeta, PackageSource, ProviderFetcher, WorkerSlot,
-};
-use provender_packages::report::{package_error, package_span};
+use provender_foundation::version::Version;
+use provender_packages::provider::{PackageError, PackageMeta, ProviderFetcher, WorkerSlot};
+use provender_packages::report::package_span;
 
+use crate::hash_owners::HashOwners;
 use crate::lock::hasher::PackageHasher;
 use crate::lock::request::LockOptions;
 use crate::roots::{RootContext, SourceId};
-
-/// The platforms that lock files usually have, most frequent first.
-const COMMON_PLATFORMS: [&str; 5] =
-    ["linux_amd64", "darwin_arm64", "darwin_amd64", "linux_arm64", "windows_amd64"];
 
 /// Looks up the platforms of lock entries. One instance serves a run, and downloads each package at
 /// most once.
@@ -34,15 +26,7 @@ pub(crate) struct LockedPlatforms<'a> {
     fetcher: &'a ProviderFetcher<'a>,
     options: &'a LockOptions,
     downloads: Arc<Semaphore>,
-    hashes: SingleFlightCache<(SourceId, PackageId), PlatformHash>,
-}
-
-/// The result of looking up the `h1:` hash of one platform's package.
-enum PlatformHash {
-    Known(PackageHash),
-    NotFound,
-    /// The source has failed, and a warning says so.
-    Failed,
+    releases: SingleFlightCache<(SourceId, ProviderAddr, Version), Mutex<HashOwners>>,
 }
 
 impl<'a> LockedPlatforms<'a> {
@@ -51,7 +35,7 @@ impl<'a> LockedPlatforms<'a> {
             fetcher,
             options,
             downloads: Arc::new(Semaphore::new(options.jobs)),
-            hashes: SingleFlightCache::with_max_entries(usize::MAX),
+            releases: SingleFlightCache::with_max_entries(usize::MAX),
         }
     }
 
@@ -63,52 +47,42 @@ impl<'a> LockedPlatforms<'a> {
         addr: &ProviderAddr,
         lock: &ProviderLock,
     ) -> BTreeSet<Platform> {
-        let locked: BTreeSet<_> = lock.hashes.iter().filter(|hash| is_h1(hash)).collect();
-        let mut found = self.find_in_cache(addr, lock).await;
-        if found.len() >= locked.len() {
-            return found;
+        let locked: Vec<_> = lock.hashes.iter().filter(|hash| is_h1(hash)).cloned().collect();
+        let cached = self.find_in_cache(addr, lock).await;
+
+        let key = (root.source_id, addr.clone(), lock.version.clone());
+        let new = async || {
+            Mutex::new(HashOwners::new(addr, &lock.version, root.platforms.iter().cloned()))
+        };
+        let release = self.releases.get_or_init(key, new).await;
+        let mut owners = release.lock().await;
+        for (platform, hashes) in cached {
+            owners.add_package(&platform, hashes);
         }
 
-        let listed = listed_platforms(root.source, addr, lock).await;
-        let mut candidates = likely_platforms(&root.platforms, &listed);
-        candidates.retain(|platform| !found.contains(platform));
+        let fetcher = root.fetcher(self.fetcher);
+        let hasher = PackageHasher::new(root.source, &fetcher, &self.options.temp_dir);
+        let hash = async |meta: &PackageMeta| self.hash(hasher, meta).await;
+        let is_done = |owners: &HashOwners| {
+            all_platforms(owners, &locked).is_some() || owners.source_failure().is_some()
+        };
+        owners.search(hasher.cached_fetcher, hash, is_done).await;
 
-        let mut unexplained = locked.len() - found.len();
-        let mut are_all_known = !listed.is_empty();
-        for (index, platform) in candidates.iter().enumerate() {
-            // As many hashes as platforms are left, so no download is needed to match them.
-            let remaining = &candidates[index..];
-            if are_all_known && remaining.len() == unexplained {
-                found.extend(remaining.iter().cloned());
-                break;
+        all_platforms(&owners, &locked).unwrap_or_else(|| {
+            if let Some(error) = owners.source_failure() {
+                tracing::warn!("cannot find all locked platforms: {}", with_causes(error));
             }
-
-            let id = PackageId {
-                addr: addr.clone(),
-                version: lock.version.clone(),
-                platform: platform.clone(),
-            };
-            match &*self.hash_once(root, &id).await {
-                PlatformHash::Known(hash) if locked.contains(hash) => {
-                    found.insert(id.platform);
-                    unexplained -= 1;
-                }
-                PlatformHash::Known(_) => {}
-                PlatformHash::NotFound => are_all_known = false,
-                PlatformHash::Failed => break,
-            }
-
-            if unexplained == 0 {
-                break;
-            }
-        }
-
-        found
+            owners.platforms(&locked)
+        })
     }
 
-    async fn find_in_cache(&self, addr: &ProviderAddr, lock: &ProviderLock) -> BTreeSet<Platform> {
+    async fn find_in_cache(
+        &self,
+        addr: &ProviderAddr,
+        lock: &ProviderLock,
+    ) -> BTreeMap<Platform, Vec<PackageHash>> {
         let Some(cache) = self.fetcher.cache.cloned() else {
-            return BTreeSet::new();
+            return BTreeMap::new();
         };
 
         let addr = addr.clone();
@@ -116,78 +90,37 @@ impl<'a> LockedPlatforms<'a> {
         let lookup = move || cache.locked_platforms(&addr, &lock.version, &lock.hashes);
         run_blocking(lookup).await.unwrap_or_else(|error| {
             tracing::info!("cannot find the locked platforms in the package cache: {error}");
-            BTreeSet::new()
+            BTreeMap::new()
         })
-    }
-
-    async fn hash_once(&self, root: &RootContext<'_>, id: &PackageId) -> Arc<PlatformHash> {
-        let hash = async || {
-            let hashed = Box::pin(self.hash(root, id)).instrument(package_span(id)).await;
-            match hashed.map_err(|error| package_error("hash", id, error)) {
-                Ok(hash) => PlatformHash::Known(hash),
-                Err(error) if error.exit_code() == ExitCode::NotFound => PlatformHash::NotFound,
-                Err(error) => {
-                    tracing::warn!("cannot find all locked platforms: {}", with_causes(&error));
-                    PlatformHash::Failed
-                }
-            }
-        };
-
-        self.hashes.get_or_init((root.source_id, id.clone()), hash).await
     }
 
     async fn hash(
         &self,
-        root: &RootContext<'_>,
-        id: &PackageId,
-    ) -> Result<PackageHash, PackageError> {
-        let meta = root.source.package_meta(id).await?;
-        if let Some(hash) = announced_h1(&meta) {
-            return Ok(hash);
+        hasher: PackageHasher<'_>,
+        meta: &PackageMeta,
+    ) -> Result<Vec<PackageHash>, PackageError> {
+        if let Some(hash) = announced_h1(meta) {
+            return Ok(vec![hash]);
         }
-
-        tracing::info!("hashing the old package to find out whether its platform is locked");
-        let fetcher = root.fetcher(self.fetcher);
-        let hasher = PackageHasher::new(root.source, &fetcher, &self.options.temp_dir);
 
         let slot = WorkerSlot::acquire(&self.downloads).await;
-        let package = hasher.hash_ignoring_age(&meta, &slot).await;
-        self.fetcher.reporter.on_download_end(id);
-        Ok(package?.h1)
+        hasher.hash_for_comparison(meta, &slot).instrument(package_span(&meta.id)).await
     }
 }
 
-/// The platforms of the locked version; empty if the source does not list them.
-async fn listed_platforms(
-    source: &dyn PackageSource,
-    addr: &ProviderAddr,
-    lock: &ProviderLock,
-) -> Vec<Platform> {
-    match source.available_versions(addr).await {
-        Ok(available) => {
-            available.get(&lock.version).map(|entry| entry.platforms.clone()).unwrap_or_default()
-        }
-        Err(error) => {
-            tracing::info!("cannot list the platforms of `{addr}`: {error}");
-            Vec::new()
-        }
+/// The platforms of the `locked` hashes, if all of them are known.
+fn all_platforms(owners: &HashOwners, locked: &[PackageHash]) -> Option<BTreeSet<Platform>> {
+    let mut platforms = owners.platforms(locked);
+    let unowned = owners.unowned(locked).len();
+    if unowned == 0 {
+        return Some(platforms);
     }
-}
 
-/// The `listed` platforms of a version, in the order in which to look for a locked hash. Sources
-/// need not list any; then these are the `preferred` and the common ones.
-pub(crate) fn likely_platforms(
-    preferred: &BTreeSet<Platform>,
-    listed: &[Platform],
-) -> Vec<Platform> {
-    let mut platforms: Vec<_> = preferred.iter().cloned().collect();
-    platforms.extend(COMMON_PLATFORMS.iter().filter_map(|name| name.parse::<Platform>().ok()));
-    platforms.retain(|platform| listed.is_empty() || listed.contains(platform));
-    platforms.extend_from_slice(listed);
-
-    let mut seen = BTreeSet::new();
-    platforms.retain(|platform| seen.insert(platform.clone()));
-    platforms
+    // If as many hashes as platforms are left, no download is needed to match them.
+    let unhashed = owners.unhashed_platforms();
+    let is_rest_locked = owners.are_all_offered() && unhashed.len() == unowned;
+    platforms.extend(unhashed);
+    is_rest_locked.then_some(platforms)
 }
 
 /// The `h1:` hash that the source reports for this very package. It needs no signature, because it
@@ -202,25 +135,4 @@ fn announced_h1(meta: &PackageMeta) -> Option<PackageHash> {
 
 fn is_h1(hash: &PackageHash) -> bool {
     hash.scheme() == HashScheme::H1 && hash.is_well_formed()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn platforms(names: &str) -> Vec<Platform> {
-        names.split_whitespace().map(|name| name.parse().unwrap()).collect()
-    }
-
-    #[test]
-    fn preferred_and_common_platforms_come_first() {
-        for (preferred, listed, expected) in [
-            ("", "aix_ppc64 darwin_arm64 linux_amd64", "linux_amd64 darwin_arm64 aix_ppc64"),
-            ("aix_ppc64 linux_arm", "linux_amd64 aix_ppc64", "aix_ppc64 linux_amd64"),
-            ("linux_arm64", "", "linux_arm64 linux_amd64 darwin_arm64 darwin_amd64 windows_amd64"),
-        ] {
-            let preferred = platforms(preferred).into_iter().collect();
-            assert_eq!(likely_platforms(&preferred, &platforms(listed)), platforms(expected));
-        }
-    }
 }

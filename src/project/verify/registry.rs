@@ -23,11 +23,12 @@ use provender_packages::report::{
 };
 use provender_protocols::http::AccessRules;
 
+use crate::hash_owners::check_metadata;
 use crate::lock::PackageHasher;
 use crate::roots::{RootContext, trusted_hosts};
 use crate::verify::lock_file::ParsedLockFile;
 use crate::verify::lock_file_set::{LockFileSet, PackageLocks, VerifyLocksRequest};
-use crate::verify::registry_hashes::{LockedRelease, check_metadata};
+use crate::verify::registry_hashes::LockedRelease;
 use crate::verify::registry_modules::verify_published_modules;
 use crate::verify::results::{VerifyResults, finding_kind};
 

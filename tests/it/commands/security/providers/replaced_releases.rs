@@ -175,3 +175,16 @@ fn republished_release_in_another_mirror_is_refused() {
     assert_rejected(&fixture, ["copy", "--from", "other", "--platform", OTHER]);
     assert_rejected(&fixture, ["--from", "other", "--platform", OTHER, NET]);
 }
+
+#[test]
+fn republished_release_fails_a_new_mirror_if_all_platforms_are_locked() {
+    let mut fixture = Fixture::with_providers([net().version("1.0.0").platforms([LINUX, OTHER])]);
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.run(["lock", "--platform", LINUX, "--platform", OTHER]).expect_code(0);
+    switch_registry(&mut fixture, republished());
+
+    for _ in 0..2 {
+        let outcome = fixture.mirror(["--root", "."]).expect_code(10);
+        assert!(outcome.stderr.contains("so it cannot be installed"), "{outcome}");
+    }
+}

@@ -1,0 +1,271 @@
+//! Finds the platform that a locked hash belongs to, which a lock file does not say.
+//!
+//! This file draws conclusions from what is known about a release, without any I/O. `search` asks
+//! a source for more.
+
+mod search;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use provender_foundation::address::{Platform, ProviderAddr};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_foundation::version::Version;
+
+pub(crate) use search::check_metadata;
+
+/// The platforms that lock files usually have, most frequent first.
+const COMMON_PLATFORMS: [&str; 5] =
+    ["linux_amd64", "darwin_arm64", "darwin_amd64", "linux_arm64", "windows_amd64"];
+
+/// The known hashes of one provider version at one source. It can serve many lock entries, and
+/// requests each package at most once.
+#[derive(Debug)]
+pub struct HashOwners {
+    addr: ProviderAddr,
+    version: Version,
+    /// The platforms to search first, in this order.
+    likely: Vec<Platform>,
+    packages: BTreeMap<Platform, Candidate>,
+    /// The hashes that are published for the release as a whole.
+    listed: BTreeSet<PackageHash>,
+    /// Whether the source's list of platforms was requested.
+    has_platforms: bool,
+    /// Whether the source has the publisher's checksums. Only they show what else is published.
+    has_checksums: bool,
+    failures: Vec<Diagnostic>,
+}
+
+/// A package that may own locked hashes.
+#[derive(Debug, Default)]
+struct Candidate {
+    hashes: BTreeSet<PackageHash>,
+    /// Whether `hashes` has the hash of its contents.
+    is_hashed: bool,
+    /// Whether the source or the checksums name it. Otherwise its platform is merely likely.
+    is_published: bool,
+    availability: Availability,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+enum Availability {
+    #[default]
+    NotRequested,
+    Available,
+    /// The source lacks the package, or has failed.
+    Unavailable,
+}
+
+/// What a hash belongs to.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum HashOwner {
+    /// A package, or another file in the publisher's checksums.
+    Release,
+    /// Nothing that is published.
+    Nobody,
+    /// It may belong to a package that was not examined.
+    Unknown,
+}
+
+/// How a package relates to a lock entry of its version.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum LockCoverage {
+    /// The entry has one of its hashes.
+    Locked,
+    /// All hashes of the entry belong to other files of the same release.
+    PlatformNotLocked,
+    /// The entry was made for another build of this version.
+    Mismatch,
+    /// The source cannot show whether the package has replaced a locked one.
+    Unknown,
+}
+
+impl HashOwners {
+    /// Knows nothing yet. The `preferred` platforms are searched first, and then the common ones.
+    pub fn new(
+        addr: &ProviderAddr,
+        version: &Version,
+        preferred: impl IntoIterator<Item = Platform>,
+    ) -> Self {
+        let common = COMMON_PLATFORMS.iter().filter_map(|name| name.parse().ok());
+
+        Self {
+            addr: addr.clone(),
+            version: version.clone(),
+            likely: preferred.into_iter().chain(common).collect(),
+            packages: BTreeMap::new(),
+            listed: BTreeSet::new(),
+            has_platforms: false,
+            has_checksums: false,
+            failures: Vec::new(),
+        }
+    }
+
+    /// Records the hashes of a package, including its `h1:` hash, so that it is not downloaded.
+    pub fn add_package(&mut self, platform: &Platform, hashes: Vec<PackageHash>) {
+        let package = self.candidate(platform);
+        package.hashes.extend(hashes);
+        package.is_hashed = true;
+        package.is_published = true;
+    }
+
+    /// Records unsigned hashes that the caller accepts: `own` for the package of `platform`, and
+    /// `all` for the release.
+    pub(crate) fn add_trusted(
+        &mut self,
+        platform: &Platform,
+        own: Option<PackageHash>,
+        all: Vec<PackageHash>,
+    ) {
+        self.candidate(platform).hashes.extend(own);
+        self.listed.extend(all);
+    }
+
+    /// Compares the package for `platform`, which has these `hashes`, with those of a lock entry.
+    pub fn compare(
+        &self,
+        platform: &Platform,
+        hashes: &[PackageHash],
+        locked: &[PackageHash],
+    ) -> LockCoverage {
+        if hashes.iter().any(|hash| locked.contains(hash)) {
+            return LockCoverage::Locked;
+        }
+        if !locked.iter().any(is_comparable) {
+            return LockCoverage::PlatformNotLocked;
+        }
+
+        let platforms = self.platforms(locked);
+        let unowned = self.unowned(locked);
+        let is_withdrawn = |hash: &&PackageHash| {
+            hash.scheme() == HashScheme::Zh && self.owner(hash) == HashOwner::Nobody
+        };
+        if platforms.contains(platform)
+            || unowned.iter().any(is_withdrawn)
+            || (platforms.is_empty() && self.has_all_packages())
+        {
+            return LockCoverage::Mismatch;
+        }
+
+        // Without checksums, a mirror can pass off the locked package as that of another platform.
+        let may_be_moved = !self.has_checksums && has_checksum_list(locked);
+        if unowned.is_empty() && !platforms.is_empty() && !may_be_moved {
+            LockCoverage::PlatformNotLocked
+        } else {
+            LockCoverage::Unknown
+        }
+    }
+
+    /// The platforms that are known to own one of the `locked` hashes.
+    pub fn platforms(&self, locked: &[PackageHash]) -> BTreeSet<Platform> {
+        self.select(|package| locked.iter().any(|hash| package.hashes.contains(hash)))
+            .into_iter()
+            .collect()
+    }
+
+    pub(crate) fn owner(&self, hash: &PackageHash) -> HashOwner {
+        let is_owner = |package: &Candidate| package.hashes.contains(hash);
+        if self.listed.contains(hash) || self.packages.values().any(is_owner) {
+            return HashOwner::Release;
+        }
+
+        let is_conclusive = match hash.scheme() {
+            HashScheme::Zh => self.has_all_checksums(),
+            HashScheme::H1 => self.has_all_packages(),
+            HashScheme::Other => false,
+        };
+        if is_conclusive { HashOwner::Nobody } else { HashOwner::Unknown }
+    }
+
+    /// The `locked` hashes that are not known to belong to the release, sorted.
+    pub(crate) fn unowned<'l>(&self, locked: &'l [PackageHash]) -> Vec<&'l PackageHash> {
+        let comparable: BTreeSet<_> = locked.iter().filter(|hash| is_comparable(hash)).collect();
+        comparable.into_iter().filter(|hash| self.owner(hash) != HashOwner::Release).collect()
+    }
+
+    /// The known hashes of the package for `platform`, sorted.
+    pub(crate) fn hashes(&self, platform: &Platform) -> Vec<&PackageHash> {
+        self.packages.get(platform).into_iter().flat_map(|package| &package.hashes).collect()
+    }
+
+    /// The published platforms whose contents are not known.
+    pub(crate) fn unhashed_platforms(&self) -> Vec<Platform> {
+        self.select(|package| package.is_published && !package.is_hashed)
+    }
+
+    /// Whether every candidate is published, and none has turned out to be unavailable.
+    pub(crate) fn are_all_offered(&self) -> bool {
+        self.packages.values().all(|package| {
+            package.is_published && package.availability != Availability::Unavailable
+        })
+    }
+
+    /// Why a result is still unknown after a search. The text follows "because".
+    pub(crate) fn describe_unknown(&self) -> String {
+        const MAX_NAMES: usize = 3;
+
+        let missing = self.unhashed_platforms();
+        if !self.has_checksums {
+            return "the source lacks the publisher's checksums".to_owned();
+        }
+        if missing.is_empty() {
+            return "a locked hash belongs to no published package".to_owned();
+        }
+
+        let names = missing.iter().take(MAX_NAMES).map(|platform| format!("`{platform}`"));
+        let more = if missing.len() > MAX_NAMES { " and other platforms" } else { "" };
+        format!("the source lacks {}{more}", names.collect::<Vec<_>>().join(", "))
+    }
+
+    /// Why packages could not be examined, apart from those that the source does not offer.
+    pub(crate) fn failures(&self) -> &[Diagnostic] {
+        &self.failures
+    }
+
+    /// The first failure that is not just a missing file.
+    pub(crate) fn source_failure(&self) -> Option<&Diagnostic> {
+        self.failures.iter().find(|error| error.exit_code() != ExitCode::NotFound)
+    }
+
+    /// Some publishers have one document for each platform, so all of them have to be requested.
+    fn has_all_checksums(&self) -> bool {
+        self.has_checksums && self.has_platforms && self.unrequested_platforms().is_empty()
+    }
+
+    fn has_all_packages(&self) -> bool {
+        self.has_all_checksums() && self.unhashed_platforms().is_empty()
+    }
+
+    fn unrequested_platforms(&self) -> Vec<Platform> {
+        self.select(|package| package.availability == Availability::NotRequested)
+    }
+
+    /// The platforms whose packages meet `condition`, the likely ones first.
+    fn select(&self, condition: impl Fn(&Candidate) -> bool) -> Vec<Platform> {
+        let selected = self.packages.iter().filter(|(_, package)| condition(package));
+        let mut platforms: Vec<_> = selected.map(|(platform, _)| platform.clone()).collect();
+
+        platforms.sort_by_key(|platform| {
+            self.likely.iter().position(|likely| likely == platform).unwrap_or(usize::MAX)
+        });
+        platforms
+    }
+
+    fn candidate(&mut self, platform: &Platform) -> &mut Candidate {
+        self.packages.entry(platform.clone()).or_default()
+    }
+}
+
+/// Whether the `zh:` hashes of a lock entry must come from the publisher's checksums, which cover
+/// every platform. Otherwise each may have come with the `h1:` hash of its package.
+pub fn has_checksum_list(locked: &[PackageHash]) -> bool {
+    let count = |scheme| locked.iter().filter(|hash| hash.scheme() == scheme).count();
+    count(HashScheme::Zh) > count(HashScheme::H1)
+}
+
+/// The tools ignore other schemes, and no package has a malformed hash.
+fn is_comparable(hash: &PackageHash) -> bool {
+    hash.scheme() != HashScheme::Other && hash.is_well_formed()
+}
