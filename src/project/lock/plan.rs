@@ -86,9 +86,13 @@ impl<'r> LockPlan<'r> {
     }
 
     /// Writes the lock files, or in a dry run records each that would change. A lock
-    /// file stays as it is if one of its packages has failed.
+    /// file stays as it is if one of its packages has failed, and both do if a provider is refused.
     async fn apply(&self, write_mode: WriteMode) {
-        if self.locks_modules {
+        let failed = self.state.failed_packages();
+        let is_refused =
+            failed.iter().any(|(_, error)| error.exit_code() == ExitCode::Verification);
+
+        if self.locks_modules && !is_refused {
             let applied =
                 apply_module_changes(&self.state, &self.diff, &self.failed_calls, write_mode);
             self.state.add_modules(applied.await);

@@ -4,23 +4,32 @@
 //! Hashes are added but never removed. Unlike with the tools, a package that is not published for a
 //! platform is reported and the rest is written. After any other failure, the lock file does not
 //! change. All root modules share one limit on parallel work, and each package is hashed once.
+//!
+//! A package that matches no locked hash of its version is either for a new platform, or has
+//! replaced a locked one (promise 3). That is decided last, when most hashes are known.
 
+use std::cell::{RefCell, RefMut};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::rc::Rc;
 
 use futures_util::{StreamExt, stream};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
+use provender_packages::provider::verify::PublishedHashes;
 use provender_packages::provider::{
     MirrorUse, MissingPlatformPolicy, PackageError, PackageMeta, Prepared, ProviderFetcher,
     WorkerSlot, run_largest_first,
 };
-use provender_packages::report::{Action, PackageOutcome, WriteMode, package_error, package_span};
+use provender_packages::report::{
+    Action, PackageOutcome, WriteMode, package_error, package_span, release_span,
+};
 use provender_protocols::signature::Verdict;
 
+use crate::hash_owners::{HashOwners, LockCoverage};
 use crate::lock::hasher::{HashLookup, HashedPackage, PackageHasher};
 use crate::lock::plan::LockPlan;
 use crate::lock::platforms::LockedPlatforms;
@@ -49,10 +58,25 @@ pub(crate) async fn hash_providers<'a>(
         write_mode: options.write_mode,
         is_check: options.is_check,
         missing_platform: options.missing_platform,
+        releases: RefCell::default(),
     };
     let prepare = |((_, id), states)| run.prepare(id, states);
     let hash = |package, slot| run.hash(package, slot);
     run_largest_first(packages, options.jobs, |((_, id), _)| package_span(id), prepare, hash).await;
+
+    let mut releases = run.releases.take();
+    releases.retain(|_, release| !release.unmatched.is_empty());
+
+    let prepare = async |(_, work)| Prepared::Work { work, size: 0 };
+    let compare = |release, slot| run.record_unmatched(release, slot);
+    run_largest_first(
+        releases,
+        options.jobs,
+        |((_, addr, version), _)| release_span(addr, version),
+        prepare,
+        compare,
+    )
+    .await;
 }
 
 async fn needed_packages<'a>(
@@ -98,12 +122,20 @@ async fn kept_platforms(
 }
 
 /// The state that all package tasks share.
-struct LockRun<'a> {
-    fetcher: &'a ProviderFetcher<'a>,
-    temp_dir: &'a Path,
+struct LockRun<'a, 'r> {
+    fetcher: &'r ProviderFetcher<'r>,
+    temp_dir: &'r Path,
     write_mode: WriteMode,
     is_check: bool,
     missing_platform: MissingPlatformPolicy,
+    releases: RefCell<BTreeMap<(SourceId, ProviderAddr, Version), HashedRelease<'a>>>,
+}
+
+/// What a run has found out about one provider version.
+struct HashedRelease<'a> {
+    owners: HashOwners,
+    /// The packages that match no hash in the entry of a root module.
+    unmatched: Vec<(&'a RootState<'a>, PackageId, Rc<HashedPackage>)>,
 }
 
 /// A package whose hashes are needed, and the root modules that need them.
@@ -113,9 +145,9 @@ struct UnhashedPackage<'a> {
     meta: PackageMeta,
 }
 
-impl LockRun<'_> {
+impl<'a> LockRun<'a, '_> {
     /// Determines the hashes, if that is possible without the package.
-    async fn prepare<'a>(
+    async fn prepare(
         &self,
         id: PackageId,
         states: Vec<&'a RootState<'a>>,
@@ -139,20 +171,35 @@ impl LockRun<'_> {
         Prepared::Done(())
     }
 
-    async fn hash(&self, package: UnhashedPackage<'_>, slot: WorkerSlot) {
+    async fn hash(&self, package: UnhashedPackage<'a>, slot: WorkerSlot) {
         let UnhashedPackage { id, states, meta } = package;
         let root = states[0].root;
         let fetcher = root.fetcher(self.fetcher);
 
         let hashed =
             PackageHasher::new(root.source, &fetcher, self.temp_dir).hash(meta, &slot).await;
+        if let Ok(hashed) = &hashed {
+            let hashes = hashed.hashes().cloned().collect();
+            self.release(states[0], &id).owners.add_package(&id.platform, hashes);
+        }
+
         self.record(&states, &id, hashed).await;
+    }
+
+    fn release(&self, state: &RootState<'_>, id: &PackageId) -> RefMut<'_, HashedRelease<'a>> {
+        let key = (state.root.source_id, id.addr.clone(), id.version.clone());
+        let new = || HashedRelease {
+            owners: HashOwners::new(&id.addr, &id.version, state.root.platforms.iter().cloned()),
+            unmatched: Vec::new(),
+        };
+
+        RefMut::map(self.releases.borrow_mut(), |releases| releases.entry(key).or_insert_with(new))
     }
 
     /// Records the result in all `states`.
     async fn record(
         &self,
-        states: &[&RootState<'_>],
+        states: &[&'a RootState<'a>],
         id: &PackageId,
         hashed: Result<HashedPackage, PackageError>,
     ) {
@@ -160,13 +207,18 @@ impl LockRun<'_> {
 
         match hashed.map_err(|failure| package_error(RootCommand::Lock.verb(), id, failure)) {
             Ok(hashed) => {
-                for state in states {
-                    // Only a source that the user names may add such a package. An installation
-                    // method can be a directory of the checkout (promise 3).
-                    if mirror_use != MirrorUse::Never && contradicts_lock_file(state, id, &hashed) {
+                let hashed = Rc::new(hashed);
+                for &state in states {
+                    let locked = state.existing_hashes(id);
+                    if locked.is_empty() || hashed.hashes().any(|hash| locked.contains(hash)) {
+                        self.record_matching(state, id, &hashed);
+                    } else if mirror_use != MirrorUse::Never && lacks_signature(locked, &hashed) {
+                        // Only a source that the user names may add such a package. An installation
+                        // method can be a directory of the checkout (promise 3).
                         state.record_failure(id, contradiction_error(id));
                     } else {
-                        self.record_hashes(state, id, &hashed);
+                        let package = (state, id.clone(), Rc::clone(&hashed));
+                        self.release(state, id).unmatched.push(package);
                     }
                 }
 
@@ -206,27 +258,59 @@ impl LockRun<'_> {
         }
     }
 
-    /// Locks the hashes of a package. The outcome says whether any is new.
-    fn record_hashes(&self, state: &RootState<'_>, id: &PackageId, hashed: &HashedPackage) {
-        if contradicts_lock_file(state, id, hashed) {
-            tracing::warn!(
-                "the unsigned package of `{}` {} for `{}` is not one of the archives in the lock file; restore the \
-                 lock file unless you trust the source",
-                id.addr,
-                id.version,
-                id.platform
-            );
+    /// Locks a package that matches its entry, or has none.
+    fn record_matching(&self, state: &RootState<'_>, id: &PackageId, hashed: &HashedPackage) {
+        let Some(error) = detect_replaced_release(state, id, hashed) else {
+            return self.record_hashes(state, id, hashed, &hashed.published);
+        };
+
+        if self.is_check {
+            state.fail(error);
+        } else {
+            tracing::warn!("{error}");
         }
 
-        if let Some(error) = detect_replaced_release(state, id, hashed) {
-            if self.is_check {
-                state.fail(error);
-            } else {
-                tracing::warn!("{error}");
+        // The new checksums would admit the replaced packages of other platforms.
+        self.record_hashes(state, id, hashed, &PublishedHashes::default());
+    }
+
+    /// Locks the packages that are for new platforms, and refuses the others.
+    async fn record_unmatched(&self, release: HashedRelease<'_>, slot: WorkerSlot) {
+        let HashedRelease { mut owners, unmatched } = release;
+
+        for (state, id, hashed) in unmatched {
+            let fetcher = state.root.fetcher(self.fetcher);
+            let hasher = PackageHasher::new(state.root.source, &fetcher, self.temp_dir);
+            let hash = async |meta: &PackageMeta| hasher.hash_for_comparison(meta, &slot).await;
+
+            let hashes: Vec<_> = hashed.hashes().cloned().collect();
+            let locked = state.existing_hashes(&id);
+            let coverage = owners.search_and_compare(
+                hasher.cached_fetcher,
+                &id.platform,
+                &hashes,
+                locked,
+                hash,
+            );
+
+            match check_coverage(coverage.await, &owners, &id) {
+                Ok(()) => self.record_hashes(state, &id, &hashed, &hashed.published),
+                Err(error) => {
+                    state.record_failure(&id, package_error(RootCommand::Lock.verb(), &id, error));
+                }
             }
         }
+    }
 
-        let HashedPackage { h1, archive, published, .. } = hashed;
+    /// Locks the hashes of a package, and the `published` ones. The outcome says whether any is new.
+    fn record_hashes(
+        &self,
+        state: &RootState<'_>,
+        id: &PackageId,
+        hashed: &HashedPackage,
+        published: &PublishedHashes,
+    ) {
+        let HashedPackage { h1, archive, .. } = hashed;
         let new = hashes_after_install(state.tool(), &[], h1.clone(), published, archive);
         let previous = state.existing_hashes(id);
         let action = match (new.iter().all(|hash| previous.contains(hash)), self.write_mode) {
@@ -258,29 +342,56 @@ impl LockRun<'_> {
     }
 }
 
-/// The error if the publisher has replaced a locked release: its signed document no longer lists
-/// all of the locked archives. With only one listed hash, the others may be of other platforms.
+/// Fails if a package has replaced a locked one, or if the source has failed before that was known.
+/// Warns if the source cannot show it.
+fn check_coverage(
+    coverage: LockCoverage,
+    owners: &HashOwners,
+    id: &PackageId,
+) -> Result<(), Diagnostic> {
+    match (coverage, owners.source_failure()) {
+        (LockCoverage::Locked | LockCoverage::PlatformNotLocked, _) => Ok(()),
+        (LockCoverage::Mismatch | LockCoverage::Unknown, Some(error)) => {
+            Err(error.clone().context("cannot find out whether it has replaced a locked package"))
+        }
+        (LockCoverage::Mismatch, None) => {
+            Err(replaced_error(id, "the lock file has the hashes of another build"))
+        }
+        (LockCoverage::Unknown, None) => {
+            tracing::warn!(
+                "could not compare {id} with the locked hashes, because {}; commit its hash only if this platform is new and you trust the source",
+                owners.describe_unknown()
+            );
+            Ok(())
+        }
+    }
+}
+
+/// The error if the checksums that came with a package no longer list all of the locked archives.
+/// With only one listed hash, the others may be in the documents of other platforms.
 fn detect_replaced_release(
     state: &RootState<'_>,
     id: &PackageId,
     hashed: &HashedPackage,
 ) -> Option<Diagnostic> {
-    let signed = &hashed.published.signed;
+    let listed = hashed.published.checksums();
     let is_unpublished = |hash: &&PackageHash| {
-        hash.scheme() == HashScheme::Zh && hash.is_well_formed() && !signed.contains(hash)
+        hash.scheme() == HashScheme::Zh && !listed.contains(hash) && hash.is_well_formed()
     };
     let unpublished = state.existing_hashes(id).iter().filter(is_unpublished).count();
-    if signed.len() <= 1 || unpublished == 0 {
-        return None;
-    }
 
-    let PackageId { addr, version, .. } = id;
-    let error = ExitCode::Verification.error(format!(
-        "`{addr}` {version} was replaced after it was locked: its signed list of packages lacks {unpublished} of the locked hashes"
-    ));
-    Some(
-        error.hint("ask the publisher whether the release was replaced, before anyone installs it"),
-    )
+    (listed.len() > 1 && unpublished > 0).then(|| {
+        replaced_error(id, &format!("its checksums lack {unpublished} of the locked hashes"))
+    })
+}
+
+fn replaced_error(PackageId { addr, version, .. }: &PackageId, evidence: &str) -> Diagnostic {
+    ExitCode::Verification
+        .error(format!("`{addr}` {version} was replaced after it was locked: {evidence}"))
+        .hint(hint!(
+            "if the publisher confirms the change, delete the provider's entry from the lock file, and run ",
+            ["lock"]
+        ))
 }
 
 fn contradiction_error(id: &PackageId) -> Diagnostic {
@@ -289,12 +400,9 @@ fn contradiction_error(id: &PackageId) -> Diagnostic {
     package_error(RootCommand::Lock.verb(), id, ExitCode::Verification.error(message).hint(hint))
 }
 
-/// Whether an unsigned package is not among the archives that the lock file has hashes of, as from
-/// a signed document. The tools add such a package without a warning.
-fn contradicts_lock_file(state: &RootState<'_>, id: &PackageId, hashed: &HashedPackage) -> bool {
-    let previous = state.existing_hashes(id);
-    let has_archive_hashes = previous.iter().any(|hash| hash.scheme() == HashScheme::Zh);
-    let is_signed = matches!(hashed.verdict, Verdict::Signed { .. });
-    let mut package_hashes = hashed.archive.iter().chain([&hashed.h1]);
-    has_archive_hashes && !is_signed && !package_hashes.any(|hash| previous.contains(hash))
+/// Whether a package is unsigned, although its entry has the hashes of archives, as from a signed
+/// document.
+fn lacks_signature(locked: &[PackageHash], hashed: &HashedPackage) -> bool {
+    let has_archive_hashes = locked.iter().any(|hash| hash.scheme() == HashScheme::Zh);
+    has_archive_hashes && !matches!(hashed.verdict, Verdict::Signed { .. })
 }

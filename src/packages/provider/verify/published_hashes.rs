@@ -1,6 +1,8 @@
 //! The hashes that a source publishes for a package, and what authenticates them.
 
-use provender_foundation::hash::PackageHash;
+use std::collections::BTreeSet;
+
+use provender_foundation::hash::{HashScheme, PackageHash};
 
 /// Hashes that were published with a package, grouped by how far they are trusted once the package
 /// is verified (facts/providers 3.11).
@@ -56,6 +58,14 @@ impl TrustSource {
 }
 
 impl PublishedHashes {
+    /// The `zh:` hashes in the publisher's checksums, also if its registry may omit the signature.
+    /// Empty if the source has no such document.
+    pub fn checksums(&self) -> BTreeSet<&PackageHash> {
+        let is_unsigned = self.trust_source == TrustSource::Registry;
+        let hashes = if is_unsigned { &self.trusted } else { &self.signed };
+        hashes.iter().filter(|hash| hash.scheme() == HashScheme::Zh).collect()
+    }
+
     /// Drops the hashes that only a mirror's users trust, so that the rest can be shared with other
     /// projects.
     #[must_use]

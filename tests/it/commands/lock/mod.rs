@@ -9,5 +9,6 @@ pub(super) mod modules;
 mod platforms;
 mod providers;
 mod query_values;
+mod replaced;
 mod stacks;
 mod unused;

@@ -526,7 +526,7 @@ fn unsigned_archive_that_does_not_match_the_lock_file_is_reported() {
     write_unsigned_mirror(&fixture);
 
     let lock = ["lock", "--platform", LINUX, "--mirror", "unsigned"];
-    let warning = "is not one of the archives in the lock file";
+    let warning = "with the locked hashes, because the source lacks the publisher's checksums";
     let outcome = fixture.run(lock).expect_code(0);
     assert!(!outcome.stderr.contains(warning), "{outcome}");
 

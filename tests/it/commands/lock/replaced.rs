@@ -1,0 +1,123 @@
+//! `lock` tells a new platform from a replaced package (promise 3).
+
+use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::commands::install::modules::{far, registry_with_modules};
+use crate::support::registry::paths;
+use crate::support::{Fault, Outcome, ProviderSpec};
+
+const LOCK: &str = ".terraform.lock.hcl";
+const MACOS: &str = "darwin_arm64";
+
+fn net() -> ProviderSpec {
+    ProviderSpec::new("acme/net").platforms([LINUX, MACOS]).version("1.0.0")
+}
+
+fn lock(fixture: &Fixture, platform: &str) -> Outcome {
+    fixture.run(["lock", "--no-cache", "--platform", platform])
+}
+
+/// Locks `net` for Linux, and keeps only the hashes with these `schemes`.
+fn locked(net: ProviderSpec, schemes: &[&str]) -> Fixture {
+    let fixture = Fixture::with_providers([net]);
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+
+    let text = fixture.cx.read(LOCK);
+    let is_kept =
+        |line: &&str| !line.contains(':') || schemes.iter().any(|scheme| line.contains(scheme));
+    fixture.cx.write(LOCK, text.split_inclusive('\n').filter(is_kept).collect::<String>());
+
+    fixture.registry.clear_requests();
+    fixture
+}
+
+#[test]
+fn replaced_release_is_refused_until_its_entry_is_deleted() {
+    for schemes in [&["h1:", "zh:"][..], &["h1:"], &["zh:"]] {
+        let fixture = locked(net(), schemes);
+        let before = fixture.lock_file();
+        fixture.registry.publish(&net().payload_size(99));
+
+        for line in [
+            // The cache still has the locked package for Linux.
+            "lock --platform darwin_arm64",
+            "lock --no-cache --platform linux_amd64",
+            "lock --no-cache --platform linux_amd64 --upgrade",
+        ] {
+            let outcome = fixture.cx.run(line.split(' ')).expect_code(10);
+            assert!(outcome.stderr.contains("was replaced after it was locked"), "{outcome}");
+            assert_eq!(fixture.lock_file(), before, "{schemes:?} {line}");
+        }
+
+        fixture.cx.write(LOCK, "");
+        lock(&fixture, LINUX).expect_code(0);
+    }
+}
+
+#[test]
+fn replaced_provider_keeps_the_module_lock_from_being_written() {
+    let fixture = registry_with_modules();
+    fixture.root([("acme/net", "1.0.0")]);
+    lock(&fixture, LINUX).expect_code(0);
+
+    fixture.registry.publish(&net().payload_size(99));
+    fixture.cx.write("far.tf", far());
+    lock(&fixture, LINUX).expect_code(10);
+
+    assert!(!fixture.cx.work_dir().join(".provender.lock.hcl").exists());
+}
+
+#[test]
+fn unchanged_package_does_not_bring_in_the_replacement_of_another_platform() {
+    let fixture = locked(net(), &["h1:", "zh:"]);
+    let before = fixture.lock_file();
+    let linux = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
+    fixture.registry.publish(&net().payload_size(99).archive(LINUX, linux));
+
+    let outcome = lock(&fixture, LINUX).expect_code(0);
+    assert!(outcome.stderr.contains("was replaced after it was locked"), "{outcome}");
+
+    lock(&fixture, MACOS).expect_code(10);
+    assert_eq!(fixture.lock_file(), before);
+}
+
+#[test]
+fn platform_is_added_to_an_honest_entry_without_a_warning() {
+    for (schemes, platforms) in
+        [(&["h1:"][..], MACOS), (&["h1:"], "darwin_arm64,linux_amd64"), (&["h1:", "zh:"], MACOS)]
+    {
+        let fixture = locked(net().platforms([LINUX]), schemes);
+        fixture.registry.publish(&net());
+
+        let outcome = lock(&fixture, platforms).expect_code(0);
+
+        assert!(!outcome.stderr.contains("warning"), "{outcome}");
+        assert!(fixture.cx.read(LOCK).contains(&fixture.registry.h1("acme/net", "1.0.0", MACOS)));
+        assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
+    }
+}
+
+#[test]
+fn mirror_that_lacks_the_locked_platform_adds_the_hash_with_a_warning() {
+    let fixture = locked(net(), &["h1:"]);
+    let address = format!("{HOST}/acme/net");
+    fixture.run(["mirror", "--to", "mirror", "--platform", MACOS, &address]).expect_code(0);
+
+    let outcome = fixture.run(["lock", "--mirror", "mirror", "--platform", MACOS]).expect_code(0);
+
+    assert!(outcome.stderr.contains("warning: could not compare"), "{outcome}");
+    assert!(outcome.stderr.contains("the source lacks `linux_amd64`"), "{outcome}");
+    assert!(fixture.cx.read(LOCK).contains(&fixture.registry.h1("acme/net", "1.0.0", MACOS)));
+}
+
+#[test]
+fn failed_download_of_another_platform_does_not_admit_a_replacement() {
+    let fixture = locked(net(), &["h1:"]);
+    let before = fixture.lock_file();
+    fixture.registry.publish(&net().payload_size(99));
+    fixture.registry.fault(&paths::archive("acme/net", "1.0.0", MACOS), Fault::status(400));
+
+    lock(&fixture, LINUX).expect_code(13);
+
+    assert_eq!(fixture.lock_file(), before);
+}
