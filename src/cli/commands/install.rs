@@ -20,9 +20,9 @@ use crate::session::{CommandOptions, Session};
 #[derive(Debug, Args)]
 #[command(
     mut_arg("dry_run", |arg| {
-        arg.help("Show what would be downloaded and installed").conflicts_with_all(["addresses", "upgrade", "locked"])
+        arg.help("Show what would be downloaded and installed").conflicts_with("addresses")
     }),
-    mut_arg("check", |arg| arg.conflicts_with_all(["addresses", "upgrade", "locked"]))
+    mut_arg("check", |arg| arg.conflicts_with("addresses"))
 )]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct InstallArgs {
@@ -43,7 +43,8 @@ pub(crate) struct InstallArgs {
 
     /// Select the newest versions that the constraints allow, instead of the locked ones
     ///
-    /// Modules in the module lock keep their versions; `lock --upgrade` upgrades those.
+    /// Modules in the module lock keep their versions; `lock --upgrade` upgrades those. Their
+    /// changed files are restored, with a backup.
     #[arg(long, conflicts_with_all = ["locked", "addresses"])]
     pub(crate) upgrade: bool,
 

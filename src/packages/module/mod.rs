@@ -30,7 +30,8 @@ pub use getter::{
 };
 pub use install::by_address::{InstallModuleRequest, copy_module, install_module};
 pub use install::changes::{ChangeFinder, ModuleChanges};
-pub use install::installed::ChangedFiles;
+pub use install::check::ModuleCheck;
+pub use install::decision::ChangedFiles;
 pub use install::installer::{InstalledModules, ModuleInstaller, start_walk};
 pub use install::manifest_format::{ModuleRecord, ModulesManifest, ModulesManifestError};
 pub use install::modules_dir::ModulesDir;
@@ -38,7 +39,7 @@ pub use job::{ModuleJob, ModulePackage, ResolvedModuleJob};
 pub use lock::current::check_current_package;
 pub use lock::entries::{
     ModuleLockGap, find_entry_of_source, find_lock_entry, find_lock_gap, locked_versions_note,
-    module_lock_differs, note_unlocked_calls, pins_package, read_module_lock,
+    module_lock_differs, pins_package, read_module_lock,
 };
 pub use lock::mismatch::{ModuleMismatch, describe_identity};
 pub use lock::verify::{DownloadedModule, check_directory, check_downloaded, is_locked_package};

@@ -14,7 +14,7 @@ use provender_packages::module::{
     ChangedFiles, ModuleRecord, ModulesDir, locked_versions_note, read_module_lock,
 };
 use provender_packages::provider::{LockMode, ProvidersDir};
-use provender_packages::report::{Action, Reporter, SilentReporter, Summary, Warnings};
+use provender_packages::report::{Action, Reporter, SilentReporter, Summary, Warnings, WriteMode};
 use provender_settings::{CliConfigProblem, CliConfigWarning, InstallationProblem};
 
 use crate::exec::audit::{Selections, StateUse};
@@ -400,6 +400,7 @@ impl<'a> CallInstaller<'a> {
             lock_mode: pass.lock_mode,
             unused_entries: UnusedEntries::Ignore,
             changed_files: ChangedFiles::Keep,
+            write_mode: WriteMode::Write,
             link_mode: context.cache.link_mode,
             jobs: context.settings.jobs,
             scope: pass.scope,

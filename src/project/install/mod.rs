@@ -10,7 +10,6 @@ mod installer;
 mod locked;
 mod packages;
 mod plugin_cache;
-mod preview;
 mod request;
 mod root_install;
 mod roots;
@@ -18,8 +17,7 @@ mod run;
 mod units;
 
 pub use addresses::install_addresses;
-pub use preview::preview_install;
 pub use request::InstallRequest;
 pub(crate) use roots::ensure_separate_data_dirs;
 pub use roots::install_roots;
-pub use run::{InstallOptions, InstallReport, install};
+pub use run::{InstallOptions, InstallReport, install, preview_install};

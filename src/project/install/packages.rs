@@ -38,7 +38,7 @@ pub(crate) async fn install_packages<'a>(
     fetcher.reporter.on_plan(resolution.values().map(Vec::len).sum());
 
     let with_packages = roots.iter().filter(|root| root.state.has_pending_packages());
-    let with_packages = with_packages.filter(|root| !root.is_cache_only());
+    let with_packages = with_packages.filter(|root| !root.is_cache_only() && !root.is_dry_run());
     let data_dirs =
         with_packages.map(|root| root.state.root.module.data_dir.unchecked().to_owned());
     let run = InstallRun {

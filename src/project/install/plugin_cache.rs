@@ -27,10 +27,10 @@ pub(crate) struct LinkedPackage {
 
 /// Links package `id` in `providers_dir` to its entry in `cache`, if the tools would use that
 /// entry: either the lock file has the hash of its files, or it has no hashes and the user accepts
-/// any entry (facts/providers 9.8). Makes no requests.
+/// any entry (facts/providers 9.8). Makes no requests, and without a `providers_dir` no link.
 pub(crate) async fn link_if_usable(
     cache: Option<&PluginCache>,
-    providers_dir: &ProvidersDir,
+    providers_dir: Option<&ProvidersDir>,
     id: &PackageId,
     locked_hashes: LockedHashes<'_>,
     fetcher: &ProviderFetcher<'_>,
@@ -45,6 +45,7 @@ pub(crate) async fn link_if_usable(
     // An entry with a matching hash is complete. Without a hash, wait for any writer.
     let lock = match filter {
         EntryFilter::OneOf(_) => None,
+        EntryFilter::Any if providers_dir.is_none() => None,
         EntryFilter::Any => match lock_entry(cache, id).await {
             Ok(lock) => Some(lock),
             Err(error) => {
@@ -55,12 +56,12 @@ pub(crate) async fn link_if_usable(
     };
 
     let cache = cache.clone();
-    let providers_dir = providers_dir.clone();
+    let providers_dir = providers_dir.cloned();
     let package = id.clone();
     let package_cache = fetcher.cache.cloned();
     let linked = run_blocking(move || {
         let _lock = lock;
-        filter.link_if_match(&cache, &providers_dir, &package, package_cache.as_ref())
+        filter.link_if_match(&cache, providers_dir.as_ref(), &package, package_cache.as_ref())
     })
     .await?;
 
@@ -148,7 +149,7 @@ impl EntryFilter {
     fn link_if_match(
         &self,
         cache: &PluginCache,
-        providers_dir: &ProvidersDir,
+        providers_dir: Option<&ProvidersDir>,
         id: &PackageId,
         package_cache: Option<&PackageCache>,
     ) -> Result<Option<LinkedPackage>, CacheError> {
@@ -164,8 +165,10 @@ impl EntryFilter {
             return Ok(None);
         }
 
-        cache.link(id, &h1, providers_dir)?;
-        tracing::info!("linked {id} to the plugin cache");
+        if let Some(providers_dir) = providers_dir {
+            cache.link(id, &h1, providers_dir)?;
+            tracing::info!("linked {id} to the plugin cache");
+        }
         Ok(Some(LinkedPackage { h1, verdict }))
     }
 }

@@ -6,6 +6,7 @@ use provender_foundation::address::Platform;
 use provender_packages::cache::LinkMode;
 use provender_packages::module::ChangedFiles;
 use provender_packages::provider::LockMode;
+use provender_packages::report::WriteMode;
 
 use crate::resolve::UnusedEntries;
 use crate::roots::{DependencyScope, RootContext};
@@ -23,6 +24,8 @@ pub struct InstallRequest<'s> {
     pub unused_entries: UnusedEntries,
     /// Whether locked modules may keep changes outside their configuration.
     pub changed_files: ChangedFiles,
+    /// A dry run changes nothing in the checkout, and downloads no provider.
+    pub write_mode: WriteMode,
     /// How providers share their files, where the lock file allows it.
     pub link_mode: LinkMode,
     /// How many packages are processed at once.

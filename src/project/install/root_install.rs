@@ -2,13 +2,14 @@
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
+use std::fmt::Display;
 use std::path::Path;
 use std::sync::Arc;
 
-use provender_configuration::lockfile::ProviderLock;
+use provender_configuration::lockfile::{LOCK_FILE_NAME, ProviderLock};
 use provender_configuration::{RootModule, UnresolvedCall};
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs::break_hard_links;
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::{CacheError, LinkMode, PackageCache};
@@ -40,6 +41,7 @@ pub(crate) struct RootInstall<'a> {
     pub(crate) constraints: ProviderConstraints,
     lock_mode: LockMode,
     link_mode: LinkMode,
+    write_mode: WriteMode,
     /// Whether all packages are installed, and the lock file is written if it had to be.
     is_complete: Cell<bool>,
     providers_dir: ProvidersDir,
@@ -63,8 +65,12 @@ impl<'a> RootInstall<'a> {
         let mut results = Summary::default();
         let required = match modules {
             None => read_installed_requirements(module)?,
-            Some(InstalledModules { walk, outcomes }) => {
+            Some(InstalledModules { walk, outcomes, would_write_manifest }) => {
                 results.modules = outcomes;
+                results
+                    .differences
+                    .extend(would_write_manifest.then(|| difference("modules.json")));
+
                 let mut required = RootRequirements::from_walk(walk, module, Warnings::Show)?;
                 required.add_state(module, Warnings::Show)?;
                 required
@@ -110,6 +116,7 @@ impl<'a> RootInstall<'a> {
             constraints,
             lock_mode: request.lock_mode,
             link_mode: request.link_mode,
+            write_mode: request.write_mode,
             is_complete: Cell::new(false),
             providers_dir,
             temp_dir: &request.temp_dir,
@@ -127,6 +134,10 @@ impl<'a> RootInstall<'a> {
     /// Whether its packages only go to the cache.
     pub(crate) fn is_cache_only(&self) -> bool {
         self.state.root.module.is_cache_only()
+    }
+
+    pub(crate) fn is_dry_run(&self) -> bool {
+        self.write_mode == WriteMode::DryRun
     }
 
     /// The package, if the files that the lock file requires are installed, or if the tools' plugin
@@ -150,11 +161,13 @@ impl<'a> RootInstall<'a> {
 
         let cache = self.state.root.plugin_cache;
         let locked_hashes = self.locked_hashes(id);
-        let Some(linked) =
-            link_if_usable(cache, &self.providers_dir, id, locked_hashes, fetcher).await?
-        else {
+        let target = (!self.is_dry_run()).then_some(&self.providers_dir);
+        let Some(linked) = link_if_usable(cache, target, id, locked_hashes, fetcher).await? else {
             return Ok(None);
         };
+        if self.is_dry_run() {
+            return Ok(Some(self.dry_run_result(id.clone(), Action::WouldInstall, None)));
+        }
         self.make_executable(id).await?;
 
         let hashes = hashes_after_link(self.state.existing_hashes(id), linked.h1);
@@ -182,6 +195,13 @@ impl<'a> RootInstall<'a> {
 
     /// Files that did not come from an archive may lack the executable bit.
     async fn make_executable(&self, id: &PackageId) -> Result<(), PackageError> {
+        if self.is_dry_run() {
+            if let Some(plugin) = self.providers_dir.non_executable_plugin(id) {
+                self.state.add_difference(difference(plugin.user_display()));
+            }
+            return Ok(());
+        }
+
         let providers_dir = self.providers_dir.clone();
         let id = id.clone();
         Ok(run_blocking(move || providers_dir.make_executable(&id)).await?)
@@ -205,6 +225,13 @@ impl<'a> RootInstall<'a> {
         slot: &WorkerSlot,
     ) -> Result<PackageResult, PackageError> {
         let id = job.id.clone();
+        if self.is_dry_run() {
+            let (action, size) = match &job.meta {
+                Some(meta) => (Action::WouldFetch, fetcher.announced_size(meta).await),
+                None => (Action::WouldInstall, None),
+            };
+            return Ok(self.dry_run_result(id, action, size));
+        }
         if self.is_cache_only() {
             let cached =
                 self.cacher(fetcher).fetch(&id, job.meta, self.locked_hashes(&id), slot).await?;
@@ -228,6 +255,11 @@ impl<'a> RootInstall<'a> {
         }
 
         let installer = self.installer(fetcher);
+        if self.is_dry_run() {
+            let cached = installer.cached_fetcher.lookup(id, self.locked_hashes(id)).await?;
+            return Ok(cached.map(|_| self.dry_run_result(id.clone(), Action::WouldInstall, None)));
+        }
+
         let installed = installer.install_from_cache(id, self.locked_hashes(id)).await?;
         Ok(installed.map(|installed| self.package_result(id.clone(), installed)))
     }
@@ -247,6 +279,11 @@ impl<'a> RootInstall<'a> {
     fn cached_result(&self, id: PackageId, action: Action, cached: HashedPackage) -> PackageResult {
         let lock = self.state.new_lock(&id, vec![cached.h1]);
         (PackageOutcome::new(id, action, Some(cached.verdict), cached.size), lock)
+    }
+
+    fn dry_run_result(&self, id: PackageId, action: Action, size: Option<u64>) -> PackageResult {
+        let lock = self.state.new_lock(&id, self.state.existing_hashes(&id).to_vec());
+        (PackageOutcome::new(id, action, None, size), lock)
     }
 
     fn locked_hashes(&self, id: &PackageId) -> LockedHashes<'_> {
@@ -284,7 +321,7 @@ impl<'a> RootInstall<'a> {
         id: &PackageId,
         cache: Option<&PackageCache>,
     ) {
-        if self.is_cache_only() || self.link_mode != LinkMode::Copy {
+        if self.is_cache_only() || self.is_dry_run() || self.link_mode != LinkMode::Copy {
             return;
         }
 
@@ -356,6 +393,13 @@ impl<'a> RootInstall<'a> {
         let Some(new) = self.state.take_locks(write_mode) else { return };
 
         let is_outdated = !is_read_only && self.state.resolved.locks().on_disk.is_outdated_by(&new);
+        if self.is_dry_run() {
+            if is_outdated {
+                self.state.add_difference(difference(LOCK_FILE_NAME));
+            }
+            return self.report_ambiguous_dirs();
+        }
+
         let text = is_outdated.then(|| self.state.render(&new));
         let providers_dir = self.providers_dir.clone();
         let path = self.state.root.module.lock_files.providers.own.clone();
@@ -372,6 +416,22 @@ impl<'a> RootInstall<'a> {
             Err(error) => self.state.fail(error.into()),
         }
     }
+
+    fn report_ambiguous_dirs(&self) {
+        match self.providers_dir.find_ambiguous_dirs() {
+            Ok(dirs) => {
+                for (_, dir) in dirs {
+                    self.state.add_difference(difference(dir.user_display()));
+                }
+            }
+            Err(error) => self.state.fail(error.into()),
+        }
+    }
+}
+
+/// What a dry run reports for a file or a directory that `install` would change.
+fn difference(path: impl Display) -> Diagnostic {
+    ExitCode::Difference.error(format!("`{path}` would change"))
 }
 
 /// The required providers, given the results for the `modules`.

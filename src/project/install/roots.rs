@@ -18,7 +18,7 @@ use provender_foundation::task::run_blocking;
 use provender_packages::cache::PackageCache;
 use provender_packages::module::{ModuleInstaller, ScratchDir};
 use provender_packages::provider::{HardlinkPool, LockMode, ProviderFetcher, ProvidersDir};
-use provender_packages::report::Summary;
+use provender_packages::report::{Summary, WriteMode};
 
 use crate::install::packages::{InstallResolution, install_packages};
 use crate::install::request::InstallRequest;
@@ -82,8 +82,11 @@ pub async fn install_roots(
     fetcher: &ProviderFetcher<'_>,
     request: &InstallRequest<'_>,
 ) -> Vec<Result<Summary, Diagnostic>> {
-    let dirs: Vec<_> = request.roots.iter().map(|root| root.module.data_dir.clone()).collect();
-    run_blocking(move || remove_stale_temps(&dirs)).await;
+    let writes = request.write_mode == WriteMode::Write;
+    if writes {
+        let dirs: Vec<_> = request.roots.iter().map(|root| root.module.data_dir.clone()).collect();
+        run_blocking(move || remove_stale_temps(&dirs)).await;
+    }
 
     let installs = prepare_roots(fetcher, request).await;
     let installs = select_versions(installs, request).await;
@@ -103,7 +106,10 @@ pub async fn install_roots(
     }
 
     for (root, install) in request.roots.iter().zip(&installs) {
-        if !root.module.is_cache_only() && !install.as_ref().is_ok_and(RootInstall::is_complete) {
+        if writes
+            && !root.module.is_cache_only()
+            && !install.as_ref().is_ok_and(RootInstall::is_complete)
+        {
             break_unlocked_links(&root.module, fetcher.cache).await;
         }
     }
@@ -155,14 +161,18 @@ async fn prepare_roots<'a>(
         };
 
         let installer = installer_for(root, &mut installers, fetcher, request);
-        let lock = locks.modules.clone();
-        let mode = request.lock_mode;
+        let lock = locks.modules.as_ref();
+        let InstallRequest { lock_mode, write_mode, .. } = *request;
         let modules = match walk {
             None => Ok(None),
             Some(walk) if module.is_cache_only() => {
-                cache_modules(installer, module, walk, lock, mode, &scratch).await.map(Some)
+                cache_modules(installer, module, walk, lock, lock_mode, write_mode, &scratch)
+                    .await
+                    .map(Some)
             }
-            Some(walk) => installer.install(module, walk, lock, mode).await.map(Some),
+            Some(walk) => {
+                installer.install(module, walk, lock, lock_mode, write_mode).await.map(Some)
+            }
         };
 
         let pool = hardlink_pools.entry(module.repository.dir()).or_default().clone();
@@ -192,7 +202,8 @@ fn installer_for<'i, 'a: 'i>(
         installers.push(ModuleInstaller::new(
             root.module_resolver,
             request.jobs,
-            fetcher,
+            fetcher.cache,
+            fetcher.reporter,
             &request.temp_dir,
             request.changed_files,
         ));

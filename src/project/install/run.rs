@@ -6,10 +6,11 @@ use serde::Serialize;
 
 use provender_configuration::RootKind;
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::ChangedFiles;
 use provender_packages::provider::LockMode;
+use provender_packages::report::{Action, WriteMode};
 
 use crate::install::request::InstallRequest;
 use crate::install::roots::{ensure_separate_data_dirs, install_roots};
@@ -39,6 +40,7 @@ impl InstallOptions {
             lock_mode: self.lock_mode,
             unused_entries: UnusedEntries::RemoveIfSafe,
             changed_files: ChangedFiles::Keep,
+            write_mode: WriteMode::Write,
             link_mode: context.cache.link_mode,
             jobs: context.settings.jobs,
             scope: self.scope,
@@ -52,6 +54,9 @@ impl InstallOptions {
 pub struct InstallReport {
     #[serde(flatten)]
     pub roots: RootsSummary,
+    /// What a preview would change in the root modules that need no package, one sentence each.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub differences: Vec<String>,
     #[serde(skip)]
     pub duration: Duration,
 }
@@ -64,25 +69,81 @@ pub async fn install(
     context: &RunContext<'_>,
     options: &InstallOptions,
 ) -> Result<InstallReport, Diagnostic> {
+    let mode = SearchMode::strict_if(options.lock_mode == LockMode::Locked);
+    run(context, options, mode, WriteMode::Write).await
+}
+
+/// Finds what [`install`] would do, by a dry run of it. With `is_check`, any change is a failure.
+///
+/// Providers are not downloaded. Modules are, into the package cache, since they require providers.
+///
+/// Fails like [`install`].
+pub async fn preview_install(
+    context: &RunContext<'_>,
+    options: &InstallOptions,
+    is_check: bool,
+) -> Result<InstallReport, Diagnostic> {
+    let mode = SearchMode::strict_if(is_check || options.lock_mode == LockMode::Locked);
+    let mut report = run(context, options, mode, WriteMode::DryRun).await?;
+
+    for root in &mut report.roots.roots {
+        let name = Some(root.name.as_str()).filter(|name| !name.is_empty());
+        let summary = &mut root.summary;
+        let lacks_packages = [Action::WouldFetch, Action::WouldInstall]
+            .into_iter()
+            .any(|action| summary.count(action) + summary.count_modules(action) > 0);
+
+        // A new package implies the other changes.
+        if lacks_packages {
+            summary.differences = vec![ExitCode::Difference.error("packages are not installed")];
+        }
+
+        for difference in std::mem::take(&mut summary.differences) {
+            if is_check {
+                let hint = if options.lock_mode == LockMode::Upgrade {
+                    hint!("run ", ["install", "--upgrade"])
+                } else {
+                    hint!("run ", ["install"])
+                };
+                summary.failures.push(difference.hint(hint).in_root("install", name));
+            } else if !lacks_packages {
+                let prefix = name.map(|name| format!("in `{name}`, ")).unwrap_or_default();
+                report.differences.push(format!("{prefix}{difference}"));
+            }
+        }
+    }
+
+    Ok(report)
+}
+
+async fn run(
+    context: &RunContext<'_>,
+    options: &InstallOptions,
+    mode: SearchMode,
+    write_mode: WriteMode,
+) -> Result<InstallReport, Diagnostic> {
     let start = Instant::now();
+    let writes = write_mode == WriteMode::Write;
     let is_locked = options.lock_mode == LockMode::Locked;
     if options.lock_mode == LockMode::Upgrade {
         context.note_configured_mirror();
     }
 
-    let mode = SearchMode::strict_if(is_locked);
     let found = SelectedRoots::find(context, mode, Purpose::Install).await?;
     let reporter = context.reporter();
     let cache = context.writable_cache();
     let fetcher = found.fetcher(&*reporter, cache.as_ref());
 
-    let request = options.request(context, found.with_sources(context).await);
+    let roots = found.with_sources(context).await;
+    let request = InstallRequest { write_mode, ..options.request(context, roots) };
     ensure_separate_data_dirs(request.roots.iter().map(|root| &root.module))?;
 
-    let markers = (!is_locked).then(|| found.mark_assumed_roots(context));
+    let markers = (writes && !is_locked).then(|| found.mark_assumed_roots(context));
     let results = Box::pin(install_roots(&fetcher, &request)).await;
-    update_copies(context, request.roots.iter().map(|root| &root.module)).await;
-    note_cache_only_roots(context, &request.roots);
+    if writes {
+        update_copies(context, request.roots.iter().map(|root| &root.module)).await;
+        note_cache_only_roots(context, &request.roots);
+    }
 
     let is_unreadable = matches!(results[..], [Err(_)]) && !context.settings.has_many_roots();
     let mut roots = RootsSummary::new("install", &request.roots, results);
@@ -95,7 +156,7 @@ pub async fn install(
         markers.remove();
     }
 
-    Ok(InstallReport { roots, duration: start.elapsed() })
+    Ok(InstallReport { roots, differences: Vec::new(), duration: start.elapsed() })
 }
 
 fn note_cache_only_roots(context: &RunContext<'_>, roots: &[RootContext<'_>]) {

@@ -15,6 +15,7 @@ use provender_packages::provider::{
     CachedFetcher, LockMode, LockedHashes, PackageError, PackageMeta, PackageSource,
     ProviderFetcher, WorkerSlot,
 };
+use provender_packages::report::WriteMode;
 
 use crate::lock::{HashedPackage, PackageHasher};
 
@@ -23,14 +24,15 @@ pub(super) async fn cache_modules(
     installer: &ModuleInstaller<'_>,
     unit: &RootModule,
     walk: ModuleWalk,
-    lock: Option<ModuleLock>,
+    lock: Option<&ModuleLock>,
     lock_mode: LockMode,
+    write_mode: WriteMode,
     scratch: &ScratchDir,
 ) -> Result<InstalledModules, Diagnostic> {
     let mut unit = unit.clone();
     unit.data_dir = scratch.next_path().await?;
 
-    let mut modules = installer.install(&unit, walk, lock, lock_mode).await?;
+    let mut modules = installer.install(&unit, walk, lock, lock_mode, write_mode).await?;
     scratch.redact_paths(&mut modules.walk);
     Ok(modules)
 }

@@ -13,7 +13,7 @@ use provender_packages::module::{ChangedFiles, ModuleResolver};
 use provender_packages::provider::{
     LockMode, PackageSizes, PackageSource, ProviderFetcher, SeenSigners, SignaturePolicy,
 };
-use provender_packages::report::{SilentReporter, Summary};
+use provender_packages::report::{SilentReporter, Summary, WriteMode};
 use provender_project::{
     DependencyScope, InstallRequest, RootContext, UnusedEntries, install_roots,
 };
@@ -142,6 +142,7 @@ pub(super) async fn install_root(
         lock_mode: LockMode::Keep,
         unused_entries: UnusedEntries::RemoveIfSafe,
         changed_files: ChangedFiles::Keep,
+        write_mode: WriteMode::Write,
         link_mode: provender_packages::cache::LinkMode::Auto,
         jobs: 1,
         scope,

@@ -33,9 +33,20 @@ impl Report for RootsSummary {
 }
 
 impl Report for InstallReport {
-    fn print_text(&self, _: &Printer) {}
+    fn print_text(&self, printer: &Printer) {
+        for difference in &self.differences {
+            printer.result(difference.clone());
+        }
+    }
 
     fn print_summary(&self, printer: &Printer) {
+        // Without packages, the summary would be "nothing to do".
+        let has_packages =
+            self.roots.summaries().any(|root| root.packages.len() + root.modules.len() > 0);
+        if !has_packages && !self.differences.is_empty() {
+            return;
+        }
+
         let format = SummaryFormat::Providers { duration: self.duration };
         printer.summary(format.roots_lines(&self.roots, printer.verbosity()));
     }

@@ -10,7 +10,7 @@ use crate::fs::{ResolvedPath, WalkLimits, real_path, to_slash_string, walk};
 use crate::hash::{PackageHash, PackageIdentity, Sha256Digest};
 
 /// The digests of a package's files, by relative path with `/`.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct FileList(BTreeMap<Vec<u8>, Sha256Digest>);
 
 /// The paths in which a directory differs from a package, sorted.

@@ -18,8 +18,9 @@ use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::task::run_blocking;
 
 use crate::module::error::ModuleInstallError;
-use crate::module::fetch::cached_fetcher::CachedModuleFetcher;
+use crate::module::fetch::cached_fetcher::{CachedModuleFetcher, FetchedModulePackage};
 use crate::module::fetch::scratch_dir::ScratchDir;
+use crate::module::install::decision::Difference;
 use crate::module::install::modules_dir::ModulesDir;
 use crate::module::job::ModuleJob;
 use crate::module::lock::verify::check_package;
@@ -81,11 +82,25 @@ impl ModuleChanges {
         self.has_other_configuration
     }
 
-    /// Whether `other` has all of these paths, and more.
-    pub(crate) fn is_proper_subset(&self, other: &Self) -> bool {
-        let own: BTreeSet<_> = self.names().collect();
+    /// The most serious of the changes.
+    pub(super) fn difference(&self) -> Difference {
+        if self.has_other_configuration {
+            Difference::Configuration
+        } else if !self.is_package_intact() {
+            Difference::ChangedData
+        } else if !self.is_harmless() {
+            Difference::AddedSources
+        } else if self.has_added_files() {
+            Difference::AddedData
+        } else {
+            Difference::None
+        }
+    }
+
+    /// Whether `other` has all of these paths.
+    pub(crate) fn is_subset(&self, other: &Self) -> bool {
         let others: BTreeSet<_> = other.names().collect();
-        own.len() < others.len() && own.is_subset(&others)
+        self.names().all(|name| others.contains(name))
     }
 
     /// Whether the changes to the package in `dir` affect any of `files`. Blocks.
@@ -205,14 +220,23 @@ impl ChangeFinder<'_> {
         call: &UnresolvedCall,
         locked: &LockedModule,
     ) -> Result<PathBuf, ModuleInstallError> {
-        let job = ModuleJob::new(call.clone(), Some(locked.clone()));
+        Ok(self.fetch_package(call, Some(locked)).await?.downloaded.root_dir)
+    }
+
+    /// Like [`Self::fetch`], but takes the source's current package if none is `locked`.
+    pub(super) async fn fetch_package(
+        &self,
+        call: &UnresolvedCall,
+        locked: Option<&LockedModule>,
+    ) -> Result<FetchedModulePackage, ModuleInstallError> {
+        let job = ModuleJob::new(call.clone(), locked.cloned());
         let resolved = self.fetcher.resolver().resolve(job, self.fetcher.offline_versions()).await;
         let resolved = resolved.map_err(|(_, error)| error)?;
 
         let package = Box::pin(self.fetcher.fetch(&resolved, self.scratch)).await?;
-        check_package(&package.downloaded, Some(locked)).await?;
+        check_package(&package.downloaded, locked).await?;
 
-        Ok(package.downloaded.root_dir)
+        Ok(package)
     }
 }
 

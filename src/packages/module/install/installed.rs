@@ -1,101 +1,76 @@
-//! Decides whether `install` keeps the directory of a module call.
-//!
-//! Plans write to `path.module`, and another machine may apply them, so changed files stay. A locked
-//! module is moved aside, never deleted, if its configuration differs from the locked package, or if
-//! its changes came with the checkout (promise 4).
+//! Observes what is installed for a module call, and asks `decision` whether it stays. No package
+//! changes here.
 //!
 //! There are two kinds of record. A [`ModuleRecord`] is an entry in the tools' `modules.json`, the
 //! manifest. An [`InstallRecord`] is our own, and says which lock entry was installed.
 
+use std::cell::OnceCell;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use provender_configuration::UnresolvedCall;
-use provender_configuration::lockfile::LockedModule;
+use provender_configuration::lockfile::{LockedModule, ModuleLock};
+use provender_configuration::{ModuleWalk, UnresolvedCall};
 use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{Classify, ExitCode, UserDisplay, with_causes};
 use provender_foundation::fs;
-use provender_foundation::hash::PackageHash;
-use provender_foundation::task::run_blocking;
+use provender_foundation::fs::ResolvedPath;
+use provender_foundation::hash::{CommitId, PackageHash};
 use provender_foundation::version::ModuleVersion;
+use provender_protocols::git::checked_out_commit;
 
 use crate::module::error::ModuleInstallError;
 use crate::module::install::changes::{
     ChangeFinder, ModuleChanges, save_file_list, saved_file_list,
 };
+use crate::module::install::clones::{OtherClone, read_other_clones};
+use crate::module::install::decision::{
+    ChangedFiles, Decision, Difference, Observation, Provenance, decide,
+};
 use crate::module::install::manifest_format::{ModuleRecord, ModulesManifest};
-use crate::module::install::modules_dir::ModulesDir;
 use crate::module::install::records::{
     InstallRecord, InstallRecords, RecordedPackage, read_fingerprint,
 };
 use crate::module::install::tracked_files::{TrackedFiles, Tracking};
 use crate::module::lock::verify::check_installed_files;
-
-/// What happens to a locked module in which files other than its configuration have changed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ChangedFiles {
-    Keep,
-    /// Replaces every module that `verify` would report.
-    MoveAside,
-}
+use crate::report::WriteMode;
 
 /// How the installed module of a call compares with the call and its lock entry.
-pub(crate) enum InstallState {
+pub(super) enum InstallState {
     UpToDate(Box<KeptModule>),
     /// Another module, or another version.
     Outdated,
     Missing,
+    /// It has to be moved aside, because of this `difference` from the package `locked`.
+    Changed {
+        locked: Box<LockedModule>,
+        difference: String,
+    },
 }
 
 /// An installed module that stays.
-pub(crate) struct KeptModule {
-    pub(crate) entry: ModuleRecord,
+pub(super) struct KeptModule {
+    pub(super) entry: ModuleRecord,
     /// The directory of the package, if that is known.
-    pub(crate) package: Option<PathBuf>,
-    /// The install record that the caller must write.
-    pub(crate) record: Option<InstallRecord>,
+    pub(super) package: Option<PathBuf>,
+    /// The install record to write, once the package has no hard links.
+    pub(super) record: Option<InstallRecord>,
     /// How it differs from the locked package.
-    pub(crate) changes: Option<KeptChanges>,
+    pub(super) changes: ModuleChanges,
+    pub(super) warning: Option<String>,
 }
 
 impl KeptModule {
-    fn new(entry: ModuleRecord, package: Option<PathBuf>) -> Self {
-        Self { entry, package, record: None, changes: None }
+    pub(super) fn new(entry: ModuleRecord, package: Option<PathBuf>) -> Self {
+        Self { entry, package, record: None, changes: ModuleChanges::default(), warning: None }
     }
 
-    fn into_state(self) -> InstallState {
+    pub(super) fn into_state(self) -> InstallState {
         InstallState::UpToDate(Box::new(self))
     }
 }
 
-/// Changes to a locked module that stay.
-#[derive(Default)]
-pub(crate) struct KeptChanges {
-    pub(crate) files: ModuleChanges,
-    /// Whether changed or removed files may have come with the checkout, or from another package.
-    pub(crate) needs_warning: bool,
-}
-
-/// Which differences from the locked package may stay.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Tolerance {
-    Nothing,
-    /// Added files that are not configuration.
-    AddedFiles,
-    AllButConfiguration,
-}
-
-impl Tolerance {
-    fn allows(self, changes: &ModuleChanges) -> bool {
-        match self {
-            Self::Nothing => changes.is_empty(),
-            Self::AddedFiles => changes.is_harmless(),
-            Self::AllButConfiguration => !changes.has_other_configuration(),
-        }
-    }
-}
-
 /// The entry of a call in the manifest.
-pub(crate) fn manifest_entry(
+pub(super) fn manifest_entry(
     call: &UnresolvedCall,
     version: Option<&ModuleVersion>,
     dir: String,
@@ -103,219 +78,306 @@ pub(crate) fn manifest_entry(
     ModuleRecord { source: call.written_source().to_string(), version: version.cloned(), dir }
 }
 
-/// The state of a call that is not locked. As in the tools, the manifest decides.
-pub(crate) async fn check_unlocked(
-    call: &UnresolvedCall,
-    modules_dir: &ModulesDir,
-    manifest: &ModulesManifest,
-    records: &InstallRecords,
-) -> InstallState {
-    let Some(entry) = modules_dir.installed_record(manifest, call) else {
-        return InstallState::Missing;
-    };
-    if !modules_dir.is_plausible_dir(&call.key, &entry.dir, &call.source) {
-        return InstallState::Outdated;
-    }
-
-    let mut kept = KeptModule::new(entry.clone(), modules_dir.own_package(&call.key, &entry.dir));
-    if kept.package.is_some()
-        && records.get(&call.key, Some(entry)).is_none()
-        && break_hard_links(modules_dir, &call.key).await
-    {
-        kept.record = Some(InstallRecord::new(entry));
-    }
-
-    kept.into_state()
+/// The installed modules of a root module.
+pub(super) struct InstalledTree<'t> {
+    /// Its lock is empty if the root module has none.
+    pub(super) finder: ChangeFinder<'t>,
+    pub(super) tracked_files: &'t TrackedFiles<'t>,
+    /// The manifest on disk.
+    pub(super) manifest: ModulesManifest,
+    pub(super) records: InstallRecords,
+    pub(super) changed_files: ChangedFiles,
+    /// Whether file lists are saved.
+    pub(super) write_mode: WriteMode,
+    /// The results of [`Self::find_changed_input`] in earlier walks.
+    pub(super) changed_inputs: BTreeSet<CallKey>,
+    pub(super) clones: OnceCell<Vec<OtherClone>>,
 }
 
-/// Replaces the hard links in a package that another program has installed with copies. Returns
-/// `false` if that fails, since a read-only directory is still usable.
-async fn break_hard_links(modules_dir: &ModulesDir, key: &CallKey) -> bool {
-    let package = modules_dir.package_dir(key);
-    let result = run_blocking(move || fs::break_hard_links(&package)).await;
+impl InstalledTree<'_> {
+    /// The state of a call with the entry `locked` in `lock`. Fails if the locked package is needed
+    /// for the comparison, and cannot be fetched.
+    pub(super) async fn check_locked(
+        &self,
+        call: &UnresolvedCall,
+        lock: &ModuleLock,
+        locked: &LockedModule,
+    ) -> Result<InstallState, ModuleInstallError> {
+        let finder = ChangeFinder { lock, ..self.finder };
+        let package = finder.modules_dir.package_dir(&call.key).unchecked().to_owned();
+        let listed = self.manifest.records.get(&call.key);
+        let record = self.records.get(&call.key, listed);
 
-    result.inspect_err(|error| tracing::info!("{error}: {}", error.source)).is_ok()
+        LockedCall { tree: self, call, locked, finder, package, listed, record }.check().await
+    }
+
+    /// The clones of commits that are not locked, as they were at the first call. Blocks then.
+    pub(super) fn other_clones(&self) -> &[OtherClone] {
+        let ChangeFinder { modules_dir, lock, .. } = self.finder;
+        self.clones.get_or_init(|| read_other_clones(modules_dir, &self.manifest, lock))
+    }
+
+    /// A kept module whose changes `walk` has read. Whatever its name, a file that decides which
+    /// modules are called is configuration (promise 4). Blocks.
+    pub(super) fn find_changed_input<'c>(
+        &self,
+        walk: &ModuleWalk,
+        changed: &'c [(CallKey, ModuleChanges)],
+    ) -> Option<&'c (CallKey, ModuleChanges)> {
+        if changed.is_empty() {
+            return None;
+        }
+
+        let files = walk.input_files();
+        let files: Vec<_> = files.iter().flat_map(|file| ResolvedPath::resolve(file)).collect();
+        changed.iter().find(|(key, changes)| {
+            changes.affects_any(self.finder.modules_dir.package_dir(key).unchecked(), &files)
+        })
+    }
+
+    /// Replaces the error of `--offline` by the problem with the installed files, which says more.
+    pub(super) async fn explain_offline(
+        &self,
+        key: &CallKey,
+        locked: &LockedModule,
+        error: ModuleInstallError,
+    ) -> ModuleInstallError {
+        if !error.is_offline() {
+            return error;
+        }
+
+        let ChangeFinder { modules_dir, lock, .. } = self.finder;
+        let package = modules_dir.package_dir(key).unchecked().to_owned();
+        check_installed_files(package, modules_dir, lock, locked).await.err().unwrap_or(error)
+    }
+}
+
+/// An observation, with the details for messages and records.
+struct Observed {
+    observation: Observation,
+    /// How the directory differs from the locked package, in words.
+    difference: String,
+    changes: ModuleChanges,
+    /// A new install record, in case the directory stays.
+    record: Option<InstallRecord>,
+}
+
+impl Observed {
+    fn new(observation: Observation) -> Self {
+        Self::because(observation, String::new())
+    }
+
+    fn because(observation: Observation, difference: String) -> Self {
+        Self { observation, difference, changes: ModuleChanges::default(), record: None }
+    }
 }
 
 /// A locked call, whose module may be installed.
-pub(crate) struct LockedCall<'c> {
-    pub(crate) call: &'c UnresolvedCall,
-    pub(crate) locked: &'c LockedModule,
-    pub(crate) finder: ChangeFinder<'c>,
-    pub(crate) tracked_files: &'c TrackedFiles<'c>,
-    pub(crate) changed_files: ChangedFiles,
+struct LockedCall<'c> {
+    tree: &'c InstalledTree<'c>,
+    call: &'c UnresolvedCall,
+    locked: &'c LockedModule,
+    finder: ChangeFinder<'c>,
+    /// The call's own directory.
+    package: PathBuf,
+    /// The call's entry in the manifest.
+    listed: Option<&'c ModuleRecord>,
+    record: Option<&'c InstallRecord>,
 }
 
 impl LockedCall<'_> {
-    /// The state of the call, after moving a changed directory aside. Fails, and leaves the
-    /// directory alone, if the locked package is needed and cannot be fetched.
-    pub(crate) async fn check(
-        &self,
-        manifest: &ModulesManifest,
-        records: &InstallRecords,
-    ) -> Result<InstallState, ModuleInstallError> {
-        let key = &self.call.key;
-        let modules_dir = self.finder.modules_dir;
-        let old = manifest.records.get(key);
-        let record = records.get(key, old);
-
-        let Some(old) = old else {
-            // The tools would replace the directory, so no plan depends on it.
-            return self.check_own_package(record, Tolerance::Nothing).await;
-        };
-        if !old.satisfies(&self.call.written_source(), self.call.constraints.as_ref()) {
-            return Ok(InstallState::Outdated);
+    async fn check(self) -> Result<InstallState, ModuleInstallError> {
+        if let Some(kept) = self.find_elsewhere().await {
+            return Ok(kept.into_state());
         }
 
-        if old.version != self.locked.version {
-            // Without an install record, the tool installed this version. Back it up, because the
-            // tool would have kept the user's changes to it.
-            if let Some(version) = &old.version
-                && record.is_none()
-                && modules_dir.package_dir(key).exists_without_links()
-            {
-                self.move_aside(&format!("it is version {version}")).await?;
+        let dir = self.finder.modules_dir.manifest_dir(&self.call.key, &self.locked.directory);
+        let entry = manifest_entry(self.call, self.locked.version.as_ref(), dir);
+        let Observed { observation, difference, changes, record } = match self.observe_manifest() {
+            Some(other) => other,
+            None => self.observe_directory(&entry).await?,
+        };
+
+        let warning = match decide(observation, self.tree.changed_files) {
+            Decision::Install => return Ok(InstallState::Missing),
+            Decision::Replace => return Ok(InstallState::Outdated),
+            Decision::MoveAside => {
+                let locked = Box::new(self.locked.clone());
+                return Ok(InstallState::Changed { locked, difference });
             }
-            return Ok(InstallState::Outdated);
-        }
-
-        // Another program may have put the package elsewhere.
-        if !modules_dir.is_in_own_package(key, &old.dir)
-            && modules_dir.installed_record(manifest, self.call).is_some()
-            && let Some(package) = modules_dir.find_package(key, &old.dir, &self.locked.directory)
-            && self.check_hash(&package).await.is_ok()
-        {
-            return Ok(KeptModule::new(old.clone(), Some(package)).into_state());
-        }
-
-        let tolerance = match self.changed_files {
-            ChangedFiles::Keep => Tolerance::AllButConfiguration,
-            ChangedFiles::MoveAside => Tolerance::AddedFiles,
+            Decision::Keep => None,
+            Decision::KeepAndName => Some(format!(
+                "kept `{}`, which differs from the locked package ({difference}); a plan may have written that, and `provender verify --fix` restores it",
+                self.package.user_display()
+            )),
         };
-        self.check_own_package(record, tolerance).await
+        Ok(KeptModule { entry, package: Some(self.package), record, changes, warning }.into_state())
     }
 
-    async fn check_own_package(
-        &self,
-        record: Option<&InstallRecord>,
-        mut tolerance: Tolerance,
-    ) -> Result<InstallState, ModuleInstallError> {
+    /// The locked package, if another program has put exactly that into a directory of its choice.
+    async fn find_elsewhere(&self) -> Option<KeptModule> {
         let key = &self.call.key;
         let modules_dir = self.finder.modules_dir;
-        let package_dir = modules_dir.package_dir(key);
-        let package = package_dir.unchecked();
-        let dir = modules_dir.manifest_dir(key, &self.locked.directory);
-        let entry = manifest_entry(self.call, self.locked.version.as_ref(), dir);
-
-        let is_real_dir = package_dir.exists_without_links() && package.is_dir();
-        let is_usable = (is_real_dir && self.locked.directory.is_root())
-            || modules_dir.is_trusted_dir(key, &entry.dir, &entry.source);
-        if !(is_usable || is_real_dir) || fs::is_incomplete(package) {
-            return Ok(InstallState::Missing);
+        let listed = self.listed?;
+        if modules_dir.is_in_own_package(key, &listed.dir) || listed.version != self.locked.version
+        {
+            return None;
         }
+
+        modules_dir.installed_record(&self.tree.manifest, self.call)?;
+        let package = modules_dir.find_package(key, &listed.dir, &self.locked.directory)?;
+        let is_locked = self.check_hash(&package).await.is_ok();
+        is_locked.then(|| KeptModule::new(listed.clone(), Some(package)))
+    }
+
+    /// The observation, if the manifest lists another module for the call.
+    fn observe_manifest(&self) -> Option<Observed> {
+        let listed = self.listed?;
+        if !listed.satisfies(&self.call.written_source(), self.call.constraints.as_ref()) {
+            return Some(Observed::new(Observation::OtherModule));
+        }
+        if listed.version == self.locked.version {
+            return None;
+        }
+
+        // Without an install record, the tool has installed this version.
+        Some(match &listed.version {
+            Some(version) if self.record.is_none() && self.is_real_dir() => {
+                Observed::because(Observation::OtherPackage, format!("it is version {version}"))
+            }
+            Some(_) | None => Observed::new(Observation::OtherModule),
+        })
+    }
+
+    fn is_real_dir(&self) -> bool {
+        self.finder.modules_dir.package_dir(&self.call.key).exists_without_links()
+            && self.package.is_dir()
+    }
+
+    /// Observes the call's own directory, which would get this `entry` in the manifest. Reads no
+    /// file if it is unchanged since it was recorded.
+    async fn observe_directory(
+        &self,
+        entry: &ModuleRecord,
+    ) -> Result<Observed, ModuleInstallError> {
+        let is_real_dir = self.is_real_dir();
+        let is_usable = (is_real_dir && self.locked.directory.is_root())
+            || self.finder.modules_dir.is_trusted_dir(&self.call.key, &entry.dir, &entry.source);
+        if !(is_usable || is_real_dir) || fs::is_incomplete(&self.package) {
+            return Ok(Observed::new(Observation::Nothing));
+        }
+
+        let provenance = match (self.listed, is_real_dir) {
+            (None, _) => Provenance::Unlisted,
+            (Some(_), true) => Provenance::Listed,
+            (Some(_), false) => Provenance::Link,
+        };
 
         // Read before the files are compared, so that a later change is never part of it.
-        let fingerprint = read_fingerprint(package);
-        let is_unchanged =
-            fingerprint.is_some() && record.is_some_and(|record| record.fingerprint == fingerprint);
+        let fingerprint = read_fingerprint(&self.package);
+        let is_unchanged = fingerprint.is_some()
+            && self.record.is_some_and(|record| record.fingerprint == fingerprint);
 
         let recorded =
-            record.map_or(RecordedPackage::Unknown, |record| record.compare(self.locked));
-        if recorded == RecordedPackage::Locked && is_unchanged && is_usable {
-            return Ok(KeptModule::new(entry, Some(package.to_owned())).into_state());
-        }
-
-        if let RecordedPackage::OtherEntry(hash) = &recorded
-            && (is_unchanged
-                || tolerance == Tolerance::Nothing
-                || self.has_other_package(package, hash).await?)
-        {
-            return Ok(InstallState::Outdated);
-        }
-
-        // A symlink leads to the source itself, whose changes need a new lock entry.
-        if tolerance == Tolerance::AllButConfiguration
-            && (!is_real_dir || recorded == RecordedPackage::OtherCommit)
-        {
-            tolerance = Tolerance::AddedFiles;
-        }
-
-        match self.keep_or_move_aside(package, tolerance).await {
-            Ok(Some(changes)) if is_usable => {
-                Ok(self.keep(entry, changes, &recorded, fingerprint).await.into_state())
+            self.record.map_or(RecordedPackage::Unknown, |record| record.compare(self.locked));
+        match &recorded {
+            RecordedPackage::Locked if is_unchanged && is_usable => {
+                return Ok(Observed::new(Observation::Files(provenance, Difference::None)));
             }
-            Ok(_) => Ok(InstallState::Missing),
-            // The problem with the installed files is the more useful error.
-            Err(error) if error.is_offline() => self.check_hash(package).await.and(Err(error)),
-            Err(error) => Err(error),
-        }
-    }
-
-    /// Whether `package` still has the files of another lock entry, which had this `hash`. The tool
-    /// may have installed the locked package since. Moves it aside if its configuration is that of
-    /// neither, as after one was restored over the other.
-    async fn has_other_package(
-        &self,
-        package: &Path,
-        hash: &PackageHash,
-    ) -> Result<bool, ModuleInstallError> {
-        let Some(files) = saved_file_list(self.finder.modules_dir, hash) else { return Ok(true) };
-        let Ok(from_other) = self.finder.compare(package, self.locked, files).await else {
-            return Ok(true);
-        };
-        if from_other.is_empty() {
-            return Ok(true);
-        }
-
-        let from_locked = self.finder.find(package, self.locked, Some(self.call)).await?;
-        if from_locked.is_proper_subset(&from_other) {
-            return Ok(false);
-        }
-
-        if from_other.has_other_configuration() {
-            self.move_aside(&from_locked.to_string()).await?;
-        }
-        Ok(true)
-    }
-
-    /// The changes in `package`; `None` if it was moved aside because of them.
-    async fn keep_or_move_aside(
-        &self,
-        package: &Path,
-        tolerance: Tolerance,
-    ) -> Result<Option<KeptChanges>, ModuleInstallError> {
-        let difference = match self.find_changes(package, tolerance).await {
-            Ok(files) if files.is_empty() => return Ok(Some(KeptChanges::default())),
-            Ok(files) if !tolerance.allows(&files) => files.to_string(),
-            Ok(files) => match self.find_tracking(package, &files).await {
-                Tracking::Tracked => format!("it came with the checkout; {files}"),
-                Tracking::Untracked => {
-                    return Ok(Some(KeptChanges { files, needs_warning: false }));
+            RecordedPackage::OtherEntry(_) if is_unchanged || self.listed.is_none() => {
+                return Ok(Observed::new(Observation::OtherModule));
+            }
+            RecordedPackage::OtherEntry(hash) => {
+                if let Some(other) = Box::pin(self.observe_other_entry(hash)).await? {
+                    return Ok(other);
                 }
-                Tracking::Unknown => return Ok(Some(KeptChanges { files, needs_warning: true })),
-            },
-            Err(error) if error.exit_code() == ExitCode::Verification => with_causes(&error),
-            Err(error) => return Err(error),
-        };
+            }
+            RecordedPackage::Locked | RecordedPackage::Unknown => {}
+        }
 
-        self.move_aside(&difference).await?;
-        Ok(None)
+        let mut observed = Box::pin(self.observe_files(provenance)).await?;
+        if !is_usable {
+            let is_intact = observed.difference.is_empty();
+            observed.observation =
+                if is_intact { Observation::Nothing } else { Observation::OtherPackage };
+        }
+
+        // Hard links in a recorded package that a plan has worked on are the plan's own.
+        if recorded != RecordedPackage::Locked || observed.changes.is_empty() {
+            let record = observed.record.insert(InstallRecord::new(entry));
+            record.hash = Some(self.locked.hash.all.to_string());
+            record.fingerprint = fingerprint.filter(|_| observed.changes.is_empty());
+        }
+        Ok(observed)
     }
 
-    /// Compares `package` with the saved file list. Saves the list first if it is missing.
+    /// The observation for a directory that was installed for a lock entry with this `hash`. `None`
+    /// if the tool has installed the locked package since.
+    async fn observe_other_entry(
+        &self,
+        hash: &PackageHash,
+    ) -> Result<Option<Observed>, ModuleInstallError> {
+        let other = Some(Observed::new(Observation::OtherModule));
+        let Some(files) = saved_file_list(self.finder.modules_dir, hash) else { return Ok(other) };
+        let from_other = match self.finder.compare(&self.package, self.locked, files).await {
+            Ok(changes) if !changes.is_empty() => changes,
+            Ok(_) | Err(_) => return Ok(other),
+        };
+
+        let from_locked = self.finder.find(&self.package, self.locked, Some(self.call)).await?;
+        Ok(if from_locked.is_subset(&from_other) && !from_other.is_subset(&from_locked) {
+            None
+        } else if from_other.has_other_configuration() {
+            Some(Observed::because(Observation::OtherPackage, from_locked.to_string()))
+        } else {
+            other
+        })
+    }
+
+    /// Compares the files with the locked package, and looks for the origin of any difference.
+    async fn observe_files(&self, provenance: Provenance) -> Result<Observed, ModuleInstallError> {
+        let key = &self.call.key;
+        let changes = match self.find_changes(provenance).await {
+            Ok(changes) => changes,
+            Err(error) if error.exit_code() == ExitCode::Verification => {
+                let observation = Observation::Files(provenance, Difference::Configuration);
+                return Ok(Observed::because(observation, with_causes(&error)));
+            }
+            Err(error) => return Err(self.tree.explain_offline(key, self.locked, error).await),
+        };
+
+        let mut difference = changes.difference();
+        if difference != Difference::None && self.tree.changed_inputs.contains(key) {
+            difference = Difference::Configuration;
+        }
+
+        let (observation, difference) = if difference == Difference::Configuration {
+            (Observation::Files(provenance, difference), changes.to_string())
+        } else if self.are_tracked(&changes).await {
+            let text = format!("it came with the checkout; {changes}");
+            (Observation::Files(Provenance::Checkout, difference), text)
+        } else if let Some(commit) = self.find_other_commit(&changes).await? {
+            let separator = if changes.is_empty() { "" } else { "; " };
+            (Observation::OtherPackage, format!("it is commit {commit}{separator}{changes}"))
+        } else {
+            (Observation::Files(provenance, difference), changes.to_string())
+        };
+        Ok(Observed { observation, difference, changes, record: None })
+    }
+
+    /// Compares the files with the saved file list. Saves the list first if it is missing.
     async fn find_changes(
         &self,
-        package: &Path,
-        tolerance: Tolerance,
+        provenance: Provenance,
     ) -> Result<ModuleChanges, ModuleInstallError> {
-        let modules_dir = self.finder.modules_dir;
-        let saved = saved_file_list(modules_dir, &self.locked.hash.all);
-        let is_strict = tolerance != Tolerance::AllButConfiguration;
+        let saved = saved_file_list(self.finder.modules_dir, &self.locked.hash.all);
+        let is_strict =
+            provenance != Provenance::Listed || self.tree.changed_files == ChangedFiles::MoveAside;
 
         if saved.is_none() || is_strict {
-            match self.check_hash(package).await {
+            match self.check_hash(&self.package).await {
                 Ok(()) => {
-                    save_file_list(modules_dir, package, self.locked).await;
+                    self.save_file_list(&self.package).await;
                     return Ok(ModuleChanges::default());
                 }
                 // `verify` rejects files that cannot be hashed, even added ones.
@@ -325,78 +387,63 @@ impl LockedCall<'_> {
         }
 
         if let Some(saved) = saved {
-            return self.finder.compare(package, self.locked, saved).await;
+            return self.finder.compare(&self.package, self.locked, saved).await;
         }
 
-        let fetched = self.finder.fetch(self.call, self.locked).await?;
-        save_file_list(modules_dir, &fetched, self.locked).await;
-        self.finder.find(package, self.locked, Some(self.call)).await
+        self.save_file_list(&self.finder.fetch(self.call, self.locked).await?).await;
+        self.finder.find(&self.package, self.locked, Some(self.call)).await
     }
 
     /// Whether the changes came with the checkout. A plan may add files to a package in git, but
     /// its changes to tracked files look like those of a pull request.
-    async fn find_tracking(&self, package: &Path, changes: &ModuleChanges) -> Tracking {
+    async fn are_tracked(&self, changes: &ModuleChanges) -> bool {
+        if changes.is_empty() {
+            return false;
+        }
+
         let names = if changes.is_package_intact() { changes.names().collect() } else { vec![""] };
-        self.tracked_files.find(self.finder.modules_dir.checkout_dir(), package, &names).await
+        let checkout = self.finder.modules_dir.checkout_dir();
+        self.tree.tracked_files.find(checkout, &self.package, &names).await == Tracking::Tracked
     }
 
-    /// Keeps the call's own package, which had this `fingerprint` before it was compared.
-    async fn keep(
+    /// The commit of the files, if a clone or the install record shows that it is not the locked
+    /// one. These can be forged, so they never make a file acceptable.
+    async fn find_other_commit(
         &self,
-        entry: ModuleRecord,
-        mut changes: KeptChanges,
-        recorded: &RecordedPackage,
-        fingerprint: Option<String>,
-    ) -> KeptModule {
-        let modules_dir = self.finder.modules_dir;
-        let package = modules_dir.package_dir(&self.call.key).unchecked().to_owned();
-        let is_recorded = *recorded == RecordedPackage::Locked;
-        let is_intact = changes.files.is_package_intact();
-
-        // Only the tools leave a clone, and `init -upgrade` may have put another commit in it.
-        let may_be_other_package = !is_recorded || package.join(".git").exists();
-        changes.needs_warning = !is_intact && (changes.needs_warning || may_be_other_package);
-
-        let mut record = InstallRecord::new(&entry);
-        if is_recorded || is_intact {
-            record.hash = Some(self.locked.hash.all.to_string());
+        changes: &ModuleChanges,
+    ) -> Result<Option<CommitId>, ModuleInstallError> {
+        let Some(locked) = self.locked.identity.commit() else { return Ok(None) };
+        if let Some(commit) = checked_out_commit(&self.package) {
+            return Ok((commit != *locked).then_some(commit));
+        }
+        if changes.is_empty() {
+            return Ok(None);
         }
 
-        let mut kept = KeptModule::new(entry, Some(package));
-        if changes.files.is_empty() {
-            record.fingerprint = fingerprint;
-        } else {
-            kept.changes = Some(changes);
+        let recorded = self.record.and_then(InstallRecord::unlocked_commit);
+        if let Some(commit) = recorded.filter(|commit| commit != locked) {
+            return Ok(Some(commit));
         }
 
-        // Hard links in a package that a plan has worked on are the plan's own.
-        let has_plan_output = is_recorded && kept.changes.is_some();
-        if has_plan_output || break_hard_links(modules_dir, &self.call.key).await {
-            kept.record = Some(record);
+        // A copy agrees with its clone in a file in which it differs from the locked package.
+        let clones = self.tree.other_clones().iter();
+        for clone in clones.filter(|clone| clone.calls.contains(&self.call.key)) {
+            let files = clone.files.clone();
+            if !changes.is_subset(&self.finder.compare(&self.package, self.locked, files).await?) {
+                return Ok(Some(clone.commit.clone()));
+            }
         }
+        Ok(None)
+    }
 
-        kept
+    async fn save_file_list(&self, package: &Path) {
+        if self.tree.write_mode == WriteMode::Write {
+            save_file_list(self.finder.modules_dir, package, self.locked).await;
+        }
     }
 
     async fn check_hash(&self, package: &Path) -> Result<(), ModuleInstallError> {
         let ChangeFinder { modules_dir, lock, .. } = self.finder;
         check_installed_files(package.to_owned(), modules_dir, lock, self.locked).await
-    }
-
-    /// Moves the package below `.terraform`, with a warning that names the `difference`.
-    pub(crate) async fn move_aside(&self, difference: &str) -> Result<(), ModuleInstallError> {
-        // Nothing moves until its replacement has been fetched.
-        self.finder.fetch(self.call, self.locked).await?;
-
-        let modules_dir = self.finder.modules_dir.clone();
-        let key = self.call.key.clone();
-        let backup = run_blocking(move || modules_dir.move_aside(&key)).await?;
-
-        tracing::warn!(
-            "module `{}` differs from the locked package ({difference}), and was moved to `{}`; make any saved plan again",
-            self.call.key,
-            backup.user_display()
-        );
-        Ok(())
     }
 }

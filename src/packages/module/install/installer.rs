@@ -3,10 +3,13 @@
 //! Follows the calls, and installs the modules that are missing or that `installed` rejects. The
 //! module manifest is written at the end, without the calls that failed, as the tools do. If there
 //! is a module lock, locked calls get exactly the locked packages; see `lock_check`.
+//!
+//! A dry run takes the same steps, but reads new packages outside the checkout.
 
 use futures_util::{StreamExt, stream};
+use std::cell::OnceCell;
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use tracing::Instrument;
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
@@ -16,26 +19,28 @@ use provender_configuration::{
 use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs;
-use provender_foundation::fs::{ResolvedPath, RootedPath};
+use provender_foundation::fs::RootedPath;
 use provender_foundation::task::run_blocking;
 
+use crate::cache::PackageCache;
 use crate::module::error::ModuleInstallError;
-use crate::module::fetch::cached_fetcher::CachedModuleFetcher;
+use crate::module::fetch::cached_fetcher::{CachedModuleFetcher, FetchedModulePackage};
 use crate::module::fetch::scratch_dir::ScratchDir;
-use crate::module::install::changes::{ChangeFinder, save_file_list};
-use crate::module::install::installed::{
-    ChangedFiles, InstallState, KeptChanges, KeptModule, LockedCall, check_unlocked, manifest_entry,
-};
+use crate::module::install::changes::{ChangeFinder, ModuleChanges, save_file_list};
+use crate::module::install::decision::ChangedFiles;
+use crate::module::install::installed::{InstallState, InstalledTree, KeptModule, manifest_entry};
 use crate::module::install::manifest_format::{ModuleRecord, ModulesManifest};
 use crate::module::install::modules_dir::ModulesDir;
 use crate::module::install::records::{InstallRecord, InstallRecords, read_fingerprint};
 use crate::module::install::tracked_files::TrackedFiles;
+use crate::module::install::unlocked::pinned_commit;
 use crate::module::job::{ModuleJob, ResolvedModuleJob};
 use crate::module::lock::entries::{ModuleLockCheck, find_entry_of_source};
+use crate::module::lock::verify::{check_directory, check_package};
 use crate::module::resolve::resolver::ModuleResolver;
 use crate::module::visitor::{ModuleVisitor, fetch_each, visit_modules};
-use crate::provider::{LockMode, ProviderFetcher};
-use crate::report::{Action, ModuleOutcome, Reporter, module_span};
+use crate::provider::LockMode;
+use crate::report::{Action, ModuleOutcome, Reporter, WriteMode, module_span};
 
 /// Installs the modules of all root modules in a run.
 pub struct ModuleInstaller<'i> {
@@ -54,48 +59,51 @@ pub struct InstalledModules {
     pub walk: ModuleWalk,
     /// One entry for each call of a module that is not local.
     pub outcomes: Vec<ModuleOutcome>,
+    /// Whether a dry run would write the module manifest.
+    pub would_write_manifest: bool,
 }
 
 /// A root module whose modules are being installed.
 struct TreeInstaller<'s, 'i> {
     installer: &'s ModuleInstaller<'i>,
     modules_dir: &'s ModulesDir,
+    tree: InstalledTree<'s>,
     walk: ModuleWalk,
+    /// The new manifest.
     manifest: ModulesManifest,
     lock_mode: LockMode,
-    lock_check: ModuleLockCheck,
-    /// The manifest before this run.
-    old_manifest: &'s ModulesManifest,
-    records: InstallRecords,
+    lock_check: ModuleLockCheck<'s>,
     /// The calls whose modules are being replaced by other ones.
     outdated: BTreeSet<CallKey>,
     /// The locked modules that stay although they differ from their packages.
-    changed: Vec<(UnresolvedCall, KeptChanges)>,
+    changed: Vec<(CallKey, ModuleChanges)>,
     /// One of these whose changes the walk has read. That ends the walk.
-    changed_input: Option<(UnresolvedCall, KeptChanges)>,
+    changed_input: Option<CallKey>,
+    warnings: Vec<String>,
     outcomes: Vec<ModuleOutcome>,
 }
 
-/// A module that this run has installed.
+/// A module that this run has fetched.
 struct NewModule {
+    package: PathBuf,
     /// The module's directory, as written in the manifest.
     dir: String,
-    record: InstallRecord,
+    /// `None` in a dry run.
+    record: Option<InstallRecord>,
 }
 
 impl<'i> ModuleInstaller<'i> {
-    /// Creates an installer that fetches up to `jobs` packages at once. It shares the cache and the
-    /// reporter of `fetcher`.
+    /// Creates an installer that fetches up to `jobs` packages at once.
     pub fn new(
         resolver: &'i ModuleResolver,
         jobs: usize,
-        fetcher: &'i ProviderFetcher<'_>,
+        cache: Option<&PackageCache>,
+        reporter: &'i dyn Reporter,
         temp_dir: &Path,
         changed_files: ChangedFiles,
     ) -> Self {
-        let reporter = fetcher.reporter;
         Self {
-            module_fetcher: CachedModuleFetcher::new(resolver, fetcher.cache),
+            module_fetcher: CachedModuleFetcher::new(resolver, cache),
             scratch: ScratchDir::new(temp_dir),
             tracked_files: TrackedFiles::new(&resolver.getter.git),
             changed_files,
@@ -112,42 +120,44 @@ impl<'i> ModuleInstaller<'i> {
     /// Installs the modules of `root`, from which `walk` has started. Failures of single modules
     /// are in the outcomes.
     ///
-    /// Fails if the module manifest cannot be read or written, a changed module cannot be moved
-    /// aside, or the root module cannot be read again after that.
+    /// Fails if the module manifest cannot be read or written, or the root module cannot be read
+    /// again after a changed module was found.
     pub async fn install(
         &self,
         root: &RootModule,
         mut walk: ModuleWalk,
-        mut lock: Option<ModuleLock>,
+        lock: Option<&ModuleLock>,
         lock_mode: LockMode,
+        write_mode: WriteMode,
     ) -> Result<InstalledModules, Diagnostic> {
         let modules_dir = ModulesDir::for_root(root);
-        let has_calls = !walk.advance().is_empty();
-        let _lock = if has_calls { modules_dir.lock(self.reporter).await } else { None };
+        let may_write = !walk.advance().is_empty() && write_mode == WriteMode::Write;
+        let _lock = if may_write { modules_dir.lock(self.reporter).await } else { None };
 
-        // Each further pass follows the removal of one changed module.
+        let no_lock = ModuleLock::default();
+        let mut tree = self.read_tree(root, &modules_dir, lock.unwrap_or(&no_lock), write_mode)?;
+        if lock_mode == LockMode::Upgrade {
+            tree.changed_files = ChangedFiles::Restore;
+        }
+        if may_write {
+            modules_dir.ensure_manifest()?;
+        }
+
+        // Each further pass replaces one changed module.
         let mut installed_keys = BTreeSet::new();
         loop {
-            let old = modules_dir.read_manifest(root.tool)?;
-            if has_calls {
-                modules_dir.ensure_manifest()?;
-            }
-
             let mut pass = TreeInstaller {
                 installer: self,
                 modules_dir: &modules_dir,
+                manifest: tree.manifest.clone(),
+                tree,
                 walk,
-                manifest: old.clone(),
                 lock_mode,
                 lock_check: ModuleLockCheck::new(lock, lock_mode),
-                old_manifest: &old,
-                records: match self.changed_files {
-                    ChangedFiles::Keep => InstallRecords::read(&modules_dir),
-                    ChangedFiles::MoveAside => InstallRecords::default(),
-                },
                 outdated: BTreeSet::new(),
                 changed: Vec::new(),
                 changed_input: None,
+                warnings: Vec::new(),
                 outcomes: Vec::new(),
             };
 
@@ -155,16 +165,42 @@ impl<'i> ModuleInstaller<'i> {
             visit_modules(&mut pass, self.resolver(), offline, self.jobs).await;
             pass.write_manifest().await?;
 
-            let Some((call, changes)) = pass.changed_input.take() else {
-                return Ok(pass.finish(&installed_keys));
+            let Some(key) = pass.changed_input.take() else {
+                return Ok(pass.finish(root, &installed_keys));
             };
-            Box::pin(pass.move_aside(&call, &changes)).await?;
 
             let new = pass.outcomes.into_iter().filter(|new| new.action == Action::Installed);
             installed_keys.extend(new.map(|outcome| outcome.key));
-            lock = pass.lock_check.lock;
+            tree = pass.tree;
+            tree.changed_inputs.insert(key);
+            tree.manifest = modules_dir.read_manifest(root.tool)?;
             walk = start_walk(root)?;
         }
+    }
+
+    /// Reads the manifest and the install records of `root`.
+    pub(super) fn read_tree<'t>(
+        &'t self,
+        root: &RootModule,
+        modules_dir: &'t ModulesDir,
+        lock: &'t ModuleLock,
+        write_mode: WriteMode,
+    ) -> Result<InstalledTree<'t>, Diagnostic> {
+        let Self { module_fetcher: fetcher, scratch, tracked_files, .. } = self;
+
+        Ok(InstalledTree {
+            finder: ChangeFinder { fetcher, scratch, modules_dir, lock },
+            tracked_files,
+            manifest: modules_dir.read_manifest(root.tool)?,
+            records: match self.changed_files {
+                ChangedFiles::Keep | ChangedFiles::Restore => InstallRecords::read(modules_dir),
+                ChangedFiles::MoveAside => InstallRecords::default(),
+            },
+            changed_files: self.changed_files,
+            write_mode,
+            changed_inputs: BTreeSet::new(),
+            clones: OnceCell::new(),
+        })
     }
 }
 
@@ -174,7 +210,8 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
 
     async fn next_calls(&mut self) -> Option<Vec<ModuleJob>> {
         let open = self.walk.advance();
-        self.changed_input = self.take_changed_input();
+        let changed_input = self.tree.find_changed_input(&self.walk, &self.changed);
+        self.changed_input = changed_input.map(|(key, _)| key.clone());
         if open.is_empty() || self.changed_input.is_some() {
             return None;
         }
@@ -194,9 +231,9 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
             }
         }
 
-        let checks = accepted.into_iter().map(async |call| {
-            (self.check_installed(&call).instrument(module_span(&call)).await, call)
-        });
+        let checks = accepted
+            .into_iter()
+            .map(async |call| (self.prepare(&call).instrument(module_span(&call)).await, call));
         let checked: Vec<_> = stream::iter(checks).buffered(self.installer.jobs).collect().await;
 
         let mut level = Vec::new();
@@ -207,8 +244,8 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
                     self.record(ModuleJob::new(call, locked), Err(error)).await;
                 }
                 Ok(InstallState::UpToDate(kept)) => self.keep(call, *kept),
-                Ok(state @ (InstallState::Outdated | InstallState::Missing)) => {
-                    if matches!(state, InstallState::Outdated) {
+                Ok(state) => {
+                    if !matches!(state, InstallState::Missing) {
                         self.outdated.insert(call.key.clone());
                     }
 
@@ -226,46 +263,27 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
         &self,
         calls: Vec<ResolvedModuleJob>,
     ) -> Vec<(ModuleJob, Result<NewModule, ModuleInstallError>)> {
-        let ModuleInstaller { module_fetcher, jobs, reporter, .. } = self.installer;
-        let install = async |resolved: &ResolvedModuleJob| {
-            let ModuleJob { call, version, .. } = &resolved.job;
-            let package = self.modules_dir.package_dir(&call.key);
-            let installed = module_fetcher.install(resolved, &package).await?;
-
-            let dir = self.modules_dir.manifest_dir(&call.key, &installed.subdir);
-            let entry = manifest_entry(call, version.as_ref(), dir);
-            let mut record = InstallRecord::new(&entry);
-            record.commit = installed.identity.commit().map(ToString::to_string);
-
-            if let Some(locked) = resolved.job.locked_package() {
-                save_file_list(self.modules_dir, package.unchecked(), locked).await;
-                record.hash = Some(locked.hash.all.to_string());
-                record.fingerprint = run_blocking(move || fingerprint_new_package(&package)).await;
-            }
-
-            reporter.on_module_change(&ModuleOutcome::for_call(
-                call,
-                version.as_ref(),
-                Action::Installed,
-            ));
-            Ok(NewModule { dir: entry.dir, record })
+        let fetch = async |resolved: &ResolvedModuleJob| match self.tree.write_mode {
+            WriteMode::Write => self.install_package(resolved).await,
+            WriteMode::DryRun => Box::pin(self.read_package(resolved)).await,
         };
 
-        fetch_each(calls, *jobs, install).await
+        fetch_each(calls, self.installer.jobs, fetch).await
     }
 
     async fn record(&mut self, job: ModuleJob, result: Result<NewModule, ModuleInstallError>) {
         let ModuleJob { call, version, .. } = job;
         let outcome = ModuleOutcome::for_call(&call, version.as_ref(), Action::Installed);
         match result {
-            Ok(NewModule { dir, record }) => {
+            Ok(NewModule { package, dir, record }) => {
                 if self.outdated.remove(&call.key) {
                     // Another version may call other modules.
                     self.manifest.remove_subtree(&call.key);
                 }
-                self.records.insert(&call.key, record);
+                if let Some(record) = record {
+                    self.tree.records.insert(&call.key, record);
+                }
 
-                let package = self.modules_dir.package_dir(&call.key).unchecked().to_owned();
                 self.walk.resolve_call(&call.key, Some(package), dir, version);
                 self.outcomes.push(outcome);
             }
@@ -281,13 +299,10 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
 impl TreeInstaller<'_, '_> {
     /// The lock entry of a call, or else the one that `lock` would give it.
     fn entry_to_install(&self, call: &UnresolvedCall) -> Option<&LockedModule> {
-        let own = self.lock_check.lock_entry(call);
-        if own.is_some() || self.lock_mode == LockMode::Upgrade {
-            return own;
-        }
-
         let rules = &self.installer.resolver().policy.rules;
-        find_entry_of_source(self.lock_check.lock.as_ref()?, call, &self.walk, rules)
+        let own = self.lock_check.lock_entry(call);
+
+        own.or_else(|| find_entry_of_source(self.tree.finder.lock, call, &self.walk, rules))
     }
 
     /// Compares the installed module with the call and its lock entry.
@@ -295,7 +310,6 @@ impl TreeInstaller<'_, '_> {
         &self,
         call: &UnresolvedCall,
     ) -> Result<InstallState, ModuleInstallError> {
-        let modules_dir = self.modules_dir;
         let locked = self.lock_check.lock_entry(call);
 
         let version = match locked {
@@ -306,81 +320,157 @@ impl TreeInstaller<'_, '_> {
             return Ok(InstallState::Outdated);
         }
 
-        let (Some(lock), Some(locked)) = (&self.lock_check.lock, locked) else {
-            return Ok(check_unlocked(call, modules_dir, &self.manifest, &self.records).await);
-        };
-
         // The lock entry also holds with `--upgrade` and below a replaced module, for which the
         // new manifest has no records.
-        self.locked_call(call, lock, locked).check(self.old_manifest, &self.records).await
-    }
-
-    fn locked_call<'c>(
-        &'c self,
-        call: &'c UnresolvedCall,
-        lock: &'c ModuleLock,
-        locked: &'c LockedModule,
-    ) -> LockedCall<'c> {
-        let ModuleInstaller { module_fetcher, scratch, tracked_files, changed_files, .. } =
-            self.installer;
-        let modules_dir = self.modules_dir;
-        let finder = ChangeFinder { fetcher: module_fetcher, scratch, modules_dir, lock };
-
-        LockedCall { call, locked, finder, tracked_files, changed_files: *changed_files }
-    }
-
-    fn keep(&mut self, call: UnresolvedCall, kept: KeptModule) {
-        let KeptModule { entry, package, record, changes } = kept;
-        self.outcomes.push(ModuleOutcome::for_call(&call, entry.version.as_ref(), Action::Kept));
-        self.walk.resolve_call(&call.key, package, entry.dir, entry.version);
-
-        if let Some(record) = record {
-            self.records.insert(&call.key, record);
-        }
-        if let Some(changes) = changes {
-            self.changed.push((call, changes));
+        match locked {
+            Some(locked) => self.tree.check_locked(call, self.tree.finder.lock, locked).await,
+            None => self.tree.check_unlocked(call, &self.manifest).await,
         }
     }
 
-    /// Takes a kept module whose changes the walk has read. Whatever its name, a file that decides
-    /// which modules are called is configuration (promise 4). Blocks.
-    fn take_changed_input(&mut self) -> Option<(UnresolvedCall, KeptChanges)> {
-        if self.changed.is_empty() {
-            return None;
+    /// The state of a call, after making its directory ready to be kept or replaced.
+    async fn prepare(&self, call: &UnresolvedCall) -> Result<InstallState, ModuleInstallError> {
+        let mut state = self.check_installed(call).await?;
+        if self.tree.write_mode == WriteMode::DryRun {
+            return Ok(state);
         }
 
-        let files = self.walk.input_files();
-        let files: Vec<_> = files.iter().flat_map(|file| ResolvedPath::resolve(file)).collect();
-        let index = self.changed.iter().position(|(call, changes)| {
-            changes.files.affects_any(self.modules_dir.package_dir(&call.key).unchecked(), &files)
-        })?;
+        if let InstallState::UpToDate(kept) = &mut state {
+            if kept.record.is_some() && !self.break_hard_links(&call.key).await {
+                kept.record = None;
+            }
+            return Ok(state);
+        }
 
-        Some(self.changed.remove(index))
+        // Read the clones before one is replaced, since later calls may have copies of it.
+        self.tree.other_clones();
+        if let InstallState::Changed { locked, difference } = &state {
+            Box::pin(self.move_aside(call, locked, difference)).await?;
+        }
+        Ok(state)
     }
 
+    /// Replaces the hard links in a package that another program has installed with copies. Returns
+    /// `false` if that fails, since a read-only directory is still usable.
+    async fn break_hard_links(&self, key: &CallKey) -> bool {
+        let package = self.modules_dir.package_dir(key);
+        let result = run_blocking(move || fs::break_hard_links(&package)).await;
+
+        result.inspect_err(|error| tracing::info!("{error}: {}", error.source)).is_ok()
+    }
+
+    /// Moves the package below `.terraform`, with a warning that names the `difference`.
     async fn move_aside(
         &self,
         call: &UnresolvedCall,
-        changes: &KeptChanges,
-    ) -> Result<(), Diagnostic> {
-        let lock = self.lock_check.lock.as_ref().zip(self.lock_check.lock_entry(call));
-        let (lock, locked) = lock.expect("only locked modules have changes");
+        locked: &LockedModule,
+        difference: &str,
+    ) -> Result<(), ModuleInstallError> {
+        // Nothing moves until its replacement has been fetched.
+        if let Err(error) = self.tree.finder.fetch(call, locked).await {
+            return Err(self.tree.explain_offline(&call.key, locked, error).await);
+        }
 
-        let difference = changes.files.to_string();
-        let moved = self.locked_call(call, lock, locked).move_aside(&difference).await;
-        moved.map_err(|error| self.installer.resolver().call_error("install", call, error))
+        let modules_dir = self.modules_dir.clone();
+        let key = call.key.clone();
+        let backup = run_blocking(move || modules_dir.move_aside(&key)).await?;
+
+        let is_locked = self.lock_check.lock_entry(call).is_some();
+        let expected = if is_locked { "locked package" } else { "pinned commit" };
+        tracing::warn!(
+            "module `{}` differs from the {expected} ({difference}), and was moved to `{}`; make any saved plan again",
+            call.key,
+            backup.user_display()
+        );
+        Ok(())
     }
 
-    /// Writes the module manifest and the install records.
+    fn keep(&mut self, call: UnresolvedCall, kept: KeptModule) {
+        let KeptModule { entry, package, record, changes, warning } = kept;
+        self.outcomes.push(ModuleOutcome::for_call(&call, entry.version.as_ref(), Action::Kept));
+        self.walk.resolve_call(&call.key, package, entry.dir, entry.version);
+        self.warnings.extend(warning);
+
+        if let Some(record) = record {
+            self.tree.records.insert(&call.key, record);
+        }
+        if !changes.is_empty() {
+            self.changed.push((call.key, changes));
+        }
+    }
+
+    async fn install_package(
+        &self,
+        resolved: &ResolvedModuleJob,
+    ) -> Result<NewModule, ModuleInstallError> {
+        let ModuleJob { call, version, .. } = &resolved.job;
+        let target = self.modules_dir.package_dir(&call.key);
+        let package = target.unchecked().to_owned();
+        let installed = self.installer.module_fetcher.install(resolved, &target).await?;
+
+        let dir = self.modules_dir.manifest_dir(&call.key, &installed.subdir);
+        let entry = manifest_entry(call, version.as_ref(), dir);
+        let mut record = InstallRecord::new(&entry);
+        record.commit = installed.identity.commit().map(ToString::to_string);
+
+        if let Some(locked) = resolved.job.locked_package() {
+            save_file_list(self.modules_dir, &package, locked).await;
+            record.hash = Some(locked.hash.all.to_string());
+        }
+        if record.hash.is_some() || pinned_commit(call).is_some() {
+            record.fingerprint = run_blocking(move || fingerprint_new_package(&target)).await;
+        }
+
+        let outcome = ModuleOutcome::for_call(call, version.as_ref(), Action::Installed);
+        self.installer.reporter.on_module_change(&outcome);
+        Ok(NewModule { package, dir: entry.dir, record: Some(record) })
+    }
+
+    /// Fetches a package for a dry run, which needs its calls and its providers.
+    async fn read_package(
+        &self,
+        resolved: &ResolvedModuleJob,
+    ) -> Result<NewModule, ModuleInstallError> {
+        let ModuleInstaller { module_fetcher, scratch, .. } = self.installer;
+        let FetchedModulePackage { downloaded, subdir } =
+            module_fetcher.fetch(resolved, scratch).await?;
+
+        let locked = resolved.job.locked_package();
+        check_package(&downloaded, locked).await?;
+        let directory = subdir.locate(&downloaded.root_dir).await?;
+        locked.map_or(Ok(()), |locked| check_directory(locked, &directory))?;
+
+        let dir = fs::to_slash_string(&directory.to_path(&downloaded.root_dir));
+        Ok(NewModule { package: downloaded.root_dir, dir, record: None })
+    }
+
+    /// Completes the module manifest. Writes it and the install records, except in a dry run.
     async fn write_manifest(&mut self) -> Result<(), Diagnostic> {
         record_tree(&mut self.manifest, &self.walk);
+        if self.tree.write_mode == WriteMode::DryRun {
+            return Ok(());
+        }
 
-        self.records.write(self.modules_dir);
-        self.modules_dir.write_manifest(self.old_manifest, &self.manifest).await
+        self.tree.records.write(self.modules_dir);
+        if self.modules_dir.is_outdated(&self.tree.manifest, &self.manifest) {
+            self.modules_dir.write_manifest(&self.manifest).await?;
+        }
+        Ok(())
+    }
+
+    /// Reports the modules that a dry run has read. For a unit, that has put them into the cache,
+    /// which is all that `install` does.
+    fn report_dry_run(&mut self, root: &RootModule) {
+        self.installer.scratch.redact_paths(&mut self.walk);
+
+        for outcome in self.outcomes.iter_mut().filter(|new| new.action == Action::Installed) {
+            outcome.action = if root.is_cache_only() { Action::Kept } else { Action::WouldInstall };
+            self.installer.reporter.on_module_change(outcome);
+        }
     }
 
     /// Reports the result. `installed_keys` are the calls that earlier passes have installed.
-    fn finish(mut self, installed_keys: &BTreeSet<String>) -> InstalledModules {
+    fn finish(mut self, root: &RootModule, installed_keys: &BTreeSet<String>) -> InstalledModules {
         self.outcomes.sort_by(|a, b| a.key.cmp(&b.key));
         for outcome in &mut self.outcomes {
             if outcome.action == Action::Kept && installed_keys.contains(&outcome.key) {
@@ -388,12 +478,15 @@ impl TreeInstaller<'_, '_> {
             }
         }
 
-        for (call, changes) in self.changed.iter().filter(|(_, changes)| changes.needs_warning) {
-            tracing::warn!(
-                "kept `{}`, which differs from the locked package ({}); unless a plan has made these changes, run `provender verify --fix`",
-                self.modules_dir.package_dir(&call.key).user_display(),
-                changes.files
-            );
+        let mut would_write_manifest = false;
+        if self.tree.write_mode == WriteMode::DryRun {
+            self.report_dry_run(root);
+            would_write_manifest = !root.is_cache_only()
+                && self.modules_dir.is_outdated(&self.tree.manifest, &self.manifest);
+        }
+
+        for warning in &self.warnings {
+            tracing::warn!("{warning}");
         }
         self.lock_check.report(self.installer.reporter);
 
@@ -406,7 +499,7 @@ impl TreeInstaller<'_, '_> {
             tracing::warn!("{cause}; its package stays, but is not locked or mirrored");
         }
 
-        InstalledModules { walk: self.walk, outcomes: self.outcomes }
+        InstalledModules { walk: self.walk, outcomes: self.outcomes, would_write_manifest }
     }
 }
 

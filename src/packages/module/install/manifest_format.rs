@@ -13,7 +13,9 @@ use std::ops::Bound;
 
 use serde::{Deserialize, Serialize};
 
-use provender_foundation::address::{CallKey, ModuleSource, ModuleSourceId, Tool, clean_path};
+use provender_foundation::address::{
+    CallKey, ModuleSource, ModuleSourceId, Tool, clean_path, split_subdir,
+};
 use provender_foundation::diagnostic::{Classification, Classify, ExitCode};
 use provender_foundation::json;
 use provender_foundation::json::JsonError;
@@ -165,6 +167,16 @@ impl ModulesManifest {
         let prefix = format!("{key}.");
         let later = self.records.range::<str, _>((Bound::Included(&*prefix), Bound::Unbounded));
         later.map(|(other, _)| other).take_while(move |other| other.starts_with(&prefix))
+    }
+
+    /// The keys of all records with the same package as `key`, including that one.
+    pub(crate) fn uses_of_package(&self, key: &CallKey) -> Vec<&CallKey> {
+        let package =
+            |record: &ModuleRecord| (split_subdir(&record.source).package, record.version.clone());
+        let own = self.records.get(key).map(package);
+
+        let uses = self.records.iter().filter(|(_, record)| Some(package(record)) == own);
+        uses.map(|(key, _)| key).collect()
     }
 
     /// Removes the record of `key` and all records below it.

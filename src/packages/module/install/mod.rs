@@ -1,17 +1,22 @@
 //! Installs modules.
 //!
 //! - `installer` fills `.terraform/modules` (`modules_dir`, `manifest_format`).
-//! - `installed` decides whether an installed module stays, with `records`, `changes` and
-//!   `tracked_files`.
+//! - `installed` and `unlocked` observe an installed module, with `records`, `changes`, `clones` and
+//!   `tracked_files`. `decision` says whether it stays.
+//! - `check` reports the modules that would not stay, for the shim.
 //! - `by_address` installs one module into a directory.
 
 pub(super) mod by_address;
 pub(super) mod changes;
+pub(super) mod check;
+mod clones;
+pub(super) mod decision;
 mod detach;
-pub(super) mod installed;
+mod installed;
 pub(super) mod installer;
 pub(super) mod manifest_format;
 pub(super) mod modules_dir;
 pub(super) mod persist;
 mod records;
 mod tracked_files;
+mod unlocked;

@@ -302,20 +302,19 @@ impl ModulesDir {
         )
     }
 
-    /// Writes the module manifest if it has changed. A root module without calls gets none, as with
+    /// Whether the module manifest has to be written. A root module without calls gets none, as with
     /// `init`.
+    pub(crate) fn is_outdated(&self, before: &ModulesManifest, after: &ModulesManifest) -> bool {
+        let has_calls = !before.records.is_empty() || after.records.len() > 1;
+        has_calls && (before != after || !self.manifest_path().unchecked().is_file())
+    }
+
     pub(crate) async fn write_manifest(
         &self,
-        before: &ModulesManifest,
-        after: &ModulesManifest,
+        manifest: &ModulesManifest,
     ) -> Result<(), Diagnostic> {
-        let has_no_calls = before.records.is_empty() && after.records.len() <= 1;
         let path = self.manifest_path();
-        if has_no_calls || (before == after && path.unchecked().is_file()) {
-            return Ok(());
-        }
-
-        let text = after.render();
+        let text = manifest.render();
         run_blocking(move || fs::write_atomically(&path, text.as_bytes(), Durability::Synced))
             .await?;
         Ok(())

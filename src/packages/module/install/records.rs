@@ -13,7 +13,7 @@ use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::CallKey;
 use provender_foundation::fs;
 use provender_foundation::fs::DiskError;
-use provender_foundation::hash::{PackageHash, Sha256Digest};
+use provender_foundation::hash::{CommitId, PackageHash, Sha256Digest};
 
 use crate::module::install::manifest_format::ModuleRecord;
 use crate::module::install::modules_dir::ModulesDir;
@@ -30,7 +30,7 @@ pub(crate) struct InstallRecord {
     pub(crate) hash: Option<String>,
     /// The commit, if `install` has fetched it.
     pub(crate) commit: Option<String>,
-    /// The result of [`read_fingerprint`] while the directory had exactly the locked files.
+    /// The result of [`read_fingerprint`] while the directory had exactly the package's files.
     pub(crate) fingerprint: Option<String>,
 }
 
@@ -40,8 +40,6 @@ pub(crate) enum RecordedPackage {
     Locked,
     /// The package of another lock entry, which had this hash.
     OtherEntry(PackageHash),
-    /// Another commit, which was installed without a lock entry.
-    OtherCommit,
     Unknown,
 }
 
@@ -58,20 +56,16 @@ impl InstallRecord {
     }
 
     pub(crate) fn compare(&self, locked: &LockedModule) -> RecordedPackage {
-        if let Some(Ok(hash)) = self.hash.as_deref().map(str::parse::<PackageHash>) {
-            let is_locked = hash == locked.hash.all;
-            return if is_locked {
-                RecordedPackage::Locked
-            } else {
-                RecordedPackage::OtherEntry(hash)
-            };
+        match self.hash.as_deref().map(str::parse::<PackageHash>) {
+            Some(Ok(hash)) if hash == locked.hash.all => RecordedPackage::Locked,
+            Some(Ok(hash)) => RecordedPackage::OtherEntry(hash),
+            Some(Err(_)) | None => RecordedPackage::Unknown,
         }
+    }
 
-        match (&self.commit, locked.identity.commit().map(ToString::to_string)) {
-            (Some(commit), Some(locked)) if *commit == locked => RecordedPackage::Locked,
-            (Some(_), Some(_)) => RecordedPackage::OtherCommit,
-            (None, _) | (_, None) => RecordedPackage::Unknown,
-        }
+    /// The commit, if it was installed without a lock entry.
+    pub(crate) fn unlocked_commit(&self) -> Option<CommitId> {
+        self.commit.as_ref().filter(|_| self.hash.is_none())?.parse().ok()
     }
 
     fn describes(&self, entry: &ModuleRecord) -> bool {

@@ -167,29 +167,29 @@ pub fn find_lock_gap(lock: &ModuleLock, call: &UnresolvedCall) -> Option<ModuleL
 }
 
 /// A module lock, and how strictly it applies.
-pub(crate) struct ModuleLockCheck {
-    pub(crate) lock: Option<ModuleLock>,
+pub(crate) struct ModuleLockCheck<'l> {
+    lock: Option<&'l ModuleLock>,
     mode: LockMode,
     has_calls: bool,
     /// The calls seen so far that are not locked.
     unlocked: BTreeMap<CallKey, ModuleLockGap>,
 }
 
-impl ModuleLockCheck {
-    pub(crate) fn new(lock: Option<ModuleLock>, mode: LockMode) -> Self {
+impl<'l> ModuleLockCheck<'l> {
+    pub(crate) fn new(lock: Option<&'l ModuleLock>, mode: LockMode) -> Self {
         Self { lock, mode, has_calls: false, unlocked: BTreeMap::new() }
     }
 
     /// The lock entry that the call's package has to match. It also holds with `--upgrade` (promise
     /// 4), because only `lock` writes the module lock.
     pub(crate) fn lock_entry(&self, call: &UnresolvedCall) -> Option<&LockedModule> {
-        let lock = self.lock.as_ref()?;
+        let lock = self.lock?;
         find_lock_entry(lock, call).filter(|locked| pins_package(locked, &call.source))
     }
 
     /// The version that is locked now, whether it may change or not.
     pub(crate) fn locked_version(&self, call: &UnresolvedCall) -> Option<ModuleVersion> {
-        find_lock_entry(self.lock.as_ref()?, call)?.version.clone()
+        find_lock_entry(self.lock?, call)?.version.clone()
     }
 
     /// Splits the calls into allowed and rejected ones. Under `--locked`, calls that are not locked
@@ -202,7 +202,7 @@ impl ModuleLockCheck {
         let mut rejected = Vec::new();
         for call in open {
             self.has_calls = true;
-            let gap = match &self.lock {
+            let gap = match self.lock {
                 Some(lock) => find_lock_gap(lock, &call),
                 // Nothing is locked, whether the module lock was deleted or never written.
                 None => (self.mode == LockMode::Locked).then_some(ModuleLockGap::Absent),
@@ -239,7 +239,7 @@ impl ModuleLockCheck {
 }
 
 /// Prints a note about the calls that an existing module lock does not cover, if there are any.
-pub fn note_unlocked_calls(unlocked: &BTreeMap<CallKey, ModuleLockGap>, reporter: &dyn Reporter) {
+fn note_unlocked_calls(unlocked: &BTreeMap<CallKey, ModuleLockGap>, reporter: &dyn Reporter) {
     if unlocked.is_empty() {
         return;
     }

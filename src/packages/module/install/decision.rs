@@ -1,0 +1,128 @@
+//! Decides whether the directory of a locked call stays. `install`, its preview and the shim all go
+//! by this decision, and `installed` makes the observations for it.
+//!
+//! Plans write to `path.module`, and another machine may apply them. So changed files stay and are
+//! named, unless a fact shows that they are not the work of a plan (promise 4).
+
+/// What happens to a locked module in which files other than its configuration have changed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ChangedFiles {
+    /// They stay, and are named.
+    Keep,
+    /// Replaces the module if a file of its package is changed or missing, as an upgrade does.
+    Restore,
+    /// Replaces every module that `verify` would report.
+    MoveAside,
+}
+
+/// What is installed for a locked call.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Observation {
+    /// No complete package.
+    Nothing,
+    /// Another source, or a package that was installed for another lock entry.
+    OtherModule,
+    /// Another commit or version, or a mix of two packages. The tools would keep it, so it may have
+    /// the user's edits.
+    OtherPackage,
+    /// Files that were compared with the locked package.
+    Files(Provenance, Difference),
+}
+
+/// What is known about the origin of installed files.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Provenance {
+    /// A directory that the manifest lists for the call, so a plan may have written to it.
+    Listed,
+    /// The manifest lacks the call. The tools would replace the directory, so no plan needs it.
+    Unlisted,
+    /// A symlink to the source itself, whose changes need a new lock entry.
+    Link,
+    /// Git tracks the differences.
+    Checkout,
+}
+
+/// The most serious difference from the locked package, in ascending order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Difference {
+    None,
+    AddedData,
+    /// Configuration files were added where the package has no module, as in a build directory.
+    AddedSources,
+    /// A file of the package is changed or missing.
+    ChangedData,
+    /// The configuration differs, or cannot be compared.
+    Configuration,
+}
+
+/// What to do with the directory of a locked call.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Decision {
+    Keep,
+    /// Keeps it, with a warning that names the files.
+    KeepAndName,
+    Install,
+    /// Replaces it without a backup, as the tools do.
+    Replace,
+    /// Replaces it, and keeps a backup.
+    MoveAside,
+}
+
+pub(super) fn decide(observation: Observation, changed_files: ChangedFiles) -> Decision {
+    let (provenance, difference) = match observation {
+        Observation::Nothing => return Decision::Install,
+        Observation::OtherModule => return Decision::Replace,
+        Observation::OtherPackage => return Decision::MoveAside,
+        Observation::Files(provenance, difference) => (provenance, difference),
+    };
+
+    let tolerated = match (provenance, changed_files) {
+        (Provenance::Unlisted | Provenance::Checkout, _) => Difference::None,
+        (Provenance::Link, _) | (_, ChangedFiles::MoveAside) => Difference::AddedData,
+        (Provenance::Listed, ChangedFiles::Restore) => Difference::AddedSources,
+        (Provenance::Listed, ChangedFiles::Keep) => Difference::ChangedData,
+    };
+
+    if difference > tolerated {
+        Decision::MoveAside
+    } else if difference == Difference::ChangedData {
+        Decision::KeepAndName
+    } else {
+        Decision::Keep
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Decision::{Install, Keep, KeepAndName, MoveAside, Replace};
+    use super::Difference::{AddedData, AddedSources, ChangedData, Configuration};
+    use super::Observation::{Files, Nothing, OtherModule, OtherPackage};
+    use super::Provenance::{Checkout, Link, Listed, Unlisted};
+    use super::*;
+
+    #[test]
+    fn only_what_a_plan_may_have_written_stays() {
+        // For `install`, `install --upgrade` and `verify --fix`.
+        let modes = [ChangedFiles::Keep, ChangedFiles::Restore, ChangedFiles::MoveAside];
+
+        for (observation, expected) in [
+            (Nothing, [Install; 3]),
+            (OtherModule, [Replace; 3]),
+            (OtherPackage, [MoveAside; 3]),
+            (Files(Listed, Difference::None), [Keep; 3]),
+            (Files(Listed, AddedData), [Keep; 3]),
+            (Files(Listed, AddedSources), [Keep, Keep, MoveAside]),
+            (Files(Listed, ChangedData), [KeepAndName, MoveAside, MoveAside]),
+            (Files(Listed, Configuration), [MoveAside; 3]),
+            (Files(Unlisted, Difference::None), [Keep; 3]),
+            (Files(Unlisted, AddedData), [MoveAside; 3]),
+            (Files(Link, AddedData), [Keep; 3]),
+            (Files(Link, AddedSources), [MoveAside; 3]),
+            (Files(Link, ChangedData), [MoveAside; 3]),
+            (Files(Checkout, AddedData), [MoveAside; 3]),
+            (Files(Checkout, ChangedData), [MoveAside; 3]),
+        ] {
+            assert_eq!(modes.map(|mode| decide(observation, mode)), expected, "{observation:?}");
+        }
+    }
+}
