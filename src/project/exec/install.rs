@@ -7,7 +7,7 @@ use provender_configuration::{
     ModuleWalk, PartKind, RootKind, RootModule, data_dir, find_backend_host,
 };
 use provender_foundation::address::{ModuleSource, Platform};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, HintTarget, hint, with_causes};
 use provender_foundation::fs::RootedPath;
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::{
@@ -20,6 +20,7 @@ use provender_settings::{CliConfigProblem, CliConfigWarning, InstallationProblem
 use crate::exec::audit::{Selections, StateUse};
 use crate::exec::checkpoint::Checkpoint;
 use crate::exec::from_module::{copy_into, is_empty_target, parse_source};
+use crate::exec::gate::check_modules;
 use crate::exec::lock_file_state::LockFileState;
 use crate::exec::restrictions::Restriction;
 use crate::exec::tool_call::{ToolCall, ToolCommand};
@@ -91,10 +92,7 @@ pub async fn install_for_call(
     let new_installer = || CallInstaller::new(context, call, dir, unit.as_ref(), progress);
 
     if call.command == ToolCommand::Run {
-        return match &unit {
-            Some(unit) => new_installer()?.refresh(unit).await,
-            None => Ok(NextStep::run_tool(Vec::new())),
-        };
+        return Box::pin(new_installer()?.before_run(unit.as_ref())).await;
     }
 
     let (ToolCommand::Init, Some(source), Ok(())) =
@@ -160,31 +158,50 @@ impl<'a> CallInstaller<'a> {
         Ok(self.with_checkpoint(step, original, installed))
     }
 
-    /// Brings an initialized working copy up to the lock files that Terragrunt does not know. It runs
-    /// no `init` when they change, or after an `init` without the shim.
-    async fn refresh(&self, unit: &RootModule) -> Result<NextStep, Diagnostic> {
-        let providers = &unit.lock_files.providers;
-        let has_dir = |name| self.root.data_dir.join(name).unchecked().is_dir();
+    /// Stops the tool unless the locked modules are installed. A plain root module does not change.
+    ///
+    /// The working copy of a `unit` is first brought up to the lock files that Terragrunt does not
+    /// know. It runs no `init` when they change, or after an `init` without the shim.
+    async fn before_run(&self, unit: Option<&RootModule>) -> Result<NextStep, Diagnostic> {
+        let check = || check_modules(&self.context, &self.root, self.module_lock.as_ref());
+        let mut modules = check().await?;
 
-        let mut scopes = Vec::new();
-        if self.module_lock.is_some() && has_dir("modules") {
-            scopes.push(DependencyScope::Modules);
+        if unit.is_some() && !modules.outdated.is_empty() {
+            let errors = self.refresh(DependencyScope::Modules, LockMode::Keep).await?;
+            modules = check().await?;
+            if !modules.outdated.is_empty() && !errors.is_empty() {
+                return Ok(NextStep::Stop(errors));
+            }
         }
+
+        let hint = if unit.is_some() {
+            hint!("run Terragrunt with `--source-update`")
+        } else if self.call.dir.as_os_str().is_empty() {
+            hint!("run ", ["install"])
+        } else {
+            let dir = self.call.dir.display().to_string();
+            hint!("run ", ["install"]).for_roots(&HintTarget::Named(vec![dir]))
+        };
+        let mut errors = modules.failures;
+        errors.extend(modules.outdated.into_iter().map(|error| error.hint(hint.clone())));
+        if !errors.is_empty() {
+            return Ok(NextStep::Stop(errors));
+        }
+
+        match unit {
+            Some(unit) => self.refresh_providers(unit).await,
+            None => Ok(NextStep::run_tool(Vec::new())),
+        }
+    }
+
+    async fn refresh_providers(&self, unit: &RootModule) -> Result<NextStep, Diagnostic> {
+        let providers = &unit.lock_files.providers;
         if providers.copy.is_some()
             && providers.exists()
-            && has_dir("providers")
+            && self.root.data_dir.join("providers").unchecked().is_dir()
             && self.lacks_providers()
         {
-            scopes.push(DependencyScope::Providers);
-        }
-
-        for scope in scopes {
-            let pass =
-                InstallPass { scope, lock_mode: LockMode::Locked, purpose: Purpose::Install };
-            let errors = match self.run_pass(pass).await? {
-                Ok(summary) => summary.errors().cloned().collect(),
-                Err(error) => vec![error],
-            };
+            let errors = self.refresh(DependencyScope::Providers, LockMode::Locked).await?;
 
             // The tool reports a configuration that is invalid, or newer than its `init`.
             let is_for_tool = |error: &Diagnostic| {
@@ -196,6 +213,20 @@ impl<'a> CallInstaller<'a> {
         }
 
         Ok(NextStep::run_tool(Vec::new()))
+    }
+
+    /// Installs into a working copy, and returns the errors. Fails if the settings are invalid.
+    async fn refresh(
+        &self,
+        scope: DependencyScope,
+        lock_mode: LockMode,
+    ) -> Result<Vec<Diagnostic>, Diagnostic> {
+        let pass = InstallPass { scope, lock_mode, purpose: Purpose::Install };
+
+        Ok(match self.run_pass(pass).await? {
+            Ok(summary) => summary.errors().cloned().collect(),
+            Err(error) => vec![error],
+        })
     }
 
     /// Whether a locked version of a provider is not installed.

@@ -7,6 +7,7 @@
 //! - `tool_call` reads the tool's command line, and `real_tool` finds and starts the tool.
 //! - `install` does the work, `working_dir` says where, and `from_module` fills that directory first.
 //! - `unit` applies the lock files of a Terragrunt unit, and `unit_source` checks its source.
+//! - `gate` compares the installed modules with the module lock, before `plan` and the like.
 //! - `restrictions` decides whether the tool may download what is left.
 //! - `audit` checks what the tool has added. `checkpoint` undoes that, or the shim's changes if the
 //!   tool fails.
@@ -17,6 +18,7 @@ mod checkpoint;
 mod command;
 mod files;
 mod from_module;
+mod gate;
 mod install;
 mod invocation;
 mod lock_file_state;

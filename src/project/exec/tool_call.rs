@@ -3,16 +3,41 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use provender_configuration::{Flag, ParsedFlags, has_unit_file, parse_flags, split_words};
+use provender_configuration::lockfile::MODULE_LOCK_NAME;
+use provender_configuration::{
+    Flag, ParsedFlags, data_dir, has_unit_file, parse_flags, split_words,
+};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_settings::{Environment, environment};
+
+/// The commands that are known not to evaluate the modules of a root module. Any other one may, also
+/// one that a later version of the tools adds.
+const NON_EVALUATING_COMMANDS: &[&str] = &[
+    "env",
+    "fmt",
+    "force-unlock",
+    "login",
+    "logout",
+    "metadata",
+    "modules",
+    "output",
+    "providers",
+    "rpcapi",
+    "show",
+    "stacks",
+    "state",
+    "taint",
+    "untaint",
+    "version",
+    "workspace",
+];
 
 /// The commands of the tools that download or run packages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum ToolCommand {
     Init,
     Get,
-    /// `plan`, `apply` and the like. Only a Terragrunt unit needs anything for these.
+    /// `plan`, `apply` and every other command that may evaluate the configuration.
     Run,
 }
 
@@ -44,10 +69,8 @@ impl ToolCall {
         let command = match name.as_str() {
             "init" => ToolCommand::Init,
             "get" => ToolCommand::Get,
-            "plan" | "apply" | "destroy" | "refresh" | "import" | "test" | "validate" => {
-                ToolCommand::Run
-            }
-            _ => return None,
+            name if NON_EVALUATING_COMMANDS.contains(&name) => return None,
+            _ => ToolCommand::Run,
         };
 
         let mut words = Vec::new();
@@ -69,7 +92,8 @@ impl ToolCall {
         }
 
         let dir = options.iter().find_map(|arg| arg.strip_prefix("-chdir=")).unwrap_or_default();
-        if command == ToolCommand::Run && !has_unit_file(&Path::new(".").join(dir)) {
+        if command == ToolCommand::Run && !may_have_modules(&Path::new(".").join(dir), environment)
+        {
             return None;
         }
 
@@ -157,4 +181,11 @@ impl ToolCall {
         let args = self.words.iter().map(quote).collect::<Vec<_>>().join(" ");
         base.clone().with(environment::TF_CLI_ARGS, "").with(environment::TF_CLI_ARGS_INIT, &args)
     }
+}
+
+/// Whether `dir` has anything that a shim checks before the configuration is evaluated.
+fn may_have_modules(dir: &Path, environment: &Environment) -> bool {
+    has_unit_file(dir)
+        || dir.join(MODULE_LOCK_NAME).exists()
+        || dir.join(data_dir(environment)).join("modules").exists()
 }
