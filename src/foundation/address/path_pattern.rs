@@ -2,12 +2,12 @@
 //!
 //! An untrusted source may be written to look like an allowed one. So a name is what the
 //! server would be asked for, after escapes and `..` are resolved. A source that programs read in
-//! different ways has no name, and only `**` matches it.
+//! different ways has no name. Only `**` is known to match it, but other patterns may.
 
 use globset::{GlobBuilder, GlobMatcher};
 use url::Url;
 
-use crate::address::go_url::unescape;
+use crate::address::go_url::{split_query, unescape};
 
 /// Other names of git hosts, and the start of the path that only such a name has.
 const HOST_ALIASES: [(&str, &str, &str); 6] = [
@@ -65,8 +65,29 @@ impl PathPattern {
     pub fn matches(&self, package: &str) -> bool {
         match package_name(package) {
             Some(name) => self.0.is_match(name + "/"),
-            None => self.0.glob().glob() == "**",
+            None => self.matches_everything(),
         }
+    }
+
+    /// Like [`Self::matches`], but for a source without a name, only its host can rule a match out.
+    pub fn may_match(&self, package: &str) -> bool {
+        if package_name(package).is_some() {
+            return self.matches(package);
+        }
+
+        let url = to_url(package);
+        let origin = url.match_indices('/').nth(2).map_or(&*url, |(end, _)| &url[..end]);
+        let hosts = self.0.glob().glob().split('/').next().unwrap_or_default();
+
+        match (package_name(origin), GlobBuilder::new(hosts).build()) {
+            (Some(host), Ok(hosts)) => hosts.compile_matcher().is_match(host),
+            (None, _) | (_, Err(_)) => true,
+        }
+    }
+
+    /// Whether it is `**`.
+    pub fn matches_everything(&self) -> bool {
+        self.0.glob().glob() == "**"
     }
 }
 
@@ -81,7 +102,8 @@ impl Eq for PathPattern {}
 /// `HOST/PATH` in lower case, which all spellings of a package share. It has no getter, scheme,
 /// login, port, query or `.git`. A path on this machine has the host `localhost`.
 fn package_name(package: &str) -> Option<String> {
-    if package.contains(|c: char| c == '\\' || c.is_control()) {
+    let (address, _) = split_query(package);
+    if address.contains('\\') || package.contains(char::is_control) {
         return None;
     }
 
@@ -184,6 +206,21 @@ mod tests {
         ] {
             assert!(!matches("github.com/acme/**", package), "{package}");
             assert!(matches("**", package), "{package}");
+        }
+    }
+
+    #[test]
+    fn source_without_a_name_may_match_any_pattern_for_its_host() {
+        for (pattern, package, expected) in [
+            ("example.com/a/**", "https://example.com/b/..%2Fa/c.zip", true),
+            ("*.com/a/**", "https://example.com/b\\c.zip", true),
+            ("**/c.zip", "https://example.com/%ff", true),
+            ("other.test/**", "https://example.com/b\\c.zip", false),
+            ("other.test/**", "https://example.com\\@other.test/c.zip", true),
+            ("example.com/a/**", "https://example.com/b/c.zip?d=\\", false),
+        ] {
+            let may_match = PathPattern::parse(pattern).unwrap().may_match(package);
+            assert_eq!(may_match, expected, "{pattern} {package}");
         }
     }
 

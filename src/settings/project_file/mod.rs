@@ -14,6 +14,7 @@ mod read;
 mod release_pattern;
 mod release_rules;
 mod suggestion;
+mod uncertain_source;
 
 pub use age_rules::AgeLimit;
 pub use blocked_release::{BlockReason, BlockedRelease, ReleaseName, format_utc_minute};
@@ -23,3 +24,4 @@ pub use loaded::LoadedProjectFile;
 pub use nested::ProjectSettings;
 pub use release_pattern::KnownProviders;
 pub use release_rules::{ReleaseRules, Rule, RuleAction};
+pub use uncertain_source::UncertainSource;

@@ -9,6 +9,7 @@ use provender_foundation::version::{ModuleVersion, Version};
 use crate::project_file::age_rules::{AgeLimit, AgeRules};
 use crate::project_file::blocked_release::{BlockReason, BlockedRelease, ReleaseName};
 use crate::project_file::release_pattern::{KnownProviders, ReleasePattern};
+use crate::project_file::uncertain_source::UncertainSource;
 
 /// Each rule is compared with all providers, and an untrusted file can have many rules.
 const MAX_RULES_CHECKED_FOR_TYPOS: usize = 1000;
@@ -175,12 +176,17 @@ impl ReleaseRules {
 
     /// Applies the rules to a repository or an archive that is not a registry's download location.
     ///
-    /// Fails if it is denied.
+    /// Fails if it is denied, or if its URL is ambiguous and a `deny` block may match.
     pub fn check_source(&self, package: &str) -> Result<(), Diagnostic> {
-        match self.denial(|releases| releases.names_source(package)) {
-            Some(reason) => Err(reason.source_error(package)),
-            None => Ok(()),
+        if let Some(reason) = self.denial(|releases| releases.names_source(package)) {
+            return Err(reason.source_error(package));
         }
+
+        self.check_uncertain(UncertainSource::Url(package)).map_err(|error| {
+            error
+                .context("the URL of the source is ambiguous")
+                .hint("write it without `\\`, `..`, control characters and invalid escapes")
+        })
     }
 
     /// Describes the blocks that seem to have a typo. `known` lists the providers of a mirror. It
@@ -299,7 +305,7 @@ impl ReleaseRules {
     }
 
     /// The rules of each file, the outermost first.
-    fn files(&self) -> impl Iterator<Item = &Self> {
+    pub(super) fn files(&self) -> impl Iterator<Item = &Self> {
         iter::once(self).chain(&self.nested)
     }
 

@@ -78,3 +78,19 @@ fn mirror_withholds_a_repository_that_it_has_stored() {
     let outcome = modules.install("app", ["--mirror", "../mirror", "--no-cache"]).expect_code(12);
     assert!(outcome.stderr.contains("not approved"), "{outcome}");
 }
+
+#[test]
+fn ambiguous_url_does_not_get_around_a_rule() {
+    let modules = ModuleFixture::new();
+    let base = modules.server.base_url();
+    modules.fixture.cx.write("provender.hcl", format!("deny \"{base}/other/**\" {{}}\n"));
+
+    for path in [r"other/a.zip?b=\\", "acme/..%2Fother/a.zip", "other%5Ca.zip"] {
+        modules.root(".", [("a", &format!("{base}/{path}"))]);
+
+        let outcome = modules.install(".", []).expect_code(12);
+        assert!(outcome.stderr.contains("denied"), "{path}: {outcome}");
+    }
+
+    assert_eq!(modules.requests(), [""; 0]);
+}

@@ -1,0 +1,73 @@
+//! Applies `deny` rules to a module whose name or version is unknown. A `deny` block counts if it
+//! may match, and an `allow` block only if it must.
+
+use provender_foundation::address::ModuleAddr;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::version::ModuleConstraints;
+
+use crate::project_file::release_pattern::ReleasePattern;
+use crate::project_file::release_rules::{ReleaseRules, Rule, RuleAction};
+
+/// What is known about a module that cannot be named exactly.
+#[derive(Debug, Clone, Copy)]
+pub enum UncertainSource<'s> {
+    /// It may be any module.
+    Unknown,
+    /// A repository or an archive whose URL programs may read in different ways.
+    Url(&'s str),
+    /// Any version of a registry module that the constraints allow.
+    Versions(&'s ModuleAddr, Option<&'s ModuleConstraints>),
+}
+
+impl ReleaseRules {
+    /// Applies the rules to every module that `source` may stand for.
+    ///
+    /// Fails if one of them may be denied. The caller adds how to name the source.
+    pub fn check_uncertain(&self, source: UncertainSource<'_>) -> Result<(), Diagnostic> {
+        let decides = |rule: &&Rule| match rule.action {
+            RuleAction::Deny => source.may_match(rule),
+            RuleAction::Allow => source.must_match(rule),
+            RuleAction::Deprecate => false,
+        };
+
+        for Self { file, rules, .. } in self.files() {
+            if let Some(Rule { action: RuleAction::Deny, label, .. }) = rules.iter().rfind(decides)
+            {
+                let label = label.escape_debug();
+                let message = format!("it may be denied by the rule for `{label}` ({file})");
+                return Err(ExitCode::NotFound.error(message));
+            }
+        }
+
+        Ok(())
+    }
+}
+
+impl UncertainSource<'_> {
+    fn may_match(self, rule: &Rule) -> bool {
+        match (self, &rule.releases) {
+            (_, ReleasePattern::Provider(..)) | (Self::Url(_), ReleasePattern::Module(..)) => false,
+            (Self::Unknown, _) => true,
+            (Self::Url(url), ReleasePattern::Path(pattern)) => pattern.may_match(url),
+            (Self::Versions(addr, Some(allowed)), ReleasePattern::Module(_, denied))
+                if rule.versions().is_some() =>
+            {
+                rule.releases.names_module(addr)
+                    && ModuleConstraints::have_common_version(&[allowed.clone(), denied.clone()])
+            }
+            (Self::Versions(addr, _), releases) => releases.names_module(addr),
+        }
+    }
+
+    fn must_match(self, rule: &Rule) -> bool {
+        match self {
+            Self::Unknown => {
+                matches!(&rule.releases, ReleasePattern::Path(pattern) if pattern.matches_everything())
+            }
+            Self::Url(url) => rule.releases.names_source(url),
+            Self::Versions(addr, _) => {
+                rule.releases.names_module(addr) && rule.versions().is_none()
+            }
+        }
+    }
+}
