@@ -49,6 +49,7 @@ use provender_foundation::task::share_large_stack;
 use provender_foundation::version::{ModuleConstraints, ModuleVersion, VersionConstraints};
 
 use crate::eval::{AccessLog, FileAccess, ModuleInputs, ValueRestriction};
+use crate::lockfile::Locks;
 use crate::module_call_error::{ModuleCallError, ModuleCallErrorKind};
 use crate::module_walk::ancestor::Ancestor;
 use crate::module_walk::instance::{CallArguments, ModuleInstance};
@@ -122,6 +123,8 @@ pub struct ModuleWalk {
     pub backend_host: Option<Hostname>,
     /// The Terragrunt unit, if the root module is one.
     unit: Option<Arc<WalkedUnit>>,
+    /// The dependency lock file in the remote source of a unit that has none of its own.
+    pub source_locks: Locks,
     reader: ModuleReader,
     ready: Vec<ReadyModule>,
     waiting: BTreeMap<CallKey, WaitingCall>,
@@ -206,6 +209,7 @@ impl ModuleWalk {
             repository: None,
             backend_host: None,
             unit: None,
+            source_locks: Locks::default(),
             reader: ModuleReader::default(),
             ready: Vec::new(),
             waiting: BTreeMap::new(),

@@ -10,11 +10,12 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use provender_foundation::address::{CallKey, Hostname, ModuleSource, clean_path};
-use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs;
+use provender_foundation::address::{CallKey, Hostname, ModuleSource, Tool, clean_path};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::fs::{self, ReadRoot};
 
 use crate::eval::{ModuleInputs, ValueRestriction};
+use crate::lockfile::{LOCK_FILE_NAME, LockFileText, Locks, NonCanonicalConstraints};
 use crate::module_call_error::ModuleCallErrorKind;
 use crate::module_walk::ancestor::Ancestor;
 use crate::module_walk::instance::ModuleInstance;
@@ -165,6 +166,12 @@ impl ModuleWalk {
             Some(&overlay),
         )?;
 
+        if matches!(walked.unit.source, UnitSource::Package { .. })
+            && !walked.root.lock_files.providers.exists()
+        {
+            self.source_locks = read_source_locks(&dir, read_root.as_ref(), self.tool)?;
+        }
+
         let inputs = ModuleInputs {
             variables: walked.inputs.variables.clone(),
             unknown_reason: walked.inputs.unknown_reason.clone(),
@@ -228,5 +235,27 @@ impl ModuleWalk {
 
     fn is_unit_file(&self, file: &Path) -> bool {
         file.parent() == Some(self.root_dir.as_path())
+    }
+}
+
+/// Reads the lock file in the downloaded directory `dir`. The error quotes nothing, since the file
+/// may be a link (promise 5).
+fn read_source_locks(
+    dir: &Path,
+    read_root: Option<&ReadRoot>,
+    tool: Tool,
+) -> Result<Locks, Diagnostic> {
+    let unusable = || {
+        ExitCode::Local
+            .error(format!("the `{LOCK_FILE_NAME}` in the unit's source is unreadable or invalid"))
+            .hint(format!("to go on without it, create an empty `{LOCK_FILE_NAME}` in the unit"))
+    };
+
+    match LockFileText::read(&dir.join(LOCK_FILE_NAME), read_root) {
+        Ok(None) => Ok(Locks::default()),
+        Ok(Some(LockFileText { text, outside_error: None })) => {
+            Locks::parse_with(&text, tool, NonCanonicalConstraints::Accept).map_err(|_| unusable())
+        }
+        Ok(Some(_)) | Err(_) => Err(unusable()),
     }
 }

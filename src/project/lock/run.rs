@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_foundation::fs;
 use provender_foundation::fs::RootedPath;
@@ -100,7 +101,13 @@ fn providers_to_lock(resolved: &ResolvedRoot, request: &LockRequest<'_>) -> Prov
     let mut constraints = resolved.constraints().clone();
 
     if !locks_everything(resolved, request) {
-        constraints.retain(|addr, _| request.only_providers.contains(addr));
+        // The first lock file of a unit replaces that of its source, whose other versions must stay.
+        let locks_any = request.only_providers.iter().any(|addr| constraints.contains_key(addr));
+        let is_inherited = |addr: &ProviderAddr| resolved.required().source_version(addr).is_some();
+
+        constraints.retain(|addr, _| {
+            request.only_providers.contains(addr) || (locks_any && is_inherited(addr))
+        });
         return constraints;
     }
 

@@ -36,8 +36,8 @@ pub(crate) struct ProviderSelection<'r> {
 /// Returns the selection of each root module, with up to `jobs` requests at once.
 ///
 /// A provider gets its pinned version, or else its locked one, which needs no request, or else the
-/// newest that the constraints and the release policy allow. For a locked version that no longer
-/// fits, see [`RejectedVersions`].
+/// one that a unit's source locks, or else the newest that the constraints and the release policy
+/// allow. For a locked version that no longer fits, see [`RejectedVersions`].
 pub(crate) async fn select_providers(
     mut roots: Vec<ProviderSelection<'_>>,
     jobs: usize,
@@ -83,6 +83,12 @@ impl ProviderSelection<'_> {
             let kept = if may_move { None } else { previous };
             let pinned = self.pins.providers.get(addr).or(kept);
 
+            // Unlike a locked version, that of a unit's source still has to pass the release policy.
+            let inherited = required
+                .source_version(addr)
+                .filter(|version| pinned.map_or(!may_move, |pinned| pinned == *version));
+            let pinned = pinned.filter(|_| inherited.is_none());
+
             let may_rise = self.pins.rejected_versions == RejectedVersions::Raise
                 && !required.lacks_constraints();
             let (locked, rejected) = match pinned {
@@ -102,6 +108,7 @@ impl ProviderSelection<'_> {
                 locked: locked_version(addr, constraints, locked, rules, self.resolved.tool),
                 previous,
                 rejected,
+                inherited,
             });
         }
 
@@ -125,6 +132,8 @@ struct VersionQuery<'r> {
     previous: Option<&'r Version>,
     /// The locked version, if it no longer fits and only a newer one may replace it.
     rejected: Option<&'r Version>,
+    /// The version that the source of a unit locks, if that is the one to select.
+    inherited: Option<&'r Version>,
 }
 
 /// The version of each required provider, or why there is none, by root module index and address.
@@ -168,6 +177,16 @@ pub(crate) fn lock_again_hint(lowered: impl IntoIterator<Item = String>) -> Hint
     }
 
     hint!("run ").command(lock)
+}
+
+/// The error for a version that the source of a unit locks, and that `cause` rules out.
+pub(crate) fn source_version_error(
+    addr: &ProviderAddr,
+    version: &Version,
+    cause: Diagnostic,
+) -> Diagnostic {
+    let hint = lock_again_hint([addr.to_string()]).text(" to give the unit a version of its own");
+    cause.context(format!("the unit's source locks `{addr}` {version}")).hint(hint)
 }
 
 /// Whether `locked` no longer fits, and a newer version could. Only the user replaces a denied one.
@@ -279,8 +298,12 @@ impl VersionQuery<'_> {
 
         let available = successors.as_ref().unwrap_or(available);
         let candidates = VersionCandidates::new(root.source, addr, available, previous);
-        let version = candidates.select_newest(constraints).await?;
+        if let Some(version) = self.inherited {
+            let selected = candidates.select_newest(&VersionConstraints::exactly(version)).await;
+            return selected.map_err(|error| source_version_error(addr, version, error));
+        }
 
+        let version = candidates.select_newest(constraints).await?;
         match self.rejected {
             Some(rejected) if version < *rejected => {
                 let error = ExitCode::Difference.error(format!(

@@ -18,7 +18,7 @@ use provender_foundation::address::{Hostname, ProviderAddr};
 use provender_foundation::diagnostic::{
     Diagnostic, ExitCode, Location, ResultExt, hint, with_causes,
 };
-use provender_foundation::version::{Prereleases, VersionConstraints};
+use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use provender_packages::module::{ModulesDir, start_walk};
 use provender_packages::report::Warnings;
 
@@ -39,6 +39,9 @@ pub(crate) struct RootRequirements {
     pub(crate) state_only: BTreeSet<ProviderAddr>,
     /// The providers that are only taken from the lock file, since an unread part may need them.
     pub(crate) lock_only: BTreeSet<ProviderAddr>,
+    /// The versions that the remote source of a unit locks, if the unit has no lock file. Nobody has
+    /// reviewed that file here, so its hashes are not used, and the minimum age applies.
+    pub(crate) source_versions: BTreeMap<ProviderAddr, Version>,
     /// The hosts of registries that only third-party modules need.
     pub(crate) third_party_hosts: BTreeSet<Hostname>,
     /// The backend that is declared or may be generated; `None` for the default local state.
@@ -77,7 +80,13 @@ impl RootRequirements {
             walk.modules.get("").and_then(|module| module.scan.declarations.state.clone())
         };
 
+        let source_locks =
+            adopt_terraform_locks(walk.source_locks.clone(), root.tool, Warnings::Hide);
+        let source_versions =
+            source_locks.providers.into_iter().map(|(addr, lock)| (addr, lock.version.clone()));
+
         let mut required = Self {
+            source_versions: source_versions.collect(),
             requirements: walk.requirements(),
             locations: walk.locations(),
             third_party_hosts: walk.third_party_hosts(),
@@ -191,6 +200,12 @@ impl RootRequirements {
     /// Whether a part that was read requires the provider.
     pub(crate) fn is_known_to_require(&self, addr: &ProviderAddr) -> bool {
         self.requirements.contains_key(addr) && !self.lock_only.contains(addr)
+    }
+
+    /// The version that a unit takes from its remote source, unless its constraints reject that.
+    pub(crate) fn source_version(&self, addr: &ProviderAddr) -> Option<&Version> {
+        let version = self.source_versions.get(addr)?;
+        self.requirements.get(addr)?.allows(version, Prereleases::ExactOnly).then_some(version)
     }
 
     /// Whether a module is missing that may have further constraints.

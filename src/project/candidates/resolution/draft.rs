@@ -117,7 +117,8 @@ impl DraftReader<'_> {
 
         dependency.locked =
             self.resolved.locks().provider_version(addr).map(Release::from_provider);
-        dependency.current.clone_from(&dependency.locked);
+        let inherited = required.source_version(addr).map(Release::from_provider);
+        dependency.current = dependency.locked.clone().or(inherited);
         if let Some(key) = required.unread.calls.first()
             && (dependency.locked.is_none() || !lacks_only_locked_packages(self.resolved))
         {

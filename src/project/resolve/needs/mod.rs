@@ -13,7 +13,7 @@ use std::sync::Arc;
 use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::version::VersionConstraints;
+use provender_foundation::version::{Version, VersionConstraints};
 use provender_packages::provider::{ProviderRequirement, VersionChoice, VersionLimit};
 use provender_protocols::http::SpecifiedBy;
 
@@ -51,6 +51,8 @@ pub struct ProviderNeed {
     pub lock: Option<Arc<ProviderLock>>,
     /// `None` if only the lock file names it.
     pub constraints: Option<VersionConstraints>,
+    /// The version that a unit without a lock file takes from its remote source.
+    source_version: Option<Version>,
     /// Who chose its registry (promise 6).
     pub host_by: SpecifiedBy,
 }
@@ -72,14 +74,18 @@ impl Needs {
 
 impl ProviderNeed {
     /// The locked version, and the newest one that the constraints allow if they reject that or
-    /// nothing is locked. Which one is the newest depends on the source that is asked.
+    /// nothing is locked. Which one is the newest depends on the source that is asked. The version of
+    /// a unit's source takes the place of the newest.
     pub fn requirements(&self, by: &str) -> Vec<ProviderRequirement> {
         let mut requirements = Vec::new();
         if let Some(lock) = &self.lock {
             let choice = VersionChoice::Exactly(lock.version.clone());
             requirements.push(self.requirement(VersionConstraints::default(), choice, by));
         }
-        if self.needs_selection() {
+        if let Some(version) = &self.source_version {
+            let constraints = VersionConstraints::exactly(version);
+            requirements.push(self.requirement(constraints, VersionChoice::Newest, by));
+        } else if self.needs_selection() {
             requirements.extend(self.newest(VersionLimit::Default, by));
         }
 

@@ -1,0 +1,76 @@
+//! Units without a lock file, whose remote source has one.
+
+use provender_foundation::address::Platform;
+
+use super::{LOCK, init_repository, run, unit, versions};
+use crate::commands::fixture::{Fixture, HOST, module};
+use crate::support::ProviderSpec;
+use crate::support::repository::create_tagged;
+
+const FORGED: &str = "h1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
+
+/// The unit `live`. Its source locks `acme/dns` and `acme/net` at 1.0.0, with an unpublished hash.
+fn repository() -> Fixture {
+    let platform = Platform::current().to_string();
+    let mut fixture = Fixture::with_providers(["acme/dns", "acme/net"].map(|address| {
+        ProviderSpec::new(address).platforms([platform.as_str()]).version("1.0.0").version("1.1.0")
+    }));
+    init_repository(&mut fixture, "");
+    fixture.cx.write("provender.hcl", "");
+
+    fixture.root_in("old", [("acme/dns", "1.0.0"), ("acme/net", "1.0.0")]);
+    run(&fixture, "lock -C old").expect_code(0);
+    let honest = fixture.cx.read(&format!("old/{LOCK}"));
+    let locks = honest.replace("hashes = [", &format!("hashes = [\n    \"{FORGED}\","));
+
+    let catalog = fixture.cx.path("catalog");
+    let main = module([("acme/dns", ""), ("acme/net", "")]);
+    create_tagged(&catalog, &[("main.tf", &main), (LOCK, &locks)]);
+
+    let source = format!("git::file://{}?ref=v1", catalog.display());
+    fixture.cx.write("live/terragrunt.hcl", unit(&source));
+    fixture
+}
+
+#[test]
+fn first_lock_file_keeps_the_versions_and_not_the_hashes() {
+    for (line, expected) in [
+        ("lock".to_owned(), "1.0.0 1.0.0"),
+        ("lock --upgrade".to_owned(), "1.1.0 1.1.0"),
+        (format!("lock --upgrade {HOST}/acme/net"), "1.0.0 1.1.0"),
+        (format!("upgrade {HOST}/acme/net"), "1.0.0 1.1.0"),
+    ] {
+        let fixture = repository();
+
+        run(&fixture, &format!("{line} -C live")).expect_code(0);
+
+        assert_eq!(versions(&fixture, "live").unwrap(), expected, "{line}");
+        assert!(!fixture.cx.read(&format!("live/{LOCK}")).contains(FORGED), "{line}");
+    }
+}
+
+#[test]
+fn mirror_and_cache_get_the_versions_of_the_source() {
+    let fixture = repository();
+
+    run(&fixture, "mirror --root live --to mirror").expect_code(0);
+    run(&fixture, "install -C live").expect_code(0);
+
+    assert!(fixture.mirrored("net").join("1.0.0.json").exists());
+    let requests = fixture.registry.request_lines();
+    assert!(requests.iter().all(|line| !line.contains("1.1.0")), "{requests:?}");
+}
+
+#[test]
+fn release_policy_applies_to_the_versions_of_the_source() {
+    let fixture = repository();
+
+    for rule in ["min_age = \"7d\"".to_owned(), format!("deny \"{HOST}/acme/net@1.0.0\" {{}}")] {
+        fixture.cx.write("provender.hcl", rule);
+
+        let outcome = run(&fixture, "lock -C live").expect_code(12);
+        assert!(outcome.stderr.contains("the unit's source locks"), "{outcome}");
+        assert_eq!(versions(&fixture, "live"), None);
+        run(&fixture, "mirror --root live --to mirror").expect_code(12);
+    }
+}
