@@ -44,7 +44,7 @@ pub(super) async fn prepare_unit(
 
     let file = &unit.lock_files.providers;
     if file.copy.is_some() && file.exists() {
-        copy_lock_file(&unit, file, &dir.path.join(LOCK_FILE_NAME))?;
+        copy_lock_file(context, &unit, file, &dir.path.join(LOCK_FILE_NAME))?;
 
         if call.command == ToolCommand::Init && call.upgrades() {
             tracing::warn!(

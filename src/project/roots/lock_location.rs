@@ -14,7 +14,7 @@ use provender_configuration::lockfile::{
     LOCK_FILE_NAME, LockFilePath, LockFileText, LockFiles, LockOwner, Locks,
 };
 use provender_configuration::{ModuleWalk, RootKind, RootModule, UnitSource, stack_lock_dir};
-use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, UserDisplay, with_causes};
 use provender_foundation::fs::{self, RootedPath};
 use provender_foundation::task::parallel_map;
 use provender_foundation::version::Prereleases;
@@ -22,7 +22,9 @@ use provender_packages::context::RunContext;
 use provender_packages::report::WriteMode;
 
 use crate::roots::ignored::{absolute_path, find_ignored_files};
-use crate::roots::lock_file::{read_lock_file, read_locks_leniently, write_if_changed};
+use crate::roots::lock_file::{
+    WriteOutcome, read_lock_file, read_locks_leniently, write_if_changed,
+};
 
 /// Sets [`RootModule::lock_files`] for the units among `roots`.
 pub async fn locate_lock_files<'r>(
@@ -225,7 +227,7 @@ pub(crate) async fn update_copies<'r>(
             let is_needed = |copy: &&PathBuf| file.source_dir().is_none() || has_entry(copy);
 
             if let Some(copy) = file.copy.as_ref().filter(is_needed)
-                && let Err(error) = copy_lock_file(unit, file, copy)
+                && let Err(error) = copy_lock_file(context, unit, file, copy)
             {
                 tracing::warn!("{}", with_causes(&error));
             }
@@ -233,8 +235,10 @@ pub(crate) async fn update_copies<'r>(
     }
 }
 
-/// Writes the lock file that applies to `destination`, if it exists. Blocks.
+/// Writes the lock file that applies to `destination`, if it exists. Names the providers that get
+/// another version than in the file in the unit's directory. Blocks.
 pub(crate) fn copy_lock_file(
+    context: &RunContext<'_>,
     unit: &RootModule,
     file: &LockFilePath,
     destination: &Path,
@@ -248,9 +252,39 @@ pub(crate) fn copy_lock_file(
     // A link must not bring a file from outside into the checkout (promise 5). Without git, a unit
     // is its own repository, and the file beside its stack is outside of that.
     let is_own = file.own.checked().is_ok_and(|own| own == file.current);
-    if outside_error.is_none() || is_own {
-        write_if_changed(&RootedPath::from_file(destination), &text, WriteMode::Write)?;
+    if outside_error.is_some() && !is_own {
+        return Ok(());
+    }
+
+    let changes = describe_version_changes(unit, file);
+    let outcome = write_if_changed(&RootedPath::from_file(destination), &text, WriteMode::Write)?;
+    if let (WriteOutcome::Written, Some(note)) = (outcome, changes) {
+        context.note(&note);
     }
 
     Ok(())
+}
+
+/// A note on the providers whose versions differ between `file` and its copy. `None` if there are
+/// none, or if either is invalid and so selects no version.
+fn describe_version_changes(unit: &RootModule, file: &LockFilePath) -> Option<String> {
+    let copy = file.copy.as_ref().filter(|copy| copy.ends_with(LOCK_FILE_NAME))?;
+    let old = read_lock_file(copy, Some(&unit.repository), unit.tool).ok()?;
+    let new = read_locks_leniently(unit).ok()?;
+
+    let mut changes = Vec::new();
+    for (addr, old) in &old.providers {
+        if let Some(new) = new.providers.get(addr).filter(|new| new.version != old.version) {
+            changes.push(format!("`{addr}` from {} to {}", old.version, new.version));
+        }
+    }
+
+    (!changes.is_empty()).then(|| {
+        format!(
+            "note: `{}` replaces `{}`, which changes {}",
+            file.current.user_display(),
+            copy.user_display(),
+            changes.join(", ")
+        )
+    })
 }

@@ -90,6 +90,7 @@ fn ignored_file_of_a_unit_follows_the_source() {
 
     let outcome = run(&fixture, "lock -r").expect_code(0);
     assert!(!outcome.stderr.contains("git ignores"), "{outcome}");
+    assert!(outcome.stderr.contains("acme/net` from 1.0.0 to 1.1.0"), "{outcome}");
     assert_eq!(all_versions(&fixture), ["1.1.0", "1.1.0", ""]);
 
     // After a pull, Terragrunt copies the stale file over that of the source.
@@ -99,7 +100,8 @@ fn ignored_file_of_a_unit_follows_the_source() {
     fixture.cx.write(&format!("{copy}/{LOCK}"), &old);
     write_program(&fixture, "bin/tofu", "true");
 
-    run(&fixture, &format!("exec -- tofu -chdir={copy} plan")).expect_code(0);
+    let outcome = run(&fixture, &format!("exec -- tofu -chdir={copy} plan")).expect_code(0);
+    assert!(outcome.stderr.contains("acme/net` from 1.0.0 to 1.1.0"), "{outcome}");
     assert_eq!(versions(&fixture, copy).unwrap(), "1.1.0");
 }
 
