@@ -12,7 +12,7 @@ pub(super) const AUTOINCLUDE_FILE: &str = "terragrunt.autoinclude.hcl";
 pub(crate) const STACK_FILE: &str = "terragrunt.stack.hcl";
 
 /// The directory beside a stack file that Terragrunt deletes and generates again.
-pub(crate) const GENERATED_UNITS_DIR: &str = ".terragrunt-stack";
+pub const GENERATED_UNITS_DIR: &str = ".terragrunt-stack";
 
 /// The file that makes `dir` a unit, unless other units include it.
 pub(crate) fn unit_file(dir: &Path) -> Option<PathBuf> {

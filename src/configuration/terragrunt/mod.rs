@@ -27,7 +27,8 @@ mod unit;
 
 pub use download::{GenerateEffect, UnitDownload};
 pub use environment::UnitEnvironment;
-pub(crate) use file_names::{GENERATED_UNITS_DIR, STACK_FILE, unit_file};
+pub use file_names::GENERATED_UNITS_DIR;
+pub(crate) use file_names::{STACK_FILE, unit_file};
 pub(crate) use generate::IfExists;
 pub use source::UnitSource;
 pub(crate) use stack::{Generation, find_generation, unused_lock_dirs};

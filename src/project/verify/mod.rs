@@ -1,6 +1,6 @@
 //! `verify` for root modules.
 //!
-//! `run` has the steps, `targets` finds the lock files, and `repair` is `--fix`.
+//! `run` has the steps, `targets` and `unit_locks` find the lock files, and `repair` is `--fix`.
 //! `installed` and `modules` compare lock files with the installed providers and modules.
 //! `registry`, `registry_hashes` and `registry_modules` compare them with the published packages.
 //! `lock_file`, `lock_file_set` and `results` also serve the checks against a mirror, which are in
@@ -17,6 +17,7 @@ mod repair;
 mod results;
 mod run;
 mod targets;
+mod unit_locks;
 
 pub use lock_file::{LockFileLocation, ParsedLockFile, comparable_hashes, format_hashes};
 pub use lock_file_set::{LockFileSet, PackageLocks, VerifyLocksRequest};

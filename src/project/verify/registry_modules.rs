@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use provender_configuration::{PartKind, UnreadPart};
+use provender_foundation::diagnostic::{ExitCode, hint};
 use provender_packages::module::RefsCache;
 use provender_packages::report::{
     Action, Finding, FindingKind, FindingSubject, ModuleOutcome, ModuleSubject, SilentReporter,
@@ -46,6 +47,7 @@ pub(crate) async fn verify_published_modules(
             Ok(resolved) => {
                 compare_calls(&mut verified, &resolved);
                 reject_unread_parts(&mut verified, &resolved);
+                reject_source_locks(&mut verified, &resolved);
                 compare_unit_source(&mut verified, root, &resolved, &refs).await;
             }
             Err(error) => verified.failures.push(error),
@@ -112,6 +114,18 @@ async fn compare_unit_source(
         let finding =
             finding(FindingKind::MovedSource, outcome).actual(&actual).expected(&expected);
         verified.findings.push(finding.because("Terragrunt would not download the locked source"));
+    }
+}
+
+/// Fails for a unit that would use the unverified lock file in its remote source.
+fn reject_source_locks(verified: &mut ModuleVerification, resolved: &ResolvedRoot) {
+    let required = resolved.required();
+    let mut providers = required.graph.providers();
+
+    if providers.any(|(_, provider)| required.source_versions.contains_key(&provider.addr)) {
+        let message = "the unit has no dependency lock file, so Terragrunt uses that of its source";
+        let hint = hint!("run ", ["lock"], " to lock the same versions with verified hashes");
+        verified.failures.push(ExitCode::Difference.error(message).hint(hint));
     }
 }
 

@@ -104,7 +104,8 @@ async fn check_published(
     context: &RunContext<'_>,
     lock_files: &[PathBuf],
 ) -> Result<VerifyReport, Diagnostic> {
-    let PublishedTargets { locks, roots } = PublishedTargets::find(context, lock_files).await?;
+    let PublishedTargets { locks, roots, failures } =
+        PublishedTargets::find(context, lock_files).await?;
     let reporter = context.reporter();
     let cache = context.writable_cache();
 
@@ -149,7 +150,9 @@ async fn check_published(
         temp_dir: context.temp_dir(),
     };
 
-    let report = verify_published(request).await;
+    let mut report = verify_published(request).await;
+    report.summary.failures.extend(failures);
+
     if has_saved_host && !report.errors().is_empty() {
         context.note(
             "note: the backend's host in `.terraform` is ignored; for `localterraform.com`, set `TF_CLI_ARGS_init=-backend-config=hostname=HOST`",

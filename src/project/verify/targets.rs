@@ -2,14 +2,14 @@
 //!
 //! `lock_files` are the files of `--lock`. If there are any, they replace the run's root modules.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use provender_configuration::lockfile::{LockFilePath, MODULE_LOCK_NAME};
-use provender_configuration::{RootModule, ToolChoice};
+use provender_configuration::lockfile::MODULE_LOCK_NAME;
+use provender_configuration::{RootModule, STACK_LOCKS_DIR, ToolChoice};
 use provender_foundation::address::DirPattern;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::real_path;
+use provender_foundation::fs::{real_path, to_slash_string};
 use provender_foundation::hcl::MAX_HCL_BYTES;
 use provender_packages::context::RunContext;
 
@@ -18,6 +18,7 @@ use crate::roots::{
     select_root_modules,
 };
 use crate::verify::lock_file::LockFileLocation;
+use crate::verify::unit_locks::{UnitLocks, may_use_any_lock_file, missing_unit_error};
 
 /// A root module, with its name in reports.
 pub(super) type VerifyRoot = (Option<String>, RootModule);
@@ -28,6 +29,8 @@ pub(super) struct PublishedTargets {
     pub(crate) locks: Vec<LockFileLocation>,
     /// The root modules that have a module lock.
     pub(crate) roots: Vec<VerifyRoot>,
+    /// The errors for lock files that cannot be compared.
+    pub(crate) failures: Vec<Diagnostic>,
 }
 
 impl PublishedTargets {
@@ -57,7 +60,12 @@ impl PublishedTargets {
         locks.retain(|lock| !(lock.path.ends_with(MODULE_LOCK_NAME) && lock.path.exists()));
         roots.retain(|(_, root)| has_entry(&root.lock_files.modules.current));
 
-        Ok(Self { locks, roots })
+        let mut failures = Vec::new();
+        for (name, _) in roots.extract_if(.., |(_, root)| lacks_unit(root)) {
+            failures.push(missing_unit_error(name.as_deref().unwrap_or(".")));
+        }
+
+        Ok(Self { locks, roots, failures })
     }
 }
 
@@ -75,6 +83,11 @@ async fn with_lock_files(context: &RunContext<'_>, mut roots: Vec<VerifyRoot>) -
     roots
 }
 
+/// Whether `root` is only the directory in which a stack keeps the lock files of a unit.
+fn lacks_unit(root: &RootModule) -> bool {
+    root.dir.iter().any(|name| name == STACK_LOCKS_DIR)
+}
+
 fn expected_lock_files(roots: &[VerifyRoot]) -> Vec<LockFileLocation> {
     let mut locks = Vec::new();
     for (name, root) in roots {
@@ -90,7 +103,9 @@ fn expected_lock_files(roots: &[VerifyRoot]) -> Vec<LockFileLocation> {
             differing.map(|copy| LockFileLocation { path: copy.clone(), ..location.clone() }),
         );
 
-        if has_entry(&file.current) || requires_providers(root).unwrap_or(true) {
+        if has_entry(&file.current)
+            || (!lacks_unit(root) && requires_providers(root).unwrap_or(true))
+        {
             locks.push(location);
         }
     }
@@ -144,8 +159,8 @@ fn tool_in(context: &RunContext<'_>, dir: &Path) -> ToolChoice {
     context.tool_choice().with_project(&project.unwrap_or_default())
 }
 
-/// The root modules with a lock file that are missing from `discovered`, because the project file
-/// excludes them, they are behind a symlink, or they are the generated source of a unit. A pull
+/// The directories with a lock file that a run could use, and that `discovered` does not cover: the
+/// project file excludes them, they are behind a symlink, or only a unit leads to them. A pull
 /// request could hide a lock file like this (promise 3).
 async fn find_hidden_roots(
     context: &RunContext<'_>,
@@ -171,20 +186,65 @@ async fn find_hidden_roots(
 
     let is_inside = |dir: &Path| real_path(dir).is_ok_and(|dir| settings.checkout.contains(&dir));
     let indirect = all.indirect.into_iter().filter(|root| is_inside(&root.dir));
-    let hidden = (all.roots.into_iter().chain(indirect))
-        .filter(|root| discovered.iter().all(|(name, _)| name.as_ref() != Some(&root.name)));
+    let mut dirs: BTreeMap<_, _> = all
+        .roots
+        .into_iter()
+        .chain(indirect)
+        .map(|root| (root.name, (root.dir, root.tool)))
+        .collect();
 
-    let named = hidden.map(|root| {
-        let tool = root.tool.for_root_module(&root.dir);
-        (Some(root.name), context.root_module(root.dir, tool))
-    });
-    let mut hidden = with_lock_files(context, named.collect()).await;
-
-    // The files of a unit's source are verified with the source.
-    let has_own = |file: &LockFilePath| {
-        let own = file.source_dir().is_none().then_some(&file.current);
-        own.into_iter().chain(&file.copy).any(|path| has_entry(path))
+    let repository = context.root_module(context.dir.clone(), context.tool_choice()).repository;
+    let UnitLocks { unit_dirs, in_stacks, others } =
+        UnitLocks::find(&context.dir, &repository, excluded)?;
+    let locate = |relative: &Path| {
+        let dir = context.dir.join(relative);
+        let tool = tool_in(context, &dir);
+        (to_slash_string(relative), (dir, tool))
     };
-    hidden.retain(|(_, root)| root.lock_files.both().into_iter().any(has_own));
+    let open = |(name, (dir, tool)): (String, (PathBuf, ToolChoice))| {
+        let tool = tool.for_root_module(&dir);
+        (Some(name), context.root_module(dir, tool))
+    };
+
+    for (name, location) in unit_dirs.iter().map(|dir| locate(dir)) {
+        dirs.entry(name).or_insert(location);
+    }
+    for name in discovered.iter().filter_map(|(name, _)| name.as_ref()) {
+        dirs.remove(name);
+    }
+
+    // A source verifies its own files, so that an excluded unit is read only if nothing else has them.
+    let mut hidden = with_lock_files(context, dirs.into_iter().map(open).collect()).await;
+    hidden.sort_by_key(|(_, root)| root.is_unit());
+
+    let mut files = in_stacks;
+    if discovered.iter().chain(&hidden).any(|(_, root)| may_use_any_lock_file(root)) {
+        files.extend(others);
+    }
+
+    let mut covered: BTreeSet<_> =
+        discovered.iter().flat_map(|(_, root)| existing_files(root)).collect();
+    files.retain(|file| !covered.contains(&in_real_dir(&context.dir.join(file))));
+    hidden.extend(files.iter().filter_map(|file| file.parent()).map(locate).map(open));
+
+    hidden.retain(|(_, root)| {
+        let count = covered.len();
+        covered.extend(existing_files(root));
+        covered.len() > count
+    });
     Ok(hidden)
+}
+
+/// The lock files that are verified with `root`.
+fn existing_files(root: &RootModule) -> Vec<PathBuf> {
+    let files = root.lock_files.both().into_iter();
+    let paths = files.flat_map(|file| file.copy.iter().chain([&file.current]));
+    paths.filter(|path| has_entry(path)).map(|path| in_real_dir(path)).collect()
+}
+
+/// Resolves the links to the directory of `file`. A module lock means something else in each
+/// directory that has a link to it, so the file itself is not resolved.
+fn in_real_dir(file: &Path) -> PathBuf {
+    let resolved = || Some(real_path(file.parent()?).ok()?.join(file.file_name()?));
+    resolved().unwrap_or_else(|| file.to_owned())
 }

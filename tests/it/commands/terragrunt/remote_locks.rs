@@ -74,3 +74,13 @@ fn release_policy_applies_to_the_versions_of_the_source() {
         run(&fixture, "mirror --root live --to mirror").expect_code(12);
     }
 }
+
+#[test]
+fn registry_check_fails_until_the_unit_has_its_own_file() {
+    let fixture = repository();
+    run(&fixture, "lock --modules-only -C live").expect_code(0);
+    run(&fixture, "verify --registry -C live").expect_code(11);
+
+    run(&fixture, "lock -C live").expect_code(0);
+    run(&fixture, "verify --registry -C live").expect_code(0);
+}

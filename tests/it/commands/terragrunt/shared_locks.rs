@@ -116,3 +116,32 @@ fn committed_file_of_a_unit_stays_its_own() {
 
     assert_eq!(all_versions(&fixture), ["2.0.0", "1.0.0", ""]);
 }
+
+#[test]
+fn registry_check_finds_every_file_that_a_unit_could_use() {
+    for (unit_dir, source, lock_dir, code) in [
+        ("skipped", "../.modules/app", ".modules/app", 10),
+        ("skipped", "${get_env(\"SOURCE\")}", ".modules/app", 10),
+        (".live", "../app", ".live", 10),
+        ("skipped", "../app", "prod/.provender-locks/app", 10),
+        ("skipped", "../app", ".modules/app", 0),
+        ("skipped", "${get_env(\"SOURCE\")}", "app/.terraform/modules/a", 0),
+    ] {
+        let fixture = repository("");
+        fixture
+            .cx
+            .write("provender.hcl", "platforms = [\"linux_amd64\"]\nexclude = [\"skipped\"]\n");
+        fixture.root_in(".modules/app", [("acme/net", "1.0.0")]);
+        fixture.cx.write(&format!("{unit_dir}/terragrunt.hcl"), unit(source));
+
+        let file = format!("{lock_dir}/{LOCK}");
+        let honest = fixture.cx.read(&format!("app/{LOCK}"));
+        fixture.cx.write(&file, &honest);
+        run(&fixture, "verify --registry -r").expect_code(0);
+
+        let hash = |version| fixture.registry.h1("acme/net", version, "linux_amd64");
+        fixture.cx.write(&file, honest.replace(&hash("1.0.0"), &hash("2.0.0")));
+        let outcome = run(&fixture, "verify --registry -r");
+        assert_eq!(outcome.code, code, "{source} {lock_dir}: {outcome}");
+    }
+}

@@ -169,3 +169,19 @@ fn kept_files_are_not_written_through_a_link() {
     assert_ne!(run(&fixture, "lock -r").code, 0);
     assert!(!fixture.cx.home().join("eu").exists());
 }
+
+#[test]
+fn registry_check_fails_for_kept_files_that_it_cannot_verify() {
+    let fixture = repository();
+    generate(&fixture, "");
+    run(&fixture, "lock -r").expect_code(0);
+    let excluding = "verify --registry -r --exclude prod/.provender-locks/us";
+
+    fixture.cx.write("prod/.provender-locks/us/.provender.lock.hcl", "");
+    run(&fixture, "verify --registry -r").expect_code(11);
+    run(&fixture, excluding).expect_code(0);
+
+    let link = fixture.cx.work_dir().join("prod/.provender-locks/asia");
+    std::os::unix::fs::symlink("us", link).unwrap();
+    run(&fixture, excluding).expect_code(1);
+}
