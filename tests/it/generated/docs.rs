@@ -31,6 +31,7 @@ const FOREIGN: &[&str] = &[
     "--format",
     "--hook-config",
     "--ignored",
+    "--nocapture",
     "--mode",
     "--open",
     "--path",

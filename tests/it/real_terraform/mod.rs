@@ -27,6 +27,8 @@ mod lock_file_steps;
 mod locks_of_tofu;
 #[cfg(unix)]
 mod login;
+#[cfg(unix)]
+mod matrix;
 mod mirror_of_terraform;
 #[cfg(unix)]
 mod modules;
