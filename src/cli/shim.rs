@@ -149,9 +149,9 @@ impl<'s> Shim<'s> {
     /// Checks what the tool has added, even if it has failed. Returns an exit code to replace the
     /// tool's.
     fn finish(&self, checkpoint: Checkpoint, status: ExitStatus) -> Option<ExitCode> {
-        let violations = checkpoint.additions().map_or(Ok(Vec::new()), |additions| {
+        let violations = checkpoint.audit().map_or(Ok(Vec::new()), |audit| {
             with_session(&self.cli, &self.environment, &self.printer, async |session| {
-                additions.find_violations(session).await
+                audit.find_violations(session).await
             })
         });
 

@@ -25,7 +25,7 @@ pub use candidates::{
     Candidates, EditedFile, Goal, HeldBack, Obstacle, Package, Release, UpgradeGoals,
 };
 pub use exec::{
-    Additions, Checkpoint, ExecRequest, Invocation, NextStep, RealTool, ShimFiles, ShimProgress,
+    Audit, Checkpoint, ExecRequest, Invocation, NextStep, RealTool, ShimFiles, ShimProgress,
     ToolCall, ToolProgram, Violation, WorkingDir, create_shims, exec, install_for_call,
 };
 pub use explain::{ExplainReport, HostReport, explain_provider};

@@ -1,13 +1,15 @@
 //! Compares what the tool has added to the lock file and to `modules.json` with the release policy
 //! and the module lock. That needs no knowledge of the configuration's syntax, so it also covers
-//! features of newer releases.
+//! features of newer releases. After `init`, `denied` checks the older packages, too.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use provender_configuration::lockfile::{LockedModule, Locks, ModuleLock, ProviderLock};
 use provender_configuration::{RootModule, find_backend_host};
-use provender_foundation::address::{CallKey, ModuleSource, PackageId, Platform, ProviderAddr};
+use provender_foundation::address::{
+    CallKey, ModuleSource, PackageId, Platform, ProviderAddr, Tool,
+};
 use provender_foundation::archive::hash_module;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint, with_causes};
 use provender_foundation::task::run_blocking;
@@ -15,15 +17,17 @@ use provender_packages::context::{Clients, Purpose, RunContext};
 use provender_packages::module::{ModuleRecord, ModulesDir, is_locked_package};
 use provender_packages::provider::check_provider_release;
 use provender_packages::report::Warnings;
+use provender_settings::ReleaseRules;
 
+use crate::exec::denied::{check_module, find_denied};
 use crate::roots::{read_locks_leniently, root_requirements};
 
-/// The locked providers and the recorded modules of a root module at one moment.
+/// The locked providers and the downloaded modules of a root module at one moment.
 #[derive(Debug, Default)]
 pub(super) struct Selections {
-    providers: BTreeMap<ProviderAddr, Arc<ProviderLock>>,
+    pub(super) providers: BTreeMap<ProviderAddr, Arc<ProviderLock>>,
     /// By key, including the records that are not understood.
-    modules: BTreeMap<String, ModuleRecord>,
+    pub(super) modules: BTreeMap<String, ModuleRecord>,
 }
 
 /// Whether the tool reads the state, and installs the providers in it.
@@ -33,25 +37,51 @@ pub(super) enum StateUse {
     Skipped,
 }
 
-/// What the tool has selected by itself in one call.
-pub struct Additions<'a> {
+/// The check of a root module after one call of the tool.
+pub struct Audit<'a> {
     pub(super) root: &'a RootModule,
     pub(super) module_lock: Option<&'a ModuleLock>,
     pub(super) state_use: StateUse,
     pub(super) before: &'a Selections,
+    /// What the tool has selected by itself.
     pub(super) added: Selections,
+    /// The other selections, if the `deny` rules have to be applied to them.
+    pub(super) kept: Selections,
+    /// Why some selections are unknown.
+    pub(super) unreadable: Option<Diagnostic>,
 }
 
 /// A package that the tool must not keep.
 pub struct Violation {
-    pub(super) package: AddedPackage,
+    pub(super) package: InstalledPackage,
     pub(super) error: Diagnostic,
 }
 
-pub(super) enum AddedPackage {
+pub(super) enum InstalledPackage {
     Provider(PackageId),
     /// The key of its record.
     Module(String),
+}
+
+impl InstalledPackage {
+    pub(super) fn provider(addr: &ProviderAddr, lock: &ProviderLock) -> Self {
+        let version = lock.version.clone();
+        Self::Provider(PackageId { addr: addr.clone(), version, platform: Platform::current() })
+    }
+}
+
+/// The source in `record`, with the real host in place of an alias; `None` if it is not understood.
+pub(super) fn recorded_source(
+    record: &ModuleRecord,
+    tool: Tool,
+    rules: &ReleaseRules,
+) -> Option<ModuleSource> {
+    let source = ModuleSource::parse(&record.source, tool).ok()?;
+
+    Some(match source.backend_alias() {
+        Some(_) => source.with_registry(rules.backend_host()),
+        None => source,
+    })
 }
 
 impl Selections {
@@ -62,19 +92,29 @@ impl Selections {
         let error = locks.as_ref().err().or(manifest.as_ref().err()).cloned();
 
         let Locks { providers, .. } = locks.unwrap_or_default();
-        (Self { providers, modules: manifest.unwrap_or_default().all_records() }, error)
+        let mut modules = manifest.unwrap_or_default().all_records();
+        modules.retain(|_, record| {
+            !record.source.is_empty() && !ModuleSource::is_local(&record.source)
+        });
+
+        let context = format!("cannot check what `{}` has installed", root.tool);
+        (Self { providers, modules }, error.map(|error| error.context(context)))
     }
 
-    /// Leaves only the versions and records that `before` does not have.
-    pub(super) fn without(mut self, before: &Self) -> Self {
-        self.providers.retain(|addr, lock| {
+    /// Returns the versions and records that `before` does not have, and then the others.
+    pub(super) fn split_added(self, before: &Self) -> (Self, Self) {
+        let mut added = Self::default();
+        let mut kept = Self::default();
+
+        (added.providers, kept.providers) = self.providers.into_iter().partition(|(addr, lock)| {
             before.providers.get(addr).is_none_or(|old| old.version != lock.version)
         });
-        self.modules.retain(|key, record| {
-            let is_download = !record.source.is_empty() && !ModuleSource::is_local(&record.source);
-            is_download && before.modules.get(key) != Some(record)
-        });
-        self
+        (added.modules, kept.modules) = self
+            .modules
+            .into_iter()
+            .partition(|(key, record)| before.modules.get(key) != Some(record));
+
+        (added, kept)
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -82,42 +122,44 @@ impl Selections {
     }
 }
 
-impl Additions<'_> {
-    /// The additions that break a rule, or whose age cannot be found out.
+impl Audit<'_> {
+    /// The packages that break a rule, or whose age cannot be found out.
     ///
-    /// Fails if the settings are invalid.
+    /// Fails if the settings are invalid, or if there are `deny` rules and a file cannot be read.
     pub async fn find_violations(
         &self,
         context: &RunContext<'_>,
     ) -> Result<Vec<Violation>, Diagnostic> {
         let root = self.root;
         let backend_host = find_backend_host(&root.dir, root.tool, context.environment);
-        let context = context.with_dir(&root.dir).with_backend_host(backend_host.clone());
+        let context = context.with_dir(&root.dir).with_backend_host(backend_host);
         let clients = context.clients(Purpose::Install)?;
 
-        let mut violations = Vec::new();
+        let rules = &clients.modules.policy.rules;
+        match &self.unreadable {
+            Some(error) if rules.can_deny() => return Err(error.clone()),
+            Some(error) => tracing::warn!("{}", with_causes(error)),
+            None => {}
+        }
+
+        let mut violations = find_denied(root, rules, &self.kept);
         for (addr, lock) in &self.added.providers {
             if let Err(cause) = self.check_provider(addr, lock, &clients).await {
-                let version = lock.version.clone();
-                let error =
-                    cause.context(format!("`{}` has installed `{addr}` {version}", root.tool));
-
-                let id = PackageId { addr: addr.clone(), version, platform: Platform::current() };
-                violations.push(Violation { package: AddedPackage::Provider(id), error });
+                let error = cause
+                    .context(format!("`{}` has selected `{addr}` {}", root.tool, lock.version));
+                violations
+                    .push(Violation { package: InstalledPackage::provider(addr, lock), error });
             }
         }
 
         for (key, record) in &self.added.modules {
-            let source = ModuleSource::parse(&record.source, root.tool).ok();
-            let source = source.map(|source| match source.backend_alias() {
-                Some(_) => source.with_registry(backend_host.as_ref()),
-                None => source,
-            });
+            let source = recorded_source(record, root.tool, rules);
 
             if let Err(cause) = self.check_module(key, record, source.as_ref(), &clients).await {
                 let name = key.escape_debug();
                 let error = cause.context(format!("`{}` has installed module `{name}`", root.tool));
-                violations.push(Violation { package: AddedPackage::Module(key.clone()), error });
+                violations
+                    .push(Violation { package: InstalledPackage::Module(key.clone()), error });
             }
         }
 
@@ -134,7 +176,15 @@ impl Additions<'_> {
         let error = match check_provider_release(source, source.policy(), addr, &lock.version).await
         {
             Ok(None) => return Ok(()),
-            Ok(Some(blocked)) => Diagnostic::from(blocked),
+            Ok(Some(blocked)) if blocked.is_denied() => {
+                let hint = "if only the state needs it, allow it until its resources are destroyed";
+                let hint = self.may_be_for_state(addr, lock).then_some(hint);
+                return Err(Diagnostic::from(blocked).with_hints(hint));
+            }
+            Ok(Some(blocked)) => {
+                let hint = hint!("run ", ["lock"], " to select a release that is old enough");
+                Diagnostic::from(blocked).hint(hint)
+            }
             Err(error) => error,
         };
         if !self.may_be_for_state(addr, lock) {
@@ -176,9 +226,9 @@ impl Additions<'_> {
             return Err(error.hint(hint!("if the call has changed, run ", ["lock"])));
         }
 
-        let Some(source) = source else { return Ok(()) };
-        let (ModuleSource::Registry(module), Some(version)) = (source, &record.version) else {
-            return clients.modules.policy.rules.check_call(source, None);
+        let (Some(ModuleSource::Registry(module)), Some(version)) = (source, &record.version)
+        else {
+            return check_module(&clients.modules.policy.rules, source, None, None);
         };
         let locked_version = locked.and_then(|(_, locked)| locked.version.as_ref());
         match clients.modules.check_release(&module.addr, version, locked_version).await? {

@@ -6,12 +6,12 @@
 
 use provender_configuration::RootModule;
 use provender_configuration::lockfile::{LOCK_FILE_NAME, ModuleLock};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::fs::{self, RootedPath};
 use provender_packages::module::ModulesDir;
 use provender_packages::provider::ProvidersDir;
 
-use crate::exec::audit::{AddedPackage, Additions, Selections, StateUse, Violation};
+use crate::exec::audit::{Audit, InstalledPackage, Selections, StateUse, Violation};
 use crate::exec::lock_file_state::LockFileState;
 use crate::roots::read_locks;
 
@@ -28,6 +28,8 @@ pub struct Checkpoint {
     pub(super) selections: Option<Selections>,
     pub(super) module_lock: Option<ModuleLock>,
     pub(super) state_use: StateUse,
+    /// Whether the call is an `init` under `deny` rules, which also apply to what it has not added.
+    pub(super) checks_kept_packages: bool,
 }
 
 impl Checkpoint {
@@ -36,23 +38,23 @@ impl Checkpoint {
         self.written.is_some() || self.selections.is_some()
     }
 
-    /// What the tool has selected by itself; `None` if nothing has to be checked. Blocks.
-    pub fn additions(&self) -> Option<Additions<'_>> {
+    /// What has to be checked after the tool has run, if anything. Blocks.
+    pub fn audit(&self) -> Option<Audit<'_>> {
         let before = self.selections.as_ref()?;
 
-        let (after, error) = Selections::read(&self.root);
-        if let Some(error) = error {
-            let tool = self.root.tool;
-            tracing::warn!("cannot check what `{tool}` has installed: {}", with_causes(&error));
-        }
+        let (after, unreadable) = Selections::read(&self.root);
+        let (added, kept) = after.split_added(before);
+        let kept = if self.checks_kept_packages { kept } else { Selections::default() };
 
-        let added = after.without(before);
-        (!added.is_empty()).then(|| Additions {
+        let is_needed = !added.is_empty() || !kept.is_empty() || unreadable.is_some();
+        is_needed.then(|| Audit {
             root: &self.root,
             module_lock: self.module_lock.as_ref(),
             state_use: self.state_use,
             before,
             added,
+            kept,
+            unreadable,
         })
     }
 
@@ -108,10 +110,12 @@ impl Checkpoint {
         Ok(())
     }
 
-    fn remove(&self, package: &AddedPackage) -> Result<(), Diagnostic> {
+    fn remove(&self, package: &InstalledPackage) -> Result<(), Diagnostic> {
         match package {
-            AddedPackage::Provider(id) => Ok(fs::remove_dir_all(&self.providers_dir().dir(id))?),
-            AddedPackage::Module(key) => ModulesDir::for_root(&self.root).uninstall(key),
+            InstalledPackage::Provider(id) => {
+                Ok(fs::remove_dir_all(&self.providers_dir().dir(id))?)
+            }
+            InstalledPackage::Module(key) => ModulesDir::for_root(&self.root).uninstall(key),
         }
     }
 

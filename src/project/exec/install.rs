@@ -6,12 +6,12 @@ use provender_configuration::lockfile::{LOCK_FILE_NAME, ModuleLock};
 use provender_configuration::{
     ModuleWalk, PartKind, RootKind, RootModule, data_dir, find_backend_host,
 };
-use provender_foundation::address::{ModuleSource, Platform};
+use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, HintTarget, hint, with_causes};
 use provender_foundation::fs::RootedPath;
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::{
-    ChangedFiles, ModuleRecord, ModulesDir, locked_versions_note, read_module_lock,
+    ChangedFiles, ModulesDir, locked_versions_note, read_module_lock,
 };
 use provender_packages::provider::{LockMode, ProvidersDir};
 use provender_packages::report::{Action, Reporter, SilentReporter, Summary, Warnings, WriteMode};
@@ -19,6 +19,7 @@ use provender_settings::{CliConfigProblem, CliConfigWarning, InstallationProblem
 
 use crate::exec::audit::{Selections, StateUse};
 use crate::exec::checkpoint::Checkpoint;
+use crate::exec::denied::denial_errors;
 use crate::exec::from_module::{copy_into, is_empty_target, parse_source};
 use crate::exec::gate::check_modules;
 use crate::exec::lock_file_state::LockFileState;
@@ -95,6 +96,12 @@ pub async fn install_for_call(
         return Box::pin(new_installer()?.before_run(unit.as_ref())).await;
     }
 
+    if call.command == ToolCommand::ProvidersLock {
+        let installer = new_installer()?;
+        let step = NextStep::run_tool(Vec::new());
+        return Ok(installer.with_checkpoint(step, installer.read_lock_file(), Vec::new()));
+    }
+
     let (ToolCommand::Init, Some(source), Ok(())) =
         (call.command, call.value("from-module"), call.validate())
     else {
@@ -158,7 +165,8 @@ impl<'a> CallInstaller<'a> {
         Ok(self.with_checkpoint(step, original, installed))
     }
 
-    /// Stops the tool unless the locked modules are installed. A plain root module does not change.
+    /// Stops the tool unless the locked modules are installed, and nothing that would run is denied.
+    /// A plain root module does not change.
     ///
     /// The working copy of a `unit` is first brought up to the lock files that Terragrunt does not
     /// know. It runs no `init` when they change, or after an `init` without the shim.
@@ -184,6 +192,9 @@ impl<'a> CallInstaller<'a> {
         };
         let mut errors = modules.failures;
         errors.extend(modules.outdated.into_iter().map(|error| error.hint(hint.clone())));
+        if errors.is_empty() {
+            errors = denial_errors(&self.root, &self.context.policy().rules);
+        }
         if !errors.is_empty() {
             return Ok(NextStep::Stop(errors));
         }
@@ -252,8 +263,9 @@ impl<'a> CallInstaller<'a> {
         let NextStep::RunTool { args, .. } = step else { return step };
 
         let has_rules = self.module_lock.is_some() || self.context.policy().rules.can_block();
-        let skips_state =
-            [self.call.switch("backend"), self.call.switch("cloud")].contains(&Some(false));
+        let is_init = self.call.command == ToolCommand::Init;
+        let skips_state = !is_init
+            || [self.call.switch("backend"), self.call.switch("cloud")].contains(&Some(false));
 
         let checkpoint = Checkpoint {
             root: self.root.clone(),
@@ -263,6 +275,7 @@ impl<'a> CallInstaller<'a> {
             selections: has_rules.then(|| Selections::read(&self.root).0),
             module_lock: self.module_lock.clone(),
             state_use: if skips_state { StateUse::Skipped } else { StateUse::Read },
+            checks_kept_packages: is_init && self.context.policy().rules.can_deny(),
         };
         NextStep::RunTool { args, checkpoint: checkpoint.is_needed().then(|| Box::new(checkpoint)) }
     }
@@ -342,8 +355,8 @@ impl<'a> CallInstaller<'a> {
                 || !unread.unlocked_providers(&locks).is_empty())
     }
 
-    /// Whether an earlier `init` has installed the downloads that are not understood, and none of
-    /// them is denied. It has recorded them like modules, so `-get=false` keeps it from downloading.
+    /// Whether an earlier `init` has installed the downloads that are not understood. It has
+    /// recorded them like modules, so `-get=false` keeps it from downloading.
     fn has_tool_downloads(&self, unread: &Unread) -> bool {
         let tool = self.root.tool;
         let manifest = ModulesDir::for_root(&self.root).read_manifest(tool).unwrap_or_default();
@@ -353,14 +366,7 @@ impl<'a> CallInstaller<'a> {
         let is_complete = manifest.foreign_keys().count() >= blocks.count()
             && unread.calls.iter().all(|key| records.contains_key(key));
 
-        let rules = &self.context.policy().rules;
-        let is_denied = |record: &ModuleRecord| {
-            ModuleSource::parse(&record.source, tool)
-                .is_ok_and(|source| rules.check_call(&source, record.version.as_ref()).is_err())
-        };
-        let has_denied = manifest.foreign_keys().any(|key| is_denied(&records[key]));
-
-        self.call.command == ToolCommand::Init && is_complete && !has_denied
+        self.call.command == ToolCommand::Init && is_complete
     }
 
     fn passes(&self) -> Vec<InstallPass<'a>> {

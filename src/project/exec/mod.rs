@@ -9,6 +9,7 @@
 //! - `unit` applies the lock files of a Terragrunt unit, and `unit_source` checks its source.
 //! - `gate` compares the installed modules with the module lock, before `plan` and the like.
 //! - `restrictions` decides whether the tool may download what is left.
+//! - `denied` applies the `deny` rules to everything that would run.
 //! - `audit` checks what the tool has added. `checkpoint` undoes that, or the shim's changes if the
 //!   tool fails.
 
@@ -16,6 +17,7 @@ mod audit;
 mod bypass;
 mod checkpoint;
 mod command;
+mod denied;
 mod files;
 mod from_module;
 mod gate;
@@ -30,7 +32,7 @@ mod unit;
 mod unit_source;
 mod working_dir;
 
-pub use audit::{Additions, Violation};
+pub use audit::{Audit, Violation};
 pub use checkpoint::Checkpoint;
 pub use command::{ExecRequest, ShimFiles, create_shims, exec};
 pub use install::{NextStep, ShimProgress, install_for_call};

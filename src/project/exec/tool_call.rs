@@ -37,6 +37,8 @@ const NON_EVALUATING_COMMANDS: &[&str] = &[
 pub(super) enum ToolCommand {
     Init,
     Get,
+    /// `providers lock`, which installs nothing but selects versions.
+    ProvidersLock,
     /// `plan`, `apply` and every other command that may evaluate the configuration.
     Run,
 }
@@ -69,6 +71,9 @@ impl ToolCall {
         let command = match name.as_str() {
             "init" => ToolCommand::Init,
             "get" => ToolCommand::Get,
+            "providers" if command_args.first().is_some_and(|arg| arg == "lock") => {
+                ToolCommand::ProvidersLock
+            }
             name if NON_EVALUATING_COMMANDS.contains(&name) => return None,
             _ => ToolCommand::Run,
         };
@@ -92,7 +97,7 @@ impl ToolCall {
         }
 
         let dir = options.iter().find_map(|arg| arg.strip_prefix("-chdir=")).unwrap_or_default();
-        if command == ToolCommand::Run && !may_have_modules(&Path::new(".").join(dir), environment)
+        if command == ToolCommand::Run && !may_have_packages(&Path::new(".").join(dir), environment)
         {
             return None;
         }
@@ -153,7 +158,7 @@ impl ToolCall {
         let name = match self.command {
             ToolCommand::Init => "upgrade",
             ToolCommand::Get => "update",
-            ToolCommand::Run => return false,
+            ToolCommand::ProvidersLock | ToolCommand::Run => return false,
         };
         self.switch(name) == Some(true)
     }
@@ -169,7 +174,7 @@ impl ToolCall {
     /// The flag that keeps an upgrade from replacing the installed modules.
     pub(super) fn keep_modules_flag(&self) -> &'static str {
         match self.command {
-            ToolCommand::Init | ToolCommand::Run => "-get=false",
+            ToolCommand::Init | ToolCommand::ProvidersLock | ToolCommand::Run => "-get=false",
             ToolCommand::Get => "-update=false",
         }
     }
@@ -184,8 +189,8 @@ impl ToolCall {
 }
 
 /// Whether `dir` has anything that a shim checks before the configuration is evaluated.
-fn may_have_modules(dir: &Path, environment: &Environment) -> bool {
+fn may_have_packages(dir: &Path, environment: &Environment) -> bool {
     has_unit_file(dir)
         || dir.join(MODULE_LOCK_NAME).exists()
-        || dir.join(data_dir(environment)).join("modules").exists()
+        || dir.join(data_dir(environment)).exists()
 }

@@ -45,6 +45,18 @@ pub(crate) fn unverifiable_module_error(key: &str, parts: &[UnknownPart]) -> Opt
     Some(error.context(format!("cannot compare the locked module `{key}` with the unit")))
 }
 
+/// How to make the source of a unit with these unknown `parts` computable.
+pub(crate) fn uncomputed_source_hint(parts: &[UnknownPart]) -> String {
+    match parts.iter().find_map(UnknownPart::variable) {
+        Some(name) => {
+            format!("set `PROVENDER_ALLOW_ENV={}`, or add that name to it", name.escape_debug())
+        }
+        None => {
+            "in the source, use only values that are known without running Terragrunt".to_owned()
+        }
+    }
+}
+
 /// Names an option and not a command, so that the user keeps the other options and variables.
 fn missing_lock_hint(parts: &[UnknownPart]) -> String {
     match sufficient_allow_env(parts) {

@@ -89,6 +89,13 @@ fn terragrunt_takes_its_source_from_the_server_and_the_rest_from_the_shim() {
     fixture.provender(&init);
     assert!(fixture.lock("unit").contains("acme/net"));
 
+    // Without a module lock, the rules go by the version in the source.
+    for (version, code) in [("1.0.0", 1), ("2.0.0", 0)] {
+        let rule = format!("deny \"{}/acme/top/any@{version}\" {{}}\n", server.address());
+        fixture.context.write("unit/provender.hcl", rule);
+        fixture.context.run(init).expect_code(code);
+    }
+
     // The unit is also found from a working directory elsewhere.
     fixture.context.write("unit/.provender.lock.hcl", "<<<<<<<");
     fixture.context.env("TG_DOWNLOAD_DIR", fixture.context.path("downloads"));

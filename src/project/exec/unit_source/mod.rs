@@ -18,6 +18,7 @@ use provender_packages::context::RunContext;
 use provender_packages::module::{find_lock_entry, read_module_lock};
 use provender_packages::report::Warnings;
 
+use crate::exec::denied::check_source_rules;
 use comparison::Comparison;
 
 /// Fails if the source of `unit` is denied, or if it is locked and `downloaded` is another one or
@@ -33,10 +34,8 @@ pub(super) async fn check_unit_source(
 
     let locked =
         lock.as_ref().zip(call.as_ref()).and_then(|(lock, call)| find_lock_entry(lock, call));
-    if let Some(call) = &call {
-        let version = locked.and_then(|locked| locked.version.as_ref());
-        context.policy().rules.check_call(&call.source, version)?;
-    }
+    let version = locked.and_then(|locked| locked.version.as_ref());
+    check_source_rules(unit, &context.policy().rules, version)?;
 
     let Some(lock) = &lock else { return Ok(()) };
     let download = &unit.read_download();

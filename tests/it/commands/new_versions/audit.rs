@@ -83,8 +83,8 @@ fn minimum_age_alone_does_not_stop_a_configuration_that_cannot_be_read() {
 }
 
 #[test]
-fn provider_that_only_a_remote_state_needs_stays() {
-    let fixture = fixture(&format!("deny \"{HOST}/acme/dns\" {{}}\n"));
+fn too_new_provider_that_only_a_remote_state_needs_stays() {
+    let fixture = fixture("min_age = \"7d\"\n");
     fixture.cx.write("backend.tf", "terraform {\n  backend \"s3\" {}\n}\n");
     write_program(&fixture, "bin/terraform", &add_provider());
     fixture.run(["exec", "terraform", "init", "-backend=false"]).expect_code(1);
@@ -132,4 +132,49 @@ fn locked_module_must_stay_and_unlocked_calls_are_no_violation() {
 
     assert!(outcome.stderr.contains("it is not the locked"), "{outcome}");
     assert!(!exists(&fixture, ".terraform/modules/far"));
+}
+
+#[test]
+fn providers_lock_cannot_add_a_release_that_is_too_new() {
+    let fixture = fixture("min_age = \"7d\"\n");
+    fixture.backend_in(".");
+    init(&fixture, "").expect_code(0);
+    let before = fixture.lock_file();
+
+    write_program(&fixture, "bin/terraform", &add_provider());
+    let outcome =
+        fixture.run(["exec", "terraform", "-chdir=.", "providers", "lock"]).expect_code(1);
+
+    assert!(outcome.stderr.contains("too new"), "{outcome}");
+    assert_eq!(fixture.lock_file(), before);
+}
+
+#[test]
+fn later_rule_stops_a_plan_but_a_later_minimum_age_does_not() {
+    let fixture = fixture("");
+    fixture.backend_in(".");
+    init(&fixture, &add_provider()).expect_code(0);
+
+    fixture.cx.write("provender.hcl", "min_age = \"7d\"\ndeny \"acme/other\" {}\n");
+    assert_eq!(init(&fixture, "echo started").expect_code(0).stderr, "");
+    fixture.run(["exec", "terraform", "plan"]).expect_code(0);
+
+    fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/dns\" {{}}\n"));
+    assert_eq!(fixture.run(["exec", "terraform", "plan"]).expect_code(1).stdout, "");
+    fixture.run(["exec", "terraform", "state", "list"]).expect_code(0);
+    assert!(exists(&fixture, &provider_dir("dns")));
+}
+
+#[test]
+fn denied_module_stops_a_plan_only_while_it_is_called() {
+    let fixture = fixture("");
+    fixture.cx.write("far.tf", far());
+    fixture.run(["install", "--modules-only"]).expect_code(0);
+    write_program(&fixture, "bin/terraform", "");
+
+    fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/far/any\" {{}}\n"));
+    fixture.run(["exec", "terraform", "plan"]).expect_code(1);
+
+    fixture.cx.write("far.tf", "");
+    fixture.run(["exec", "terraform", "plan"]).expect_code(0);
 }

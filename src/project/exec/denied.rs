@@ -1,0 +1,120 @@
+//! Applies the `deny` rules to everything that the tool would run, whoever needs it and whoever has
+//! installed it. A pull request chooses the state, and can commit a lock file and `modules.json`.
+//! Nothing here makes a request.
+
+use std::cell::LazyCell;
+
+use provender_configuration::{RootModule, UnitSource};
+use provender_foundation::address::{CallKey, ModuleSource};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::version::{ModuleConstraints, ModuleVersion};
+use provender_packages::report::Warnings;
+use provender_settings::{ReleaseRules, UncertainSource};
+
+use crate::exec::audit::{InstalledPackage, Selections, Violation, recorded_source};
+use crate::list::installed_versions;
+use crate::roots::{RootRequirements, installed_requirements, uncomputed_source_hint};
+
+/// The errors that keep the tool from evaluating the configuration of `root`. Blocks.
+pub(super) fn denial_errors(root: &RootModule, rules: &ReleaseRules) -> Vec<Diagnostic> {
+    if !rules.can_deny() {
+        return Vec::new();
+    }
+
+    let (selections, unreadable) = Selections::read(root);
+    let hint = "if nothing needs it any more, run `init`";
+
+    let denied = find_denied(root, rules, &selections).into_iter();
+    denied.map(|violation| violation.error.hint(hint)).chain(unreadable).collect()
+}
+
+/// The denied packages among `selections` that are installed and would run. Blocks.
+pub(super) fn find_denied(
+    root: &RootModule,
+    rules: &ReleaseRules,
+    selections: &Selections,
+) -> Vec<Violation> {
+    let mut violations = Vec::new();
+    for (addr, lock) in &selections.providers {
+        if let Err(denied) = rules.check_provider(addr, &lock.version)
+            && installed_versions(root, addr).contains(&lock.version)
+        {
+            let package = InstalledPackage::provider(addr, lock);
+            violations.push(Violation { package, error: denied.into() });
+        }
+    }
+
+    let required = LazyCell::new(|| installed_requirements(root, Warnings::Hide));
+    for (key, record) in &selections.modules {
+        let source = recorded_source(record, root.tool, rules);
+
+        if let Err(cause) = check_module(rules, source.as_ref(), record.version.as_ref(), None)
+            && !required.as_ref().is_ok_and(|required| is_left_over(key, required))
+        {
+            let error = cause.context(format!("cannot use module `{}`", key.escape_debug()));
+            violations.push(Violation { package: InstalledPackage::Module(key.clone()), error });
+        }
+    }
+
+    violations
+}
+
+/// Whether nothing uses the record `key`. The tools keep the records of removed calls.
+fn is_left_over(key: &str, required: &RootRequirements) -> bool {
+    if key.parse::<CallKey>().is_err() {
+        return required.unread.is_empty();
+    }
+
+    !required.graph.modules.contains_key(key) && !required.unread.may_contain(key)
+}
+
+/// Fails if the source of `unit` may be denied. `locked` is its version in the module lock. Blocks.
+pub(super) fn check_source_rules(
+    unit: &RootModule,
+    rules: &ReleaseRules,
+    locked: Option<&ModuleVersion>,
+) -> Result<(), Diagnostic> {
+    if !rules.can_deny() {
+        return Ok(());
+    }
+
+    let (source, unknown) = match unit.read_unit() {
+        Ok(Some(unit)) => (unit.source, unit.unknown),
+        Ok(None) | Err(_) => (UnitSource::Unknown, Vec::new()),
+    };
+
+    match source {
+        UnitSource::None | UnitSource::Local { .. } => Ok(()),
+        UnitSource::Package { source, version, .. } => {
+            let exact: Option<ModuleVersion> = version.as_ref().and_then(|text| text.parse().ok());
+            let constraints: Option<ModuleConstraints> = version.and_then(|text| text.parse().ok());
+            check_module(rules, Some(&source), exact.as_ref().or(locked), constraints.as_ref())
+        }
+        UnitSource::Unknown => rules.check_uncertain(UncertainSource::Unknown).map_err(|error| {
+            error.context("cannot compute the unit's source").hint(uncomputed_source_hint(&unknown))
+        }),
+    }
+}
+
+/// Fails if a module may be denied. `source` is `None` if it is not understood.
+pub(super) fn check_module(
+    rules: &ReleaseRules,
+    source: Option<&ModuleSource>,
+    version: Option<&ModuleVersion>,
+    constraints: Option<&ModuleConstraints>,
+) -> Result<(), Diagnostic> {
+    match (source, version) {
+        (None, _) => rules.check_uncertain(UncertainSource::Unknown).map_err(|error| {
+            error.context("its source is not understood").hint("write the source as a URL")
+        }),
+        (Some(ModuleSource::Registry(module)), None) => {
+            let versions = UncertainSource::Versions(&module.addr, constraints);
+            rules.check_uncertain(versions).map_err(|error| {
+                error
+                    .context(format!("the version of `{}` is unknown", module.addr))
+                    .hint("name an exact version")
+            })
+        }
+        (Some(source), _) => rules.check_call(source, version),
+    }
+}

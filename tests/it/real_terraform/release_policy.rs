@@ -1,0 +1,97 @@
+//! An operator's rules hold behind `exec`, whatever a checkout brings. The guide on Atlantis relies
+//! on these tests.
+
+use std::os::unix::fs::symlink;
+
+use crate::support::module::call;
+use crate::support::repository::create_tagged;
+use crate::support::{Reply, TestRegistry, programs, terraform};
+
+use super::fixture::{Fixture, HOST, configuration, provider};
+
+fn with_rules_file(tool: &terraform::RealTool, registry: &TestRegistry) -> Fixture {
+    let mut fixture = Fixture::with_tool(tool, registry);
+    symlink(&tool.program, fixture.context.path(&format!("bin/{}", tool.name))).unwrap();
+
+    let rules = fixture.context.write("rules.hcl", "");
+    fixture.context.env("PROVENDER_CONFIG", rules);
+    fixture.context.env("TG_TF_PATH", tool.name);
+    fixture
+}
+
+#[test]
+fn init_fails_for_a_denied_provider_whoever_needs_it() {
+    let registry = TestRegistry::new([provider("other/net").version("1.0.0")]);
+    let address = format!("{HOST}/other/net");
+    let state = serde_json::json!({ "version": 4, "resources": [{
+        "mode": "managed", "type": "net_a", "name": "a", "instances": [{ "attributes": {} }],
+        "provider": format!("provider[\"{address}\"]"),
+    }] });
+    registry.route("/state", Reply::body(state.to_string()));
+
+    let backend = format!(
+        "terraform {{\n  backend \"http\" {{ address = \"{}\" }}\n}}\n",
+        registry.url("/state")
+    );
+    let manifest = r#"{"Modules":[{"Key":"m","Source":"new://x/y","Dir":"m"}]}"#;
+
+    for tool in terraform::all() {
+        let fixture = with_rules_file(&tool, &registry);
+        let context = &fixture.context;
+        let init = |dir: &str| context.run(["exec", "-C", dir, tool.name, "init", "-input=false"]);
+
+        context.write("state/main.tf", &backend);
+        context.write("state/provender.hcl", "allow \"**\" {}\n");
+
+        fixture.root("committed", &[(&address, "")]);
+        fixture.install("committed");
+        context.write("committed/main.tf", &backend);
+
+        context.write("unread/main.tf", call("m", "new://x/y"));
+        context.write("unread/m/main.tf", configuration(&[(&address, "")]));
+        context.write("unread/.terraform/modules/modules.json", manifest);
+
+        let deny = format!("deny \"{HOST}/**\" {{}}\n");
+        context.write("rules.hcl", &deny);
+        for dir in ["state", "committed", "unread"].repeat(2) {
+            let outcome = init(dir).expect_code(1);
+            assert!(outcome.stderr.contains("is denied"), "{dir}: {outcome}");
+        }
+
+        context.write("rules.hcl", format!("{deny}allow \"{address}@1.0.0\" {{}}\n"));
+        init("state").expect_code(0);
+
+        context.write("rules.hcl", &deny);
+        fixture.root("removed", &[]);
+        std::fs::copy(fixture.lock_path("state"), fixture.lock_path("removed")).unwrap();
+        init("removed").expect_code(0);
+    }
+}
+
+#[test]
+fn source_of_a_unit_runs_only_if_no_rule_can_deny_it() {
+    let Some(terragrunt) = programs::find("terragrunt") else { return };
+    let Some(tool) = terraform::all().into_iter().next() else { return };
+    let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
+    let mut context = with_rules_file(&tool, &registry).context;
+
+    let catalog = context.path("catalog");
+    create_tagged(&catalog, &[("main.tf", "output \"x\" { value = \"ran\" }\n")]);
+    let source = format!("get_env(\"SOURCE\", \"git::file://{}?ref=v1\")", catalog.display());
+    context.write("terragrunt.hcl", format!("terraform {{\n  source = {source}\n}}\n"));
+
+    for (label, allowed, runs) in [
+        ("example.test/**", "OTHER", false),
+        ("example.test/**", "SOURCE", true),
+        ("acme/net", "OTHER", true),
+        ("**", "SOURCE", false),
+    ] {
+        context.write("rules.hcl", format!("deny \"{label}\" {{}}\n"));
+        context.env("PROVENDER_ALLOW_ENV", allowed);
+
+        let plan = context.run(["exec", terragrunt.to_str().unwrap(), "plan"]);
+
+        assert_eq!(plan.stdout.contains("\"ran\""), runs, "{label} {allowed}: {plan}");
+        assert_eq!(plan.stderr.contains("denied"), !runs, "{label} {allowed}: {plan}");
+    }
+}
