@@ -24,8 +24,9 @@ use crate::exec::from_module::{copy_into, is_empty_target, parse_source};
 use crate::exec::gate::check_modules;
 use crate::exec::lock_file_state::LockFileState;
 use crate::exec::restrictions::Restriction;
+use crate::exec::source_lock::{SourceLock, accept_source_lock};
 use crate::exec::tool_call::{ToolCall, ToolCommand};
-use crate::exec::unit::prepare_unit;
+use crate::exec::unit::{find_unit, prepare_unit};
 use crate::exec::working_dir::WorkingDir;
 use crate::list::installed_versions;
 use crate::roots::{RootRequirements, Unread, read_locks, root_requirements};
@@ -89,11 +90,45 @@ pub async fn install_for_call(
     dir: &WorkingDir,
     progress: ShimProgress,
 ) -> Result<NextStep, Diagnostic> {
-    let unit = prepare_unit(context, call, dir).await?;
-    let new_installer = || CallInstaller::new(context, call, dir, unit.as_ref(), progress);
+    let unit = find_unit(context, dir).await;
+    let source_lock = SourceLock::restore(call, dir, unit.as_ref())?;
+
+    let mut step = Box::pin(prepare_call(context, call, dir, unit.as_ref(), progress)).await;
+    let Some(source_lock) = source_lock else { return step };
+
+    if let Ok(NextStep::RunTool { args, .. }) = step {
+        let installer = CallInstaller::new(context, call, dir, unit.as_ref(), progress)?;
+
+        // A failure of the tool must not restore the unchecked file.
+        step = accept_source_lock(&installer.context, &installer.root).await.map(|()| {
+            installer.with_checkpoint(
+                NextStep::run_tool(args),
+                installer.read_lock_file(),
+                Vec::new(),
+            )
+        });
+    }
+
+    if !matches!(step, Ok(NextStep::RunTool { .. })) {
+        source_lock.hide()?;
+    }
+    step
+}
+
+async fn prepare_call(
+    context: &RunContext<'_>,
+    call: &ToolCall,
+    dir: &WorkingDir,
+    unit: Option<&RootModule>,
+    progress: ShimProgress,
+) -> Result<NextStep, Diagnostic> {
+    if let Some(unit) = unit {
+        prepare_unit(context, call, dir, unit).await?;
+    }
+    let new_installer = || CallInstaller::new(context, call, dir, unit, progress);
 
     if call.command == ToolCommand::Run {
-        return Box::pin(new_installer()?.before_run(unit.as_ref())).await;
+        return Box::pin(new_installer()?.before_run(unit)).await;
     }
 
     if call.command == ToolCommand::ProvidersLock {

@@ -7,6 +7,7 @@
 //! - `tool_call` reads the tool's command line, and `real_tool` finds and starts the tool.
 //! - `install` does the work, `working_dir` says where, and `from_module` fills that directory first.
 //! - `unit` applies the lock files of a Terragrunt unit, and `unit_source` checks its source.
+//!   `source_lock` checks the lock file that comes with that source.
 //! - `gate` compares the installed modules with the module lock, before `plan` and the like.
 //! - `restrictions` decides whether the tool may download what is left.
 //! - `denied` applies the `deny` rules to everything that would run.
@@ -27,6 +28,7 @@ mod lock_file_state;
 mod program;
 mod real_tool;
 mod restrictions;
+mod source_lock;
 mod tool_call;
 mod unit;
 mod unit_source;

@@ -12,31 +12,36 @@ use crate::exec::unit_source::check_unit_source;
 use crate::exec::working_dir::WorkingDir;
 use crate::roots::{copy_lock_file, locate_lock_files};
 
-/// Prepares `dir` for `call`, and returns its unit, if it has one.
-///
-/// Fails if the tool must not start.
-pub(super) async fn prepare_unit(
-    context: &RunContext<'_>,
-    call: &ToolCall,
-    dir: &WorkingDir,
-) -> Result<Option<RootModule>, Diagnostic> {
-    let Some(unit_dir) = &dir.unit else { return Ok(None) };
+/// The unit that `dir` belongs to, if any, with the locations of its lock files.
+pub(super) async fn find_unit(context: &RunContext<'_>, dir: &WorkingDir) -> Option<RootModule> {
+    let unit_dir = dir.unit.as_ref()?;
 
     let mut unit = context.root_module(unit_dir.clone(), context.tool_choice());
     if let Some(top) = &dir.exec_dir {
         unit = unit.with_search_root(top, home_dir(context.environment).as_deref());
     }
     locate_lock_files(context, [&mut unit]).await;
+    Some(unit)
+}
 
+/// Prepares `dir`, which belongs to `unit`, for `call`.
+///
+/// Fails if the tool must not start.
+pub(super) async fn prepare_unit(
+    context: &RunContext<'_>,
+    call: &ToolCall,
+    dir: &WorkingDir,
+    unit: &RootModule,
+) -> Result<(), Diagnostic> {
     // Terragrunt runs `init` before the other commands, so that says everything once.
     let warnings = if call.command == ToolCommand::Run { Warnings::Hide } else { Warnings::Show };
     if let Some(downloaded) = &dir.downloaded {
-        check_unit_source(context, &unit, downloaded, warnings).await?;
+        check_unit_source(context, unit, downloaded, warnings).await?;
     }
 
     // A hook may run the tool in another directory of the download.
     if !has_unit_file(&dir.path) {
-        return Ok(Some(unit));
+        return Ok(());
     }
     if dir.downloaded.is_some() {
         unit.record_working_copy(&dir.path);
@@ -44,7 +49,7 @@ pub(super) async fn prepare_unit(
 
     let file = &unit.lock_files.providers;
     if file.copy.is_some() && file.exists() {
-        copy_lock_file(context, &unit, file, &dir.path.join(LOCK_FILE_NAME))?;
+        copy_lock_file(context, unit, file, &dir.path.join(LOCK_FILE_NAME))?;
 
         if call.command == ToolCommand::Init && call.upgrades() {
             tracing::warn!(
@@ -54,5 +59,5 @@ pub(super) async fn prepare_unit(
         }
     }
 
-    Ok(Some(unit))
+    Ok(())
 }

@@ -95,3 +95,36 @@ fn source_of_a_unit_runs_only_if_no_rule_can_deny_it() {
         assert_eq!(plan.stderr.contains("denied"), !runs, "{label} {allowed}: {plan}");
     }
 }
+
+#[test]
+fn terragrunt_copies_only_allowed_versions_and_verified_hashes_from_a_source() {
+    let Some(terragrunt) = programs::find("terragrunt") else { return };
+    let Some(tool) = terraform::all().into_iter().next() else { return };
+    let registry = TestRegistry::new([provider("acme/net").version("1.0.0").version("2.0.0")]);
+    let fixture = with_rules_file(&tool, &registry);
+    let context = &fixture.context;
+
+    let address = format!("{HOST}/acme/net");
+    fixture.root("old", &[(&address, "1.0.0")]);
+    fixture.install("old");
+    let forged = format!("hashes = [\n    \"h1:{}=\",", "A".repeat(43));
+    let locks = fixture.lock("old").replace("hashes = [", &forged);
+
+    let catalog = context.path("catalog");
+    let main = configuration(&[(&address, "1.0.0")]);
+    create_tagged(&catalog, &[("main.tf", &main), (".terraform.lock.hcl", &locks)]);
+    let source = format!("git::file://{}?ref=v1", catalog.display());
+    context.write("unit/terragrunt.hcl", format!("terraform {{\n  source = \"{source}\"\n}}\n"));
+    let init = ["exec", "-C", "unit", terragrunt.to_str().unwrap(), "init"];
+
+    context.write("rules.hcl", "min_age = \"7d\"\n");
+    for _ in 0..2 {
+        let outcome = context.run(init).expect_code(1);
+        assert!(outcome.stderr.contains("the unit's source locks"), "{outcome}");
+        assert_eq!(fixture.lock("unit"), "");
+    }
+
+    context.write("rules.hcl", "");
+    fixture.provender(&init);
+    assert_eq!(fixture.lock("unit"), fixture.lock("old"));
+}

@@ -74,7 +74,7 @@ fn source_call(unit: &RootModule) -> Option<UnresolvedCall> {
     calls.into_iter().find(|call| call.key.is_unit_source())
 }
 
-fn has_local_source(unit: &RootModule) -> bool {
+pub(super) fn has_local_source(unit: &RootModule) -> bool {
     let Ok(Some(unit)) = unit.read_unit() else { return false };
     matches!(unit.source, UnitSource::None | UnitSource::Local { .. })
 }
