@@ -48,7 +48,8 @@ impl<'a> LockedPlatforms<'a> {
         lock: &ProviderLock,
     ) -> BTreeSet<Platform> {
         let locked: Vec<_> = lock.hashes.iter().filter(|hash| is_h1(hash)).cloned().collect();
-        let cached = self.find_in_cache(addr, lock).await;
+        let real_addr = addr.resolve_alias(root.source.policy().rules.backend_host());
+        let cached = self.find_in_cache(&real_addr, lock).await;
 
         let key = (root.source_id, addr.clone(), lock.version.clone());
         let new = async || {
