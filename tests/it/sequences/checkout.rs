@@ -258,6 +258,14 @@ impl Transcript {
         self.0.iter().all(|(_, outcome)| outcome.code == 0)
     }
 
+    /// A command that has failed, and has succeeded when it was repeated at once.
+    pub(super) fn successful_retry(&self) -> Option<&str> {
+        let mut pairs = self.0.iter().zip(self.0.iter().skip(1));
+        pairs.find_map(|((command, first), (next, second))| {
+            (command == next && first.code != 0 && second.code == 0).then_some(command.as_str())
+        })
+    }
+
     pub(super) fn stderr_contains(&self, text: &str) -> bool {
         self.0.iter().any(|(_, outcome)| outcome.stderr.contains(text))
     }

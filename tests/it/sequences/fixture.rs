@@ -201,6 +201,9 @@ impl<'a> Fixture<'a> {
         let mut transcript = Transcript::default();
         for arguments in installs {
             transcript.append(self.ours.provender(root, arguments));
+            if !transcript.is_success() {
+                transcript.append(self.ours.provender(root, arguments));
+            }
         }
 
         // A second upgrade by the tool would hide what `install` has selected.

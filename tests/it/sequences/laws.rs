@@ -24,6 +24,7 @@ type Law = fn(&Transition<'_>) -> Result<(), String>;
 
 pub(super) const LAWS: &[Law] = &[
     success_agrees,
+    failed_command_fails_again,
     other_root_modules_are_unchanged,
     versions_and_files_agree,
     locked_modules_have_their_configuration,
@@ -38,6 +39,13 @@ pub(super) const LAWS: &[Law] = &[
 fn success_agrees(transition: &Transition<'_>) -> Result<(), String> {
     let Runs { reference, ours, .. } = transition.runs;
     agree("success", &reference.is_success(), &ours.is_success())
+}
+
+fn failed_command_fails_again(transition: &Transition<'_>) -> Result<(), String> {
+    match transition.runs.ours.successful_retry() {
+        Some(command) => Err(format!("`{command}` succeeds when it is repeated")),
+        None => Ok(()),
+    }
 }
 
 /// Writing the same bytes again is a change, too: it breaks a provider that is running.

@@ -197,6 +197,9 @@ impl LockedCall<'_> {
             Some(other) => other,
             None => self.observe_directory(&entry).await?,
         };
+        if matches!(observation, Observation::Files(..)) {
+            Box::pin(self.check_hidden_values(&entry, &changes)).await?;
+        }
 
         let warning = match decide(observation, self.tree.changed_files) {
             Decision::Install => return Ok(InstallState::Missing),
@@ -212,6 +215,23 @@ impl LockedCall<'_> {
             )),
         };
         Ok(KeptModule { entry, package: Some(self.package), record, changes, warning }.into_state())
+    }
+
+    /// Fails if a part of the source that the lock does not show selects another package. Fetches
+    /// the package, unless the locked files are known to have come from the whole source in `entry`.
+    async fn check_hidden_values(
+        &self,
+        entry: &ModuleRecord,
+        changes: &ModuleChanges,
+    ) -> Result<(), ModuleInstallError> {
+        let is_known = self.record.is_some_and(|record| {
+            record.describes(entry) && record.compare(self.locked) == RecordedPackage::Locked
+        }) || (self.listed.is_some() && changes.is_empty());
+
+        if !is_known && self.call.source.has_hidden_parts() {
+            self.finder.fetch(self.call, self.locked).await?;
+        }
+        Ok(())
     }
 
     /// The locked package, if another program has put exactly that into a directory of its choice.

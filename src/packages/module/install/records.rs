@@ -68,7 +68,8 @@ impl InstallRecord {
         self.commit.as_ref().filter(|_| self.hash.is_none())?.parse().ok()
     }
 
-    fn describes(&self, entry: &ModuleRecord) -> bool {
+    /// Whether it is for exactly the source and the version of `entry`.
+    pub(super) fn describes(&self, entry: &ModuleRecord) -> bool {
         let expected = Self::new(entry);
         self.source_sha256 == expected.source_sha256 && self.version == expected.version
     }
