@@ -225,13 +225,17 @@ impl<'a> CallInstaller<'a> {
             let dir = self.call.dir.display().to_string();
             hint!("run ", ["install"]).for_roots(&HintTarget::Named(vec![dir]))
         };
-        let mut errors = modules.failures;
-        errors.extend(modules.outdated.into_iter().map(|error| error.hint(hint.clone())));
+        let mut errors = modules.failures.clone();
+        errors.extend(modules.outdated.iter().map(|error| error.clone().hint(hint.clone())));
         if errors.is_empty() {
             errors = denial_errors(&self.root, &self.context.policy().rules);
         }
         if !errors.is_empty() {
             return Ok(NextStep::Stop(errors));
+        }
+
+        if let Some(plan) = &self.call.saved_plan {
+            modules.check_saved_plan(&self.root.dir.join(plan))?;
         }
 
         match unit {

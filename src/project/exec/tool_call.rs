@@ -49,6 +49,8 @@ pub struct ToolCall {
     pub(super) command: ToolCommand,
     /// `-chdir`; empty without it.
     pub dir: PathBuf,
+    /// The argument of `apply` that may name a saved plan.
+    pub(super) saved_plan: Option<PathBuf>,
     /// The arguments of the command, after those from the environment.
     words: Vec<String>,
     parsed: ParsedFlags,
@@ -102,7 +104,8 @@ impl ToolCall {
             return None;
         }
 
-        Some(Self { command, dir: dir.into(), words, parsed, unreadable_variable })
+        let saved_plan = if name == "apply" { plan_argument(&words) } else { None };
+        Some(Self { command, dir: dir.into(), saved_plan, words, parsed, unreadable_variable })
     }
 
     /// If the command line has no command, the tools take it from `TF_CLI_ARGS`.
@@ -193,4 +196,14 @@ fn may_have_packages(dir: &Path, environment: &Environment) -> bool {
     has_unit_file(dir)
         || dir.join(MODULE_LOCK_NAME).exists()
         || dir.join(data_dir(environment)).exists()
+}
+
+/// The last argument of `apply`, unless it is a flag, or a file that belongs to one.
+fn plan_argument(words: &[String]) -> Option<PathBuf> {
+    let (last, others) = words.split_last()?;
+    let flag = others.last().map(|word| word.trim_start_matches('-'));
+    let is_value =
+        matches!(flag, Some("backup" | "json-into" | "state" | "state-out" | "var-file"));
+
+    (!is_value && !last.starts_with('-')).then(|| last.into())
 }

@@ -3,6 +3,8 @@
 //! It follows the calls as `install` does. Where a call cannot be followed, the manifest stands in
 //! for it, because the tool only runs if the two agree.
 
+use std::path::Path;
+
 use provender_configuration::lockfile::ModuleLock;
 use provender_configuration::{ModuleWalk, RootModule, UnresolvedCall};
 use provender_foundation::address::{CallKey, ModuleSource, Origin};
@@ -15,6 +17,7 @@ use crate::module::install::installed::{InstallState, InstalledTree, KeptModule}
 use crate::module::install::installer::ModuleInstaller;
 use crate::module::install::manifest_format::MODULES_MANIFEST_NAME;
 use crate::module::install::modules_dir::ModulesDir;
+use crate::module::install::saved_plan::{CheckedModule, check_saved_plan};
 use crate::module::install::unlocked::pinned_commit;
 use crate::module::lock::entries::{find_lock_entry, pins_package};
 use crate::report::WriteMode;
@@ -28,6 +31,17 @@ pub struct ModuleCheck {
     pub failures: Vec<Diagnostic>,
     /// One line for each module whose changed files stay.
     pub warnings: Vec<String>,
+    modules: Vec<CheckedModule>,
+}
+
+impl ModuleCheck {
+    /// Compares the saved plan at `path` with the modules that have passed. Warns if it cannot be
+    /// read. Blocks.
+    ///
+    /// Fails if the plan has other configuration for one of them.
+    pub fn check_saved_plan(&self, path: &Path) -> Result<(), Diagnostic> {
+        check_saved_plan(path, &self.modules)
+    }
 }
 
 impl ModuleInstaller<'_> {
@@ -107,6 +121,15 @@ impl TreeChecker<'_> {
         self.unread.extend(walk.failures.iter().map(|failure| failure.key.clone()));
         for (key, module) in &walk.modules {
             self.check_dir(key, &module.dir);
+
+            let modules_dir = self.tree.finder.modules_dir;
+            if self.fixed.iter().any(|fixed| modules_dir.is_in_own_package(fixed, &module.dir)) {
+                self.result.modules.push(CheckedModule {
+                    key: key.clone(),
+                    dir: self.root.dir.join(&module.dir),
+                    files: module.scan.declarations.files.clone(),
+                });
+            }
         }
     }
 
@@ -120,6 +143,13 @@ impl TreeChecker<'_> {
                 && let Some(kept) = self.check_call(&call).await
             {
                 self.check_dir(key, &kept.entry.dir);
+
+                let dir = self.root.dir.join(&kept.entry.dir);
+                self.result.modules.push(CheckedModule {
+                    key: key.clone(),
+                    dir,
+                    files: Vec::new(),
+                });
             }
         }
     }

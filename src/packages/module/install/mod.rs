@@ -3,7 +3,7 @@
 //! - `installer` fills `.terraform/modules` (`modules_dir`, `manifest_format`).
 //! - `installed` and `unlocked` observe an installed module, with `records`, `changes`, `clones` and
 //!   `tracked_files`. `decision` says whether it stays.
-//! - `check` reports the modules that would not stay, for the shim.
+//! - `check` reports the modules that would not stay, for the shim. `saved_plan` extends that to a plan.
 //! - `by_address` installs one module into a directory.
 
 pub(super) mod by_address;
@@ -18,5 +18,6 @@ pub(super) mod manifest_format;
 pub(super) mod modules_dir;
 pub(super) mod persist;
 mod records;
+mod saved_plan;
 mod tracked_files;
 mod unlocked;
