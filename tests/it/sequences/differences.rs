@@ -3,8 +3,8 @@
 //!
 //! 1. **The module lock holds a module's version**, even with `-upgrade` or in a fresh clone. The
 //!    reference copy gets that version as its constraint.
-//! 2. **An upgrade leaves a locked module alone**, where the tools download it again and lose what
-//!    a plan has written. The reference copy gets these files back.
+//! 2. **An upgrade leaves an intact locked module alone**, where the tools download it again and
+//!    lose what a plan has added. The reference copy gets these files back.
 //! 3. **A locked module with other configuration is moved aside** (promise 4). That is left when one
 //!    release is restored over another. The reference copy then gets the locked files, too.
 //! 4. **`install --locked` needs a module lock with exactly the current calls.** Without one, only
@@ -87,7 +87,7 @@ fn git_tag(dependencies: &Dependencies) -> Option<&'static str> {
     dependencies.get(&Dependency::GitModule).map(|constraint| constraint.tag())
 }
 
-/// Difference 2: restores the files that a plan wrote into modules. `before` is the reference's
+/// Difference 2: restores the files that a plan added to modules. `before` is the reference's
 /// root module before the upgrade.
 pub(super) fn restore_written_files(
     reference: &Checkout,
@@ -98,6 +98,9 @@ pub(super) fn restore_written_files(
     for (call, file) in all_registry_calls() {
         if let Some(module) = before.modules.get(call)
             && module.version.as_deref() == Some(held_version)
+            && module_files(held_version)
+                .iter()
+                .all(|(name, text)| module.files.get(name) == Some(text))
             && let Some(content) = module.files.get(file)
         {
             reference.write(root, &format!(".terraform/modules/{call}/{file}"), content);

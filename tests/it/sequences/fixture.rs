@@ -11,6 +11,7 @@ use super::configuration::{
 use super::differences::{self, ModuleLock};
 use super::laws::{LAWS, Transition};
 use super::origins::{FOREIGN_PLATFORM, GitRepository, Registry, platforms};
+use super::preview_laws::Preview;
 use super::step::{Constraint, Dependency, InitOption, LockScope, Root, Step, Via};
 use super::upgrade_laws::UpgradeRun;
 use crate::support::terraform::RealTool;
@@ -35,6 +36,7 @@ pub(super) struct Runs {
     pub(super) reference: Transcript,
     pub(super) ours: Transcript,
     pub(super) upgrade: Option<UpgradeRun>,
+    pub(super) previews: Vec<Preview>,
 }
 
 impl<'a> Fixture<'a> {
@@ -165,17 +167,17 @@ impl<'a> Fixture<'a> {
             && differences::lacks_a_module(&runs.reference)
             && (via == Via::Install || self.module_locks.contains_key(&root));
 
-        runs.ours.append(match via {
-            _ if runs_tool_alone => self.ours.tool(root, &init),
-            Via::Exec => self.ours.exec(root, &init),
-            Via::Install => self.install_and_init(root, option),
-        });
+        match via {
+            _ if runs_tool_alone => runs.ours.append(self.ours.tool(root, &init)),
+            Via::Exec => runs.ours.append(self.ours.exec(root, &init)),
+            Via::Install => self.install_and_init(root, option, runs),
+        }
         self.replace_mixed_modules(root, &before);
     }
 
     fn get_modules(&self, root: Root, runs: &mut Runs) {
         runs.reference.append(self.reference.tool(root, "get -no-color"));
-        runs.ours.append(self.ours.provender(root, "install --modules-only"));
+        self.install(root, "install --modules-only", runs);
         self.replace_mixed_modules(root, &self.reference.state(root));
     }
 
@@ -185,7 +187,13 @@ impl<'a> Fixture<'a> {
         }
     }
 
-    fn install_and_init(&self, root: Root, option: InitOption) -> Transcript {
+    fn install(&self, root: Root, arguments: &str, runs: &mut Runs) {
+        let (preview, install) = Preview::before(&self.ours, root, arguments);
+        runs.previews.push(preview);
+        runs.ours.append(install);
+    }
+
+    fn install_and_init(&self, root: Root, option: InitOption, runs: &mut Runs) {
         let module_lock = self.module_locks.get(&root);
         let is_locked = module_lock.is_some_and(|lock| lock.is_current(&self.dependencies[&root]));
         let installs: &[&str] = match option {
@@ -198,18 +206,16 @@ impl<'a> Fixture<'a> {
             }
         };
 
-        let mut transcript = Transcript::default();
         for arguments in installs {
-            transcript.append(self.ours.provender(root, arguments));
-            if !transcript.is_success() {
-                transcript.append(self.ours.provender(root, arguments));
+            self.install(root, arguments, runs);
+            if !runs.ours.is_success() {
+                runs.ours.append(self.ours.provender(root, arguments));
             }
         }
 
         // A second upgrade by the tool would hide what `install` has selected.
         let option = if option == InitOption::Upgrade { InitOption::Plain } else { option };
-        transcript.append(self.ours.tool(root, &init_arguments(option)));
-        transcript
+        runs.ours.append(self.ours.tool(root, &init_arguments(option)));
     }
 
     /// Runs the tool in both copies, unless the `init` before it fails.
@@ -257,7 +263,7 @@ impl<'a> Fixture<'a> {
         }
 
         if scope == LockScope::ProvidersAndModules {
-            runs.ours.append(self.ours.provender(root, "install --modules-only"));
+            self.install(root, "install --modules-only", runs);
             self.record_module_lock(root);
         }
     }

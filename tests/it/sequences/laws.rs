@@ -7,7 +7,7 @@ use super::checkout::{Snapshot, Transcript};
 use super::configuration::registry_calls;
 use super::fixture::{Fixture, Runs};
 use super::step::{InitOption, Root, Step};
-use super::{lock_laws, upgrade_laws};
+use super::{lock_laws, preview_laws, upgrade_laws};
 
 /// A step that both copies have taken.
 pub(super) struct Transition<'a> {
@@ -32,6 +32,7 @@ pub(super) const LAWS: &[Law] = &[
     lock_laws::check_passes_after_lock,
     lock_laws::fresh_clone_installs_after_lock,
     lock_laws::configured_mirror_replaces_the_registry,
+    preview_laws::preview_is_empty_exactly_if_install_changes_nothing,
     upgrade_laws::upgrade_does_what_outdated_shows,
     upgrade_laws::second_upgrade_changes_nothing,
 ];

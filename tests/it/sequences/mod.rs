@@ -5,7 +5,7 @@
 //! |---|---|
 //! | `step` | the steps, and how often each is drawn |
 //! | `fixture` | what each step does to the two copies |
-//! | `laws`, `lock_laws`, `upgrade_laws` | what must hold after a step |
+//! | `laws`, `lock_laws`, `preview_laws`, `upgrade_laws` | what must hold after a step |
 //! | `differences` | the list of intended differences |
 //! | `configuration`, `checkout` | the repository's `.tf` files; one copy of the repository |
 //! | `origins`, `plugin` | the published packages; the provider that the tools start |
@@ -23,6 +23,7 @@ mod lock_laws;
 mod mirror;
 mod origins;
 mod plugin;
+mod preview_laws;
 mod runner;
 mod step;
 mod upgrade_laws;
@@ -144,6 +145,19 @@ fn upgrade_keeps_the_version_of_a_module_that_is_not_called() {
         Step::Init(Root::Dev, InitOption::Upgrade, Via::Install),
         Step::AddOrRemove(Root::Dev, Dependency::RegistryModule),
         Step::Init(Root::Dev, InitOption::Plain, Via::Install),
+    ]);
+}
+
+#[test]
+fn upgrade_restores_shipped_files_and_keeps_the_version_of_renamed_calls() {
+    let root = Root::Dev;
+    assert_laws_hold(&[
+        Step::Lock(root, LockScope::ProvidersAndModules),
+        Step::Apply(root, Some(Via::Install)),
+        Step::Publish(Package::Module),
+        Step::Init(root, InitOption::Upgrade, Via::Exec),
+        Step::RenameCalls(root),
+        Step::Init(root, InitOption::Upgrade, Via::Install),
     ]);
 }
 
