@@ -65,7 +65,7 @@ fn edit_stays_in_its_own_call_until_the_lock_entry_changes() {
     let (fixture, net) = installed();
     write(&fixture, "x/env.txt", "dev");
 
-    for option in ["--locked", "--upgrade", "--no-cache"] {
+    for option in ["--locked", "--no-cache"] {
         fixture.install("a", [option]).expect_code(0);
         assert_eq!(fixture.content("a", "x/env.txt"), "dev", "{option}");
         assert_eq!(fixture.content("a", "y/env.txt"), "shipped", "{option}");
@@ -105,13 +105,14 @@ fn output_of_a_plan_stays_on_another_machine() {
         cause(&mut fixture);
         let outcome = fixture.install("a", ["--locked", "--offline", "--no-cache"]).expect_code(0);
 
-        assert!(!outcome.stderr.contains("warning"), "{outcome}");
+        assert_eq!(outcome.stderr.matches("warning").count(), 1, "{outcome}");
+        assert!(outcome.stderr.contains("a plan may have written"), "{outcome}");
         assert!(files.iter().all(|(path, text)| fixture.content("a", path) == *text));
     }
 }
 
 #[test]
-fn changed_files_are_named_without_a_record_or_a_repository() {
+fn changed_files_are_named_every_time() {
     let (fixture, _) = installed();
     write(&fixture, "x/env.txt", "built");
     let assert_is_named = || {
@@ -124,6 +125,8 @@ fn changed_files_are_named_without_a_record_or_a_repository() {
     assert_is_named();
 
     commit(&fixture, ".", "a/main.tf");
+    assert_is_named();
+
     fs::remove_dir_all(fixture.installed("a", ".provender")).unwrap();
     assert_is_named();
     assert_is_named();
@@ -364,4 +367,101 @@ fn verify_notes_added_files_and_fails_for_added_configuration() {
     run(&fixture, &["verify", "--fix"]).expect_code(0);
     assert_eq!(fixture.content("a", "../provender/changed/x/1/more.tofu.json"), "{}");
     assert_eq!(fixture.content("a", "y/fn.zip"), "built");
+}
+
+#[test]
+fn upgrade_restores_a_missing_file_and_leaves_an_intact_package_alone() {
+    let (fixture, _) = installed();
+    fs::remove_file(fixture.installed("a", "x/env.txt")).unwrap();
+    for path in ["x/fn.zip", "y/build/main.tf"] {
+        write(&fixture, path, "# built");
+    }
+    assert!(fixture.install("a", []).expect_code(0).stderr.contains("removed `env.txt`"));
+
+    fixture.install("a", ["--upgrade"]).expect_code(0);
+
+    assert_eq!(fixture.content("a", "x/env.txt"), "shipped");
+    assert_eq!(fixture.content("a", "../provender/changed/x/1/fn.zip"), "# built");
+    assert_eq!(fixture.content("a", "y/build/main.tf"), "# built");
+}
+
+#[test]
+fn clone_of_another_commit_is_replaced_with_its_copies_at_any_level() {
+    for (clone, copy) in [("x", "outer.z"), ("outer.z", "x")] {
+        let (fixture, net) = installed();
+        let outer = fixture.repository("outer");
+        outer.commit([("main.tf", &call("z", &net.url))], "v1");
+        fixture.root("a", [("x", &net.url), ("y", &net.url), ("outer", &outer.url)]);
+        upgrade_lock(&fixture);
+        fixture.install("a", []).expect_code(0);
+
+        // Simulate an `init` for two of the calls, and a plan for the third.
+        let newer = net.commit([("policy.json", "added")], "v2");
+        tree::restore(&net.work, &fixture.installed("a", clone));
+        write(&fixture, &format!("{copy}/policy.json"), "added");
+        write(&fixture, "y/env.txt", "built");
+
+        let outcome = fixture.install("a", ["--locked"]).expect_code(0);
+
+        assert_eq!(outcome.stderr.matches(&newer).count(), 2, "{outcome}");
+        for key in [clone, copy] {
+            assert!(!fixture.installed("a", key).join("policy.json").exists(), "{key}");
+        }
+        assert_eq!(fixture.content("a", "y/env.txt"), "built");
+    }
+}
+
+#[test]
+fn checkout_cannot_replace_a_pinned_commit() {
+    type Arrange = fn(&ModuleFixture);
+    let cases: [(Arrange, &str); 4] = [
+        (|fixture| commit(fixture, ".", "a"), "# pinned"),
+        // A checkout without a repository, as from an archive.
+        (|_| {}, "# pinned"),
+        (
+            |fixture| {
+                let manifest = fixture.content("a", "modules.json");
+                write(fixture, "modules.json", &manifest.replace(".terraform/modules/x", "other"));
+                fixture.fixture.cx.write("a/other/main.tf", "");
+                commit(fixture, ".", "a/other");
+            },
+            "# pinned",
+        ),
+        (|fixture| commit(fixture, ".", "a/main.tf"), "# edited"),
+    ];
+
+    for (arrange, expected) in cases {
+        let fixture = ModuleFixture::new();
+        let net = fixture.repository("net");
+        let pinned = net.commit([("main.tf", "# pinned")], "v1");
+        fixture.root("a", [("x", &net.source(&format!("?ref={pinned}")))]);
+        fixture.install("a", []).expect_code(0);
+        write(&fixture, "x/main.tf", "# edited");
+        arrange(&fixture);
+
+        fixture.install("a", []).expect_code(0);
+
+        assert_eq!(fixture.content("a", "x/main.tf"), expected);
+        assert!(fixture.content("a", "modules.json").contains(".terraform/modules/x"));
+    }
+}
+
+#[test]
+fn preview_agrees_with_install_about_changed_files() {
+    for (path, option, code) in [
+        ("x/env.txt", "--locked", 0),
+        ("x/env.txt", "--upgrade", 11),
+        ("x/main.tf", "--locked", 11),
+    ] {
+        let (fixture, _) = installed();
+        write(&fixture, path, "# edited");
+        fs::remove_dir_all(fixture.installed("a", ".provender")).unwrap();
+        let before = tree::tree_with_digests(&fixture.installed("a", ".."));
+
+        fixture.install("a", [option, "--check"]).expect_code(code);
+        assert_eq!(tree::tree_with_digests(&fixture.installed("a", "..")), before);
+
+        fixture.install("a", [option]).expect_code(0);
+        assert_eq!(fixture.content("a", path) == "# edited", code == 0);
+    }
 }

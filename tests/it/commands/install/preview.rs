@@ -67,3 +67,36 @@ fn dry_run_notes_a_call_that_the_module_lock_lacks() {
     fixture.cx.write("more.tf", far().replace("\"far\"", "\"more\""));
     assert!(preview().contains("note: missing from `.provender.lock.hcl`: `more`"));
 }
+
+#[test]
+fn preview_names_files_that_would_change_without_a_new_package() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install([]).expect_code(0);
+    fixture.cx.write("main.tf", "module \"local\" { source = \"./local\" }");
+    fixture.cx.write("local/main.tf", "");
+
+    assert_eq!(
+        fixture.install(["--dry-run"]).expect_code(0).stdout.replace('`', ""),
+        "modules.json would change\n.terraform.lock.hcl would change\n"
+    );
+    fixture.install(["--check"]).expect_code(11);
+
+    fixture.install([]).expect_code(0);
+    fixture.install(["--check"]).expect_code(0);
+}
+
+#[test]
+fn dry_run_follows_locked_and_upgrade() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install(["--dry-run", "--locked"]).expect_code(11);
+    fixture.install([]).expect_code(0);
+    let lock = fixture.lock_file();
+
+    fixture.root([("acme/net", "~> 1.0")]);
+    let outcome = fixture.install(["--dry-run", "--upgrade"]).expect_code(0);
+
+    assert!(outcome.stderr.contains("1.0.0 -> 1.1.0"), "{outcome}");
+    assert_eq!(fixture.lock_file(), lock);
+}

@@ -1,0 +1,140 @@
+//! What a shim checks before the tool evaluates a configuration.
+
+use std::fs;
+
+use super::exec::write_program;
+use super::module_fixture::ModuleFixture;
+use crate::support::module::call;
+use crate::support::repository::Repository;
+use crate::support::{Outcome, terraform, tree};
+
+/// The root module `a`, with the locked and installed call `x` of a branch.
+fn installed() -> (ModuleFixture, Repository) {
+    let modules = ModuleFixture::new();
+    write_program(&modules.fixture, "bin/terraform", "echo started");
+    let net = modules.repository("net");
+    net.commit([("main.tf", &call("sub", "./sub")), ("sub/main.tf", ""), ("env.txt", "one")], "v1");
+
+    modules.root("a", [("x", &net.url)]);
+    lock(&modules);
+    modules.install("a", []).expect_code(0);
+
+    (modules, net)
+}
+
+fn lock(modules: &ModuleFixture) {
+    modules.fixture.run(["-C", "a", "lock", "--upgrade"]).expect_code(0);
+}
+
+fn tool(modules: &ModuleFixture, arguments: &str) -> Outcome {
+    let line = format!("exec --no-cache -- terraform -chdir=a {arguments}");
+    modules.fixture.cx.run(line.split(' '))
+}
+
+#[test]
+fn newer_lock_stops_every_command_that_may_evaluate_the_configuration() {
+    let (modules, net) = installed();
+    net.commit([("env.txt", "two")], "v2");
+    lock(&modules);
+    let before = tree::tree_with_digests(&modules.installed("a", ""));
+    modules.requests();
+
+    for command in ["plan", "apply saved", "console", "graph", "query", "not-invented-yet"] {
+        let outcome = tool(&modules, command).expect_code(1);
+        assert!(outcome.stderr.contains("run `provender install --root a`"), "{outcome}");
+        assert_eq!(outcome.stdout, "");
+    }
+    for command in ["force-unlock 1", "state list", "output", "fmt"] {
+        tool(&modules, command).expect_code(0);
+    }
+    assert_eq!(tree::tree_with_digests(&modules.installed("a", "")), before);
+
+    modules.fixture.run(["install", "--root", "a"]).expect_code(0);
+    assert_eq!(tool(&modules, "plan").expect_code(0).stderr, "");
+    assert_eq!(modules.requests(), [""; 0]);
+}
+
+#[test]
+fn changed_data_is_named_and_changed_configuration_stops_the_tool() {
+    let (modules, _) = installed();
+
+    fs::write(modules.installed("a", "x/env.txt"), "built").unwrap();
+    assert!(tool(&modules, "apply").expect_code(0).stderr.contains("(changed `env.txt`)"));
+
+    fs::write(modules.installed("a", "x/override.tf"), "").unwrap();
+    assert!(tool(&modules, "apply").expect_code(1).stderr.contains("added `override.tf`"));
+}
+
+#[test]
+fn manifest_cannot_redirect_a_module_in_a_locked_package() {
+    let (modules, _) = installed();
+    modules.fixture.cx.write("a/other/main.tf", "");
+    let manifest = modules.content("a", "modules.json");
+
+    for dir in ["\".terraform/modules/x\"", "\".terraform/modules/x/sub\""] {
+        let redirected = manifest.replace(dir, "\"other\"");
+        fs::write(modules.installed("a", "modules.json"), redirected).unwrap();
+        assert!(tool(&modules, "plan").expect_code(1).stderr.contains("another directory"));
+
+        modules.install("a", []).expect_code(0);
+        tool(&modules, "plan").expect_code(0);
+    }
+}
+
+#[test]
+fn call_that_cannot_be_read_is_checked_by_the_manifest() {
+    for configuration in ["module \"x\" { source = var.unknown }", "module {"] {
+        let (modules, _) = installed();
+        modules.fixture.cx.write("a/main.tf", configuration);
+        tool(&modules, "apply").expect_code(0);
+
+        fs::write(modules.installed("a", "x/main.tf"), "# edited").unwrap();
+        tool(&modules, "apply").expect_code(1);
+    }
+}
+
+#[test]
+fn unlocked_and_overridden_calls_pass() {
+    let (modules, net) = installed();
+    fs::write(modules.installed("a", "x/main.tf"), "# edited").unwrap();
+    modules.fixture.cx.write("a/more.tf", call("new", &net.url));
+    modules.fixture.cx.write("a/override.tf", call("x", "./copy"));
+    modules.fixture.cx.write("a/copy/main.tf", "");
+
+    assert_eq!(tool(&modules, "plan").expect_code(0).stderr, "");
+}
+
+#[test]
+fn unit_gets_the_locked_module_even_beside_an_unlocked_call() {
+    let (modules, net) = installed();
+    net.commit([("env.txt", "two")], "v2");
+    lock(&modules);
+    modules.fixture.cx.write("a/more.tf", call("new", &net.url));
+    modules.fixture.cx.write("a/terragrunt.hcl", "");
+
+    tool(&modules, "console").expect_code(0);
+
+    assert_eq!(modules.content("a", "x/env.txt"), "two");
+}
+
+#[test]
+fn saved_plan_of_an_older_lock_is_not_applied() {
+    let Some(real) = terraform::all().pop() else { return };
+    let (modules, net) = installed();
+    let plan = || {
+        let arguments = ["-chdir=a", "plan", "-out=saved"];
+        modules.fixture.cx.run_program(&real.program, arguments).expect_code(0);
+    };
+
+    for name in ["sub/main.tf", "added.tf"] {
+        plan();
+        assert_eq!(tool(&modules, "apply saved").expect_code(0).stderr, "");
+
+        net.commit([(name, "# newer")], "v2");
+        lock(&modules);
+        modules.install("a", []).expect_code(0);
+
+        let outcome = tool(&modules, "apply -no-color saved").expect_code(1);
+        assert!(outcome.stderr.contains("make the plan again"), "{outcome}");
+    }
+}
