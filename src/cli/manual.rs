@@ -495,7 +495,11 @@ const JSON_FIELDS: &[(&str, &str)] = &[
 
 /// The `result` of each command, then the fields that several results have.
 const JSON_RESULTS: &[(&str, &str)] = &[
-    ("install", "`packages` and `summary`, and `roots` for several root modules."),
+    (
+        "install",
+        "`packages` and `summary`, and `roots` for several root modules. `--dry-run` may add \
+         `differences`, as for `lock`.",
+    ),
     (
         "lock",
         "As for `install`, and `differences`: what a preview would change, as objects with \

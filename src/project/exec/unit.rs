@@ -4,7 +4,7 @@ use provender_configuration::lockfile::LOCK_FILE_NAME;
 use provender_configuration::{RootModule, has_unit_file};
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
 use provender_packages::context::RunContext;
-use provender_packages::report::Warnings;
+use provender_packages::report::{Warnings, WriteMode};
 use provender_settings::home_dir;
 
 use crate::exec::tool_call::{ToolCall, ToolCommand};
@@ -49,7 +49,7 @@ pub(super) async fn prepare_unit(
 
     let file = &unit.lock_files.providers;
     if file.copy.is_some() && file.exists() {
-        copy_lock_file(context, unit, file, &dir.path.join(LOCK_FILE_NAME))?;
+        copy_lock_file(context, unit, file, &dir.path.join(LOCK_FILE_NAME), WriteMode::Write)?;
 
         if call.command == ToolCommand::Init && call.upgrades() {
             tracing::warn!(

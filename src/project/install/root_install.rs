@@ -430,7 +430,7 @@ impl<'a> RootInstall<'a> {
 }
 
 /// What a dry run reports for a file or a directory that `install` would change.
-fn difference(path: impl Display) -> Diagnostic {
+pub(super) fn difference(path: impl Display) -> Diagnostic {
     ExitCode::Difference.error(format!("`{path}` would change"))
 }
 

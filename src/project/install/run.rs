@@ -6,14 +6,16 @@ use serde::Serialize;
 
 use provender_configuration::RootKind;
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint};
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::ChangedFiles;
 use provender_packages::provider::LockMode;
 use provender_packages::report::{Action, WriteMode};
 
 use crate::install::request::InstallRequest;
+use crate::install::root_install::difference;
 use crate::install::roots::{ensure_separate_data_dirs, install_roots};
+use crate::lock::LockDifference;
 use crate::resolve::UnusedEntries;
 use crate::roots::{
     DependencyScope, RootContext, RootsSummary, SearchMode, SelectedRoots, update_copies,
@@ -54,9 +56,9 @@ impl InstallOptions {
 pub struct InstallReport {
     #[serde(flatten)]
     pub roots: RootsSummary,
-    /// What a preview would change in the root modules that need no package, one sentence each.
+    /// What a preview would change in the root modules that need no package.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub differences: Vec<String>,
+    pub differences: Vec<LockDifference>,
     #[serde(skip)]
     pub duration: Duration,
 }
@@ -107,8 +109,11 @@ pub async fn preview_install(
                 };
                 summary.failures.push(difference.hint(hint).in_root("install", name));
             } else if !lacks_packages {
-                let prefix = name.map(|name| format!("in `{name}`, ")).unwrap_or_default();
-                report.differences.push(format!("{prefix}{difference}"));
+                report.differences.push(LockDifference {
+                    root: root.name.clone(),
+                    message: difference.to_string(),
+                    is_error: false,
+                });
             }
         }
     }
@@ -139,9 +144,17 @@ async fn run(
     ensure_separate_data_dirs(request.roots.iter().map(|root| &root.module))?;
 
     let markers = (writes && !is_locked).then(|| found.mark_assumed_roots(context));
-    let results = Box::pin(install_roots(&fetcher, &request)).await;
+    let mut results = Box::pin(install_roots(&fetcher, &request)).await;
+
+    let modules = || request.roots.iter().map(|root| &root.module);
+    for (unit, copy) in update_copies(context, modules(), write_mode).await {
+        if let Some((_, Ok(summary))) =
+            modules().zip(&mut results).find(|(root, _)| root.dir == unit)
+        {
+            summary.differences.push(difference(copy.user_display()));
+        }
+    }
     if writes {
-        update_copies(context, request.roots.iter().map(|root| &root.module)).await;
         note_cache_only_roots(context, &request.roots);
     }
 

@@ -50,7 +50,7 @@ pub struct LockReport {
     pub(crate) write_mode: WriteMode,
 }
 
-/// How one lock file would change.
+/// How a lock file, or another file that `install` writes, would change.
 #[derive(Debug, Serialize)]
 pub struct LockDifference {
     /// Empty if the run has only one root module.
@@ -132,7 +132,8 @@ pub async fn lock(
     let markers = writes.then(|| found.mark_assumed_roots(context));
     let mut roots = Box::pin(lock_roots(&fetcher, &request)).await;
     if writes {
-        update_copies(context, request.roots.iter().map(|root| &root.module)).await;
+        update_copies(context, request.roots.iter().map(|root| &root.module), WriteMode::Write)
+            .await;
     }
 
     roots.explain_other_tools(context, &request.roots);

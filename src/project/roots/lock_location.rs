@@ -206,10 +206,13 @@ fn read_local_modules(root: &RootModule) -> Option<ModuleWalk> {
 
 /// Makes the lock files in the directories of units equal to those that apply, so that Terragrunt
 /// uses them even without `exec`. A failure is a warning, since `exec` needs no copy.
+///
+/// A dry run returns the copies that would change, each after the directory of its unit.
 pub(crate) async fn update_copies<'r>(
     context: &RunContext<'_>,
     roots: impl IntoIterator<Item = &'r RootModule>,
-) {
+    write_mode: WriteMode,
+) -> Vec<(PathBuf, PathBuf)> {
     let may_have_copy = |root: &&RootModule| {
         root.lock_files
             .both()
@@ -221,18 +224,23 @@ pub(crate) async fn update_copies<'r>(
     // The run may have given a unit its own files.
     locate_lock_files(context, &mut units).await;
 
+    let mut outdated = Vec::new();
     for unit in &units {
         for file in unit.lock_files.both() {
             // Terragrunt takes the file of a source by itself, unless the unit has one.
             let is_needed = |copy: &&PathBuf| file.source_dir().is_none() || has_entry(copy);
 
-            if let Some(copy) = file.copy.as_ref().filter(is_needed)
-                && let Err(error) = copy_lock_file(context, unit, file, copy)
-            {
-                tracing::warn!("{}", with_causes(&error));
+            let Some(copy) = file.copy.as_ref().filter(is_needed) else { continue };
+
+            match copy_lock_file(context, unit, file, copy, write_mode) {
+                Ok(WriteOutcome::WouldChange) => outdated.push((unit.dir.clone(), copy.clone())),
+                Ok(WriteOutcome::Written | WriteOutcome::Unchanged) => {}
+                Err(error) => tracing::warn!("{}", with_causes(&error)),
             }
         }
     }
+
+    outdated
 }
 
 /// Writes the lock file that applies to `destination`, if it exists. Names the providers that get
@@ -242,27 +250,28 @@ pub(crate) fn copy_lock_file(
     unit: &RootModule,
     file: &LockFilePath,
     destination: &Path,
-) -> Result<(), Diagnostic> {
+    write_mode: WriteMode,
+) -> Result<WriteOutcome, Diagnostic> {
     let Some(LockFileText { text, outside_error }) =
         LockFileText::read(&file.current, Some(&unit.repository))?
     else {
-        return Ok(());
+        return Ok(WriteOutcome::Unchanged);
     };
 
     // A link must not bring a file from outside into the checkout (promise 5). Without git, a unit
     // is its own repository, and the file beside its stack is outside of that.
     let is_own = file.own.checked().is_ok_and(|own| own == file.current);
     if outside_error.is_some() && !is_own {
-        return Ok(());
+        return Ok(WriteOutcome::Unchanged);
     }
 
     let changes = describe_version_changes(unit, file);
-    let outcome = write_if_changed(&RootedPath::from_file(destination), &text, WriteMode::Write)?;
+    let outcome = write_if_changed(&RootedPath::from_file(destination), &text, write_mode)?;
     if let (WriteOutcome::Written, Some(note)) = (outcome, changes) {
         context.note(&note);
     }
 
-    Ok(())
+    Ok(outcome)
 }
 
 /// A note on the providers whose versions differ between `file` and its copy. `None` if there are

@@ -59,7 +59,7 @@ pub async fn upgrade(
     let markers = writes.then(|| found.mark_assumed_roots(context));
     let result = Box::pin(upgrade_roots(&fetcher, &request, &context.dir)).await;
     if writes {
-        update_copies(context, roots.iter().map(|root| &root.module)).await;
+        update_copies(context, roots.iter().map(|root| &root.module), WriteMode::Write).await;
     }
 
     let is_partial = result.as_ref().is_ok_and(|report| report.roots.exit_code().is_some());

@@ -34,9 +34,7 @@ impl Report for RootsSummary {
 
 impl Report for InstallReport {
     fn print_text(&self, printer: &Printer) {
-        for difference in &self.differences {
-            printer.result(difference.clone());
-        }
+        print_differences(&self.differences, printer);
     }
 
     fn print_summary(&self, printer: &Printer) {
@@ -66,11 +64,7 @@ impl Report for LockReport {
             return;
         }
 
-        let previewed = self.differences.iter().filter(|difference| !difference.is_error);
-        for LockDifference { root, message, .. } in previewed {
-            let prefix = if root.is_empty() { String::new() } else { format!("in `{root}`, ") };
-            printer.result(format!("{prefix}{message}"));
-        }
+        print_differences(&self.differences, printer);
     }
 
     fn print_summary(&self, printer: &Printer) {
@@ -83,5 +77,13 @@ impl Report for LockReport {
 
     fn errors(&self) -> Vec<Diagnostic> {
         self.roots.errors()
+    }
+}
+
+fn print_differences(differences: &[LockDifference], printer: &Printer) {
+    let previewed = differences.iter().filter(|difference| !difference.is_error);
+    for LockDifference { root, message, .. } in previewed {
+        let prefix = if root.is_empty() { String::new() } else { format!("in `{root}`, ") };
+        printer.result(format!("{prefix}{message}"));
     }
 }
