@@ -61,22 +61,26 @@ pub(crate) async fn verify_modules(
 
     let mut verified = ModuleVerification::default();
     match (read_module_lock(root), root.working_copy()) {
-        (Ok(_), None) => {}
+        (Ok(None), None) => {}
         (Ok(None), Some(installed)) => match verify_local_calls(&installed) {
             Ok(local) => verified = local,
             Err(error) => verified.failures.push(error),
         },
-        (Ok(Some(lock)), Some(installed)) => {
+        (Ok(Some(lock)), installed) => {
             let finder = ChangeFinder {
                 fetcher: &CachedModuleFetcher::new(context.module_resolver, fetcher.cache),
                 scratch: &ScratchDir::new(temp_dir),
-                modules_dir: &ModulesDir::for_root(&installed),
+                modules_dir: &ModulesDir::for_root(installed.as_ref().unwrap_or(root)),
                 lock: &lock,
             };
 
-            if let Err(error) = verified.compare(&installed, finder, fetcher.reporter, jobs).await {
+            if let Some(installed) = &installed
+                && let Err(error) =
+                    verified.compare(installed, finder, fetcher.reporter, jobs).await
+            {
                 verified.failures.push(error);
             }
+            verified.failures.extend(Box::pin(check_unit_values(root, finder)).await.err());
         }
         (Err(LockFileError::Invalid { path, source, .. }), _) => {
             let problems = source.problems.iter();
@@ -86,6 +90,32 @@ pub(crate) async fn verify_modules(
     }
 
     verified.label(context.name.as_deref())
+}
+
+/// Fails if a value that the lock does not show selects another package as the source of a unit.
+/// The cache answers for the values that it has seen.
+async fn check_unit_values(root: &RootModule, finder: ChangeFinder<'_>) -> Result<(), Diagnostic> {
+    let locked = finder.lock.calls.get(&CallKey::unit_source());
+    let Some(locked) = locked.filter(|locked| locked.source.has_unknown_values()) else {
+        return Ok(());
+    };
+
+    let mut calls = start_walk(root)?.advance().into_iter();
+    let Some(call) =
+        calls.find(|call| call.key.is_unit_source() && call.source.id() == locked.source)
+    else {
+        return Ok(());
+    };
+
+    match finder.fetch(&call, locked).await {
+        Ok(_) => {}
+        Err(error) if error.is_offline() => tracing::warn!(
+            "cannot check `{}` offline, because it is not in the package cache",
+            locked.source
+        ),
+        Err(error) => return Err(finder.fetcher.resolver().call_error("verify", &call, error)),
+    }
+    Ok(())
 }
 
 /// Checks the local calls of a root module without a module lock.

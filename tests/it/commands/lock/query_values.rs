@@ -104,3 +104,24 @@ fn added_call_gets_a_locked_package_only_for_the_same_values() {
     assert_eq!(modules.content(".", "same/data.txt"), "first");
     assert_eq!(modules.content(".", "other/data.txt"), "second");
 }
+
+#[test]
+fn unknown_value_in_the_source_of_a_unit_is_checked() {
+    let modules = ModuleFixture::new();
+    let set_source = |query, content| {
+        let source = publish(&modules, query, content);
+        modules
+            .fixture
+            .cx
+            .write("terragrunt.hcl", format!("terraform {{ source = \"{source}\" }}\n"));
+    };
+    set_source("build=1", "first");
+    run(&modules, "lock").expect_code(0);
+
+    for (query, content, code) in [("build=2", "first", 0), ("build=3", "second", 10)] {
+        set_source(query, content);
+        for command in ["verify", "install", "lock"] {
+            run(&modules, command).expect_code(code);
+        }
+    }
+}
