@@ -218,7 +218,9 @@ impl<'t> ModuleTree<'t> {
         }
 
         let mismatch = error.mismatch().map(ToString::to_string);
-        let error = self.reading.supplier.resolver().call_error(self.reading.verb, call, error);
+        let resolver = self.reading.supplier.resolver();
+        let error =
+            resolver.call_error(self.reading.verb, call, self.locks.modules.as_ref(), error);
         CallPackage::Failed { error, mismatch }
     }
 

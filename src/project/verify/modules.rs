@@ -113,7 +113,14 @@ async fn check_unit_values(root: &RootModule, finder: ChangeFinder<'_>) -> Resul
             "cannot check `{}` offline, because it is not in the package cache",
             locked.source
         ),
-        Err(error) => return Err(finder.fetcher.resolver().call_error("verify", &call, error)),
+        Err(error) => {
+            return Err(finder.fetcher.resolver().call_error(
+                "verify",
+                &call,
+                Some(finder.lock),
+                error,
+            ));
+        }
     }
     Ok(())
 }
@@ -243,7 +250,8 @@ impl CallCheck<'_> {
             && !record.satisfies(&call.written_source(), None)
             && let Err(error) = self.finder.fetch(call, locked).await
         {
-            return Err(self.finder.fetcher.resolver().call_error("verify", call, error));
+            let resolver = self.finder.fetcher.resolver();
+            return Err(resolver.call_error("verify", call, Some(self.finder.lock), error));
         }
 
         self.compare_files(record).await

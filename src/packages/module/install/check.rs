@@ -216,7 +216,7 @@ impl TreeChecker<'_> {
             Ok(InstallState::Outdated) => "another package is installed".to_owned(),
             Ok(InstallState::Changed { difference, .. }) => difference,
             Err(error) => {
-                self.result.failures.push(resolver.call_error("verify", call, error));
+                self.result.failures.push(resolver.call_error("verify", call, Some(lock), error));
                 return None;
             }
         };

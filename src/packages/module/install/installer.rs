@@ -289,7 +289,8 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
             }
             Err(error) => {
                 self.walk.skip_call(&call.key);
-                let error = self.installer.resolver().call_error("install", &call, error);
+                let lock = Some(self.tree.finder.lock);
+                let error = self.installer.resolver().call_error("install", &call, lock, error);
                 self.outcomes.push(outcome.failed(error));
             }
         }

@@ -1,10 +1,11 @@
 //! The difference between a module package and its lock entry, and the message for it.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
-use provender_configuration::lockfile::LockedModule;
+use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_foundation::address::CallKey;
-use provender_foundation::diagnostic::{Hint, hint};
+use provender_foundation::diagnostic::{CommandLine, Hint, hint};
 use provender_foundation::hash::{ModuleHash, PackageIdentity};
 
 /// A package that differs from the locked one.
@@ -17,26 +18,44 @@ pub struct ModuleMismatch {
     pub hash: Option<ModuleHash>,
 }
 
-/// The hint for a package that differs from `locked`, the entry of the call `key`.
-pub(crate) fn changed_hint(locked: &LockedModule, key: Option<&CallKey>) -> Hint {
-    let name = key.map_or_else(|| "module.NAME".to_owned(), CallKey::address);
+/// The command that accepts another package than `locked` for the call `key`. It names every call
+/// in `lock` that has this package, because the command would fail for any that is left out.
+pub fn relock_command(
+    key: &CallKey,
+    locked: &LockedModule,
+    lock: Option<&ModuleLock>,
+) -> CommandLine {
+    let entries = lock.into_iter().flat_map(|lock| &lock.calls);
+    let uses =
+        entries.filter(|(_, entry)| entry.identity == locked.identity && entry.hash == locked.hash);
+    let mut keys: BTreeSet<_> = uses.map(|(key, _)| key).collect();
+
+    // A renamed call has the entry of its old name, which selects nothing.
+    if !keys.contains(key) {
+        keys = BTreeSet::from([key]);
+    }
+
+    let command = CommandLine::new("lock").arg("--upgrade");
+    keys.into_iter().fold(command, |command, key| command.arg(&key.address()))
+}
+
+/// The hint for a package that differs from `locked`. `relock` is `None` if the call is unknown.
+pub(crate) fn changed_hint(locked: &LockedModule, relock: Option<CommandLine>) -> Hint {
     let cause = if locked.source.has_unknown_values() {
         hint!("check whether a masked value in the source has changed")
     } else {
         hint!("ask the publisher why it changed")
     };
 
-    cause.and(hint!(
-        "if the change is legitimate, run ",
-        ["lock", "--upgrade", name],
-        " to lock it again"
-    ))
+    let command =
+        relock.unwrap_or_else(|| CommandLine::new("lock").arg("--upgrade").arg("module.NAME"));
+    cause.and("if the change is legitimate, run ").command(command).text(" to lock it again")
 }
 
 impl ModuleMismatch {
-    pub(crate) fn hint(&self, key: Option<&CallKey>) -> Hint {
+    pub(crate) fn hint(&self, relock: Option<CommandLine>) -> Hint {
         match self.identity {
-            Some(_) => changed_hint(&self.locked, key),
+            Some(_) => changed_hint(&self.locked, relock),
             None => hint!("find out who changed the files")
                 .and(hint!(["verify", "--fix"], " installs the locked files again")),
         }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use url::Url;
 
 use provender_configuration::UnresolvedCall;
+use provender_configuration::lockfile::ModuleLock;
 use provender_foundation::address::{
     Hostname, ModuleAddr, ModuleSource, Origin, PackageDir, RegistryModule, Tool,
 };
@@ -26,6 +27,7 @@ use crate::module::error::ModuleInstallError;
 use crate::module::fetch::package_source::ModulePackageSource;
 use crate::module::getter::{FetchedModule, ModuleFetchError, ModuleFetcher, Subdir};
 use crate::module::job::{ModuleJob, ModulePackage, ResolvedModuleJob};
+use crate::module::lock::mismatch::relock_command;
 use crate::module::mirror::ModuleMirror;
 use crate::module::resolve::releases::OfflineVersions;
 use crate::provider::{ReleasePolicy, VersionSelection, select_latest, with_min_age_hint};
@@ -400,12 +402,14 @@ impl ModuleResolver {
         &self,
         verb: &'static str,
         call: &UnresolvedCall,
+        lock: Option<&ModuleLock>,
         error: ModuleInstallError,
     ) -> Diagnostic {
         let mut error = match error.mismatch() {
-            Some(mismatch) => ExitCode::Verification
-                .error(mismatch.to_string())
-                .hint(mismatch.hint(Some(&call.key))),
+            Some(mismatch) => {
+                let relock = relock_command(&call.key, &mismatch.locked, lock);
+                ExitCode::Verification.error(mismatch.to_string()).hint(mismatch.hint(Some(relock)))
+            }
             None => Diagnostic::from(error),
         };
         if self.is_behind_mirror && self.mirror.is_none() && error.exit_code() == ExitCode::Remote {
