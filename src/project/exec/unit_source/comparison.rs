@@ -6,14 +6,14 @@ use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{
     DownloadedSource, RootModule, UnitDownload, UnresolvedCall, data_dir,
 };
-use provender_foundation::address::{CallKey, PackageDir};
+use provender_foundation::address::PackageDir;
 use provender_foundation::archive::{FileChanges, FileList};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, with_causes};
 use provender_foundation::fs;
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::{
     CachedModuleFetcher, ChangeFinder, GitModule, ModuleChanges, ModuleInstallError, ModulesDir,
-    RefsCache, ScratchDir, check_current_package,
+    RefsCache, ScratchDir, check_current_package, relock_command,
 };
 use provender_protocols::git::checked_out_commit;
 
@@ -38,7 +38,7 @@ pub(super) struct Comparison<'c> {
 impl Comparison<'_> {
     /// Names the files that differ and may stay. Fails if the tool must not start.
     pub(super) async fn run(self) -> Result<(), Diagnostic> {
-        let evidence = self.check_commit()?;
+        let evidence = self.check_commit().await?;
         let files = self.files();
 
         let mut record = files.read_record();
@@ -61,7 +61,7 @@ impl Comparison<'_> {
         let evidence = match evidence {
             Some(evidence) => evidence,
             None if differences.is_empty() => Evidence::Locked,
-            None => self.ask_source(&describe(&differences, &expected)).await?,
+            None => self.ask_source(&describe(&differences, &expected).to_string()).await?,
         };
         if let Some(earlier) = earlier {
             self.reject_earlier_package(&files, &earlier, &differences)?;
@@ -87,11 +87,14 @@ impl Comparison<'_> {
     }
 
     /// Fails for a clone at another commit. `None` if no commit decides.
-    fn check_commit(&self) -> Result<Option<Evidence>, Diagnostic> {
+    async fn check_commit(&self) -> Result<Option<Evidence>, Diagnostic> {
         let Some(locked) = self.locked.identity.commit() else { return Ok(None) };
         let Some(commit) = checked_out_commit(&self.downloaded.dir) else { return Ok(None) };
         if commit != *locked {
-            return Err(self.moved(&format!("it has commit {commit}, but {locked} is locked")));
+            // The hint depends on whether the source has moved, or the download is old.
+            let difference = format!("it has commit {commit}, but {locked} is locked");
+            self.ask_source(&difference).await?;
+            return Err(self.moved(&difference).hint_first(UPDATE_HINT));
         }
 
         // Only git writes `.git` for certain. A registry may name an archive that brings its own.
@@ -147,7 +150,7 @@ impl Comparison<'_> {
     }
 
     /// Fails if Terragrunt would not get the locked package now. The cache cannot tell that.
-    async fn ask_source(&self, changes: &ModuleChanges) -> Result<Evidence, Diagnostic> {
+    async fn ask_source(&self, difference: &str) -> Result<Evidence, Diagnostic> {
         let clients = self.context.clients(Purpose::Install)?;
         let root = RootContext::new(&clients, self.unit.clone());
         let Err(error) = self.check_source(&root).await else { return Ok(Evidence::SourceAgrees) };
@@ -156,7 +159,7 @@ impl Comparison<'_> {
         let is_unavailable =
             matches!(error.exit_code(), ExitCode::Remote | ExitCode::Authentication);
         if error.exit_code() == ExitCode::Verification || (has_asked_origin && !is_unavailable) {
-            return Err(self.moved(&changes.to_string()).caused_by(&error));
+            return Err(self.moved(difference).caused_by(&error));
         }
 
         if self.context.is_online() {
@@ -189,7 +192,7 @@ impl Comparison<'_> {
 
         let old = differences.iter().filter(|file| !written.contains(&file.name));
         let old = describe(old.filter(|file| is_package_file(file)), &package);
-        if old.is_empty() { Ok(()) } else { Err(self.mismatch(&old.to_string())) }
+        if old.is_empty() { Ok(()) } else { Err(self.mismatch(&old.to_string()).hint(UPDATE_HINT)) }
     }
 
     fn report(
@@ -205,7 +208,7 @@ impl Comparison<'_> {
         });
 
         if !refused.is_empty() {
-            return Err(self.mismatch(&refused.to_string()));
+            return Err(self.mismatch(&refused.to_string()).hint(UPDATE_HINT));
         }
         if !named.is_empty() {
             let writer = if self.download.has_other_edits { "a hook or a plan" } else { "a plan" };
@@ -218,19 +221,17 @@ impl Comparison<'_> {
     }
 
     fn mismatch(&self, difference: &str) -> Diagnostic {
-        let message = format!(
+        ExitCode::Verification.error(format!(
             "Terragrunt has downloaded another source than `{}` locks: {difference}",
             self.unit.lock_files.modules.current.user_display()
-        );
-
-        ExitCode::Verification.error(message).hint(UPDATE_HINT)
+        ))
     }
 
     /// A mismatch that a new download may have, too.
     fn moved(&self, difference: &str) -> Diagnostic {
         self.mismatch(difference).hint(format!(
-            "to accept a newer source, run `provender lock --upgrade module.{}` in `{}`",
-            CallKey::unit_source(),
+            "to accept a newer source, run {} in `{}`",
+            relock_command(&self.call.key, self.locked, Some(self.lock)),
             self.unit.dir.user_display()
         ))
     }
