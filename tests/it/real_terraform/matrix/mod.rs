@@ -22,6 +22,7 @@ const DEFAULT_CELLS: &str = "
     install/branch/upgrade-data
     install/archive/upgrade-data
     install/archive/pull-data
+    install/tag/upstream-data
     exec/registry/pull-both
     exec/commit/restore-data
     exec/tag/upgrade-both
