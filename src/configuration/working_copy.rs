@@ -64,7 +64,7 @@ impl DownloadedSource {
         if let ModuleSource::Remote(module) = source {
             urls.push(split_query(module.package()).0);
         }
-        if !urls.iter().any(|url| self.dir.ends_with(hash(url.as_bytes()))) {
+        if !urls.iter().any(|url| self.dir.ends_with(hash(canonical_url(url).as_bytes()))) {
             return true;
         }
 
@@ -172,6 +172,28 @@ fn find_dir(top: &Path, is_match: impl Fn(&Path) -> bool) -> Option<PathBuf> {
     None
 }
 
+/// A URL without a query, with the escapes that Go's `url.URL.String` adds to its login and path.
+fn canonical_url(url: &str) -> String {
+    let Some((scheme, rest)) = url.split_once("://") else { return url.to_owned() };
+    let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+    let (login, host) = authority.split_at(authority.rfind('@').unwrap_or(0));
+
+    let escape = |text: &str, allowed: &[u8]| -> String {
+        let escape_byte = |byte: u8| {
+            if byte.is_ascii_alphanumeric() || allowed.contains(&byte) {
+                char::from(byte).to_string()
+            } else {
+                format!("%{byte:02X}")
+            }
+        };
+        text.bytes().map(escape_byte).collect()
+    };
+
+    let login = escape(login, b"%-._~$&+,;=:");
+    let path = escape(path, b"%-._~$&+,;=:@/!'()*[]#");
+    format!("{scheme}://{login}{host}{path}")
+}
+
 /// The query as Go's `url.Values.Encode` writes it.
 fn canonical_query(query: &str) -> String {
     let mut pairs = query_pairs(query).unwrap_or_default();
@@ -193,4 +215,21 @@ fn hash(bytes: &[u8]) -> String {
 
 fn is_hash(text: &[u8]) -> bool {
     URL_SAFE_NO_PAD.decode(text).is_ok_and(|bytes| bytes.len() == Sha1::output_size())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn url_is_escaped_as_by_terragrunt() {
+        for (url, expected) in [
+            ("tfr:///a/b/c", "tfr:///a/b/c"),
+            ("git::https://host/a%20b/c", "git::https://host/a%20b/c"),
+            ("git::https://host/a b/ü", "git::https://host/a%20b/%C3%BC"),
+            ("https://me@corp:a!@host:8443/a@1.zip", "https://me%40corp:a%21@host:8443/a@1.zip"),
+        ] {
+            assert_eq!(canonical_url(url), expected);
+        }
+    }
 }
