@@ -14,6 +14,7 @@ use provender_foundation::fs::break_hard_links;
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::{CacheError, LinkMode, PackageCache};
 use provender_packages::module::InstalledModules;
+use provender_packages::provider::verify::PublishedHashes;
 use provender_packages::provider::{
     CachedFetcher, HardLinks, HardlinkPool, LockMode, LockedHashes, PackageError, ProviderFetcher,
     ProvidersDir, WorkerSlot,
@@ -31,7 +32,8 @@ use crate::resolve::{
 };
 use crate::roots::{
     DependencyScope, RootCommand, RootContext, RootOptions, RootRequirements, RootState,
-    hashes_after_install, hashes_after_link, root_requirements, write_if_changed,
+    detect_replaced_release, hashes_after_install, hashes_after_link, root_requirements,
+    write_if_changed,
 };
 
 /// A root module whose packages are being installed.
@@ -352,17 +354,25 @@ impl<'a> RootInstall<'a> {
     }
 
     fn package_result(&self, id: PackageId, installed: InstalledProvider) -> PackageResult {
-        if self.lock_mode == LockMode::Locked
-            && !self.state.existing_hashes(&id).contains(&installed.h1)
-        {
+        let locked = self.state.existing_hashes(&id);
+        if self.lock_mode == LockMode::Locked && !locked.contains(&installed.h1) {
             self.note_missing_h1(&id);
+        }
+
+        // New checksums in place of locked ones would admit the replacements of other platforms.
+        let mut published = installed.published;
+        if published.checksums().iter().any(|hash| !locked.contains(hash))
+            && let Some(error) = detect_replaced_release(&id, locked, &published)
+        {
+            tracing::warn!("{error}");
+            published = PublishedHashes::default();
         }
 
         let hashes = hashes_after_install(
             self.tool(),
-            self.state.existing_hashes(&id),
+            locked,
             installed.h1,
-            &installed.published,
+            &published,
             &installed.archive_hashes,
         );
         let lock = self.state.new_lock(&id, hashes);

@@ -16,7 +16,7 @@ use std::rc::Rc;
 use futures_util::{StreamExt, stream};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
 use provender_packages::provider::verify::PublishedHashes;
@@ -34,7 +34,9 @@ use crate::lock::hasher::{HashLookup, HashedPackage, PackageHasher};
 use crate::lock::plan::LockPlan;
 use crate::lock::platforms::LockedPlatforms;
 use crate::lock::request::LockOptions;
-use crate::roots::{RootCommand, RootState, SourceId, hashes_after_install};
+use crate::roots::{
+    RootCommand, RootState, SourceId, detect_replaced_release, hashes_after_install, replaced_error,
+};
 
 const MISSING_IN_MIRROR_HINT: &str = "on this machine the provider comes only from a mirror; add the package there, or pass `--no-mirror` to ask its registry";
 
@@ -260,7 +262,8 @@ impl<'a> LockRun<'a, '_> {
 
     /// Locks a package that matches its entry, or has none.
     fn record_matching(&self, state: &RootState<'_>, id: &PackageId, hashed: &HashedPackage) {
-        let Some(error) = detect_replaced_release(state, id, hashed) else {
+        let Some(error) = detect_replaced_release(id, state.existing_hashes(id), &hashed.published)
+        else {
             return self.record_hashes(state, id, hashed, &hashed.published);
         };
 
@@ -365,33 +368,6 @@ fn check_coverage(
             Ok(())
         }
     }
-}
-
-/// The error if the checksums that came with a package no longer list all of the locked archives.
-/// With only one listed hash, the others may be in the documents of other platforms.
-fn detect_replaced_release(
-    state: &RootState<'_>,
-    id: &PackageId,
-    hashed: &HashedPackage,
-) -> Option<Diagnostic> {
-    let listed = hashed.published.checksums();
-    let is_unpublished = |hash: &&PackageHash| {
-        hash.scheme() == HashScheme::Zh && !listed.contains(hash) && hash.is_well_formed()
-    };
-    let unpublished = state.existing_hashes(id).iter().filter(is_unpublished).count();
-
-    (listed.len() > 1 && unpublished > 0).then(|| {
-        replaced_error(id, &format!("its checksums lack {unpublished} of the locked hashes"))
-    })
-}
-
-fn replaced_error(PackageId { addr, version, .. }: &PackageId, evidence: &str) -> Diagnostic {
-    ExitCode::Verification
-        .error(format!("`{addr}` {version} was replaced after it was locked: {evidence}"))
-        .hint(hint!(
-            "if the publisher confirms the change, delete the provider's entry from the lock file, and run ",
-            ["lock"]
-        ))
 }
 
 fn contradiction_error(id: &PackageId) -> Diagnostic {

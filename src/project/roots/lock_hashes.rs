@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use provender_foundation::address::Tool;
+use provender_foundation::address::{PackageId, Tool};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_packages::provider::verify::PublishedHashes;
 
@@ -44,6 +45,36 @@ pub(crate) fn hashes_after_link(
     hashes.into_iter().collect()
 }
 
+/// The error if the checksums that came with a package no longer list all of the locked archives.
+/// With only one listed hash, the others may be in the documents of other platforms.
+pub(crate) fn detect_replaced_release(
+    id: &PackageId,
+    locked: &[PackageHash],
+    published: &PublishedHashes,
+) -> Option<Diagnostic> {
+    let listed = published.checksums();
+    let is_unpublished = |hash: &&PackageHash| {
+        hash.scheme() == HashScheme::Zh && !listed.contains(hash) && hash.is_well_formed()
+    };
+    let unpublished = locked.iter().filter(is_unpublished).count();
+
+    (listed.len() > 1 && unpublished > 0).then(|| {
+        replaced_error(id, &format!("its checksums lack {unpublished} of the locked hashes"))
+    })
+}
+
+pub(crate) fn replaced_error(
+    PackageId { addr, version, .. }: &PackageId,
+    evidence: &str,
+) -> Diagnostic {
+    ExitCode::Verification
+        .error(format!("`{addr}` {version} was replaced after it was locked: {evidence}"))
+        .hint(hint!(
+            "if the publisher confirms the change, delete the provider's entry from the lock file, and run ",
+            ["lock"]
+        ))
+}
+
 fn known_hashes<'h>(hashes: impl IntoIterator<Item = &'h PackageHash>) -> BTreeSet<PackageHash> {
     let has_known_scheme = |hash: &&PackageHash| hash.scheme() != HashScheme::Other;
     hashes.into_iter().filter(has_known_scheme).cloned().collect()
@@ -61,7 +92,7 @@ mod tests {
     fn only_tofu_locks_matching_hashes_from_a_mirror() {
         let hash = |text: &str| text.parse::<PackageHash>().unwrap();
         let meta = |host: &str, trust| PackageMeta {
-            id: provender_foundation::address::PackageId {
+            id: PackageId {
                 addr: format!("{host}/a/b").parse().unwrap(),
                 version: "1.0.0".parse().unwrap(),
                 platform: "linux_amd64".parse().unwrap(),

@@ -33,7 +33,9 @@ pub(crate) use lock_file::{
     WriteOutcome, adopt_terraform_locks, read_locks, read_locks_leniently, read_locks_with,
     write_if_changed,
 };
-pub(crate) use lock_hashes::{hashes_after_install, hashes_after_link};
+pub(crate) use lock_hashes::{
+    detect_replaced_release, hashes_after_install, hashes_after_link, replaced_error,
+};
 pub use lock_location::locate_lock_files;
 pub(crate) use lock_location::{copy_lock_file, has_entry, update_copies};
 pub(crate) use moving_source::{MovingSource, unit_source};

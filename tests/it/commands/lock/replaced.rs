@@ -74,8 +74,10 @@ fn unchanged_package_does_not_bring_in_the_replacement_of_another_platform() {
     let linux = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
     fixture.registry.publish(&net().payload_size(99).archive(LINUX, linux));
 
-    let outcome = lock(&fixture, LINUX).expect_code(0);
-    assert!(outcome.stderr.contains("was replaced after it was locked"), "{outcome}");
+    for command in ["lock", "install"] {
+        let outcome = fixture.run([command, "--no-cache", "--platform", LINUX]).expect_code(0);
+        assert!(outcome.stderr.contains("was replaced after it was locked"), "{outcome}");
+    }
 
     lock(&fixture, MACOS).expect_code(10);
     assert_eq!(fixture.lock_file(), before);
