@@ -50,7 +50,7 @@ pub(super) async fn check_unit_source(
             return Ok(());
         }
 
-        let hint = "the unit's source cannot be computed; if it reads an environment variable, add `--allow-env NAME`";
+        let hint = "the unit's source cannot be computed; if it reads an environment variable, set `PROVENDER_ALLOW_ENV=NAME`";
         let call = locked_call(unit, locked).map_err(|error| error.hint(hint))?;
         return compare(&call, locked).await.map_err(|error| error.hint(hint));
     };
