@@ -96,6 +96,10 @@ impl<'a> RootInstall<'a> {
             ProvidersDir::new(module.data_dir.join("providers")).with_hard_links(hard_links);
 
         let mut constraints = providers_to_install(&resolved, &results, &providers_dir);
+        if request.unused_entries == UnusedEntries::Ignore {
+            exclude_unused_denied(&mut constraints, &resolved, root);
+        }
+
         let overridden = exclude_dev_overrides(&mut constraints, root);
         let keeps_unused =
             request.unused_entries == UnusedEntries::Ignore || !resolved.required().is_complete();
@@ -472,6 +476,24 @@ fn providers_to_install(
     }
 
     constraints
+}
+
+/// Leaves the denied providers that only the lock file names to the tool, which runs next. It removes
+/// their entries unless the state needs them, and `exec` fails for those that stay.
+fn exclude_unused_denied(
+    constraints: &mut ProviderConstraints,
+    resolved: &ResolvedRoot,
+    root: &RootContext<'_>,
+) {
+    let rules = &root.source.policy().rules;
+
+    for (addr, lock) in &resolved.locks().usable.providers {
+        if !resolved.constraints().contains_key(addr)
+            && rules.check_provider(addr, &lock.version).is_err()
+        {
+            constraints.remove(addr);
+        }
+    }
 }
 
 /// Removes providers under development from the requirements (facts/providers 9.6), with a warning

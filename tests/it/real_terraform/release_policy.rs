@@ -61,9 +61,11 @@ fn init_fails_for_a_denied_provider_whoever_needs_it() {
         context.write("rules.hcl", format!("{deny}allow \"{address}@1.0.0\" {{}}\n"));
         init("state").expect_code(0);
 
+        // An installed provider that nothing needs any more does not fail `init`.
+        fixture.root("removed", &[(&address, "")]);
+        fixture.install("removed");
+        context.write("removed/main.tf", backend.replace("/state", "/empty"));
         context.write("rules.hcl", &deny);
-        fixture.root("removed", &[]);
-        std::fs::copy(fixture.lock_path("state"), fixture.lock_path("removed")).unwrap();
         init("removed").expect_code(0);
     }
 }
