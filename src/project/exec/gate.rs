@@ -1,8 +1,11 @@
 //! Keeps the tool from evaluating other modules than the locked ones (promise 4).
 
+use std::path::Path;
+
 use provender_configuration::RootModule;
 use provender_configuration::lockfile::ModuleLock;
 use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::normalize_path;
 use provender_packages::cache::PackageCache;
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::{ChangedFiles, ModuleCheck, ModuleInstaller, ModuleResolver};
@@ -50,4 +53,33 @@ pub(super) async fn check_modules(
         tracing::warn!("{warning}");
     }
     Ok(result)
+}
+
+/// Compares a saved `plan` with the locked source of `unit`, which has been checked in
+/// `working_copy`. The unit's own and generated files may differ from run to run.
+///
+/// Fails if the plan has other configuration. Only warns if a hook may have edited it.
+pub(super) fn check_saved_source(
+    plan: &Path,
+    modules: &ModuleCheck,
+    unit: &RootModule,
+    working_copy: &Path,
+) -> Result<(), Diagnostic> {
+    let download = unit.read_download();
+    let is_from_source = |path: &Path| {
+        let name = normalize_path(path.strip_prefix(working_copy).unwrap_or(path));
+        let is_generated = download.generated.keys().any(|file| Path::new(file) == name);
+        let is_own =
+            name.is_relative() && !name.starts_with("..") && unit.dir.join(&name).is_file();
+
+        !(is_generated || is_own)
+    };
+
+    match modules.check_saved_source(plan, &is_from_source) {
+        Err(error) if download.has_other_edits => {
+            tracing::warn!("{error}; make the plan again, unless a hook writes that file");
+            Ok(())
+        }
+        result => result,
+    }
 }

@@ -6,7 +6,7 @@ use provender_configuration::lockfile::{LOCK_FILE_NAME, ModuleLock};
 use provender_configuration::{
     ModuleWalk, PartKind, RootKind, RootModule, data_dir, find_backend_host,
 };
-use provender_foundation::address::Platform;
+use provender_foundation::address::{CallKey, Platform};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, HintTarget, hint, with_causes};
 use provender_foundation::fs::RootedPath;
 use provender_packages::context::{Purpose, RunContext};
@@ -21,7 +21,7 @@ use crate::exec::audit::{Selections, StateUse};
 use crate::exec::checkpoint::Checkpoint;
 use crate::exec::denied::denial_errors;
 use crate::exec::from_module::{copy_into, is_empty_target, parse_source};
-use crate::exec::gate::check_modules;
+use crate::exec::gate::{check_modules, check_saved_source};
 use crate::exec::lock_file_state::LockFileState;
 use crate::exec::restrictions::Restriction;
 use crate::exec::source_lock::{SourceLock, accept_source_lock};
@@ -235,7 +235,14 @@ impl<'a> CallInstaller<'a> {
         }
 
         if let Some(plan) = &self.call.saved_plan {
-            modules.check_saved_plan(&self.root.dir.join(plan))?;
+            let plan = self.root.dir.join(plan);
+            modules.check_saved_plan(&plan)?;
+
+            if let Some((unit, lock)) = unit.zip(self.module_lock.as_ref())
+                && lock.calls.contains_key(&CallKey::unit_source())
+            {
+                check_saved_source(&plan, &modules, unit, &self.root.dir)?;
+            }
         }
 
         match unit {

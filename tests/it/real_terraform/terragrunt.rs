@@ -299,3 +299,34 @@ fn exec_and_verify_find_a_working_copy_in_a_shared_directory() {
     context.write(&live.copied_file("../other", "module/main.tf"), "# edited\n");
     assert_is_stopped(&init());
 }
+
+#[test]
+fn saved_plan_of_an_older_source_is_not_applied() {
+    let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
+    let Some(live) = Live::new(&registry) else { return };
+    let context = &live.fixture.context;
+    let saved = context.path("saved");
+    let plan = || live.exec("unit", &format!("-- plan -out={}", saved.display())).expect_code(0);
+    let apply = || live.exec("unit", &format!("--source-update -- apply {}", saved.display()));
+
+    let call = "module \"sub\" {\n  source = \"./sub\"\n}\n";
+    let release = |main, sub| {
+        publish_archive(&registry, &[("call.tf", call), ("main.tf", main), ("sub/main.tf", sub)]);
+        live.fixture.provender(&["lock", "-r", "--upgrade"]);
+    };
+    context.write("unit/terragrunt.hcl", unit(&registry.url("/module.zip//app"), ""));
+    release("", "");
+
+    for (main, sub) in [("# newer", ""), ("# newer", "# newer")] {
+        plan();
+        release(main, sub);
+
+        let outcome = apply();
+        assert!(outcome.code != 0 && outcome.stderr.contains("make the plan again"), "{outcome}");
+    }
+
+    // The unit's own files are not locked.
+    plan();
+    context.write("unit/own.tf", "");
+    apply().expect_code(0);
+}

@@ -31,7 +31,10 @@ pub struct ModuleCheck {
     pub failures: Vec<Diagnostic>,
     /// One line for each module whose changed files stay.
     pub warnings: Vec<String>,
+    /// The modules in locked and pinned packages.
     modules: Vec<CheckedModule>,
+    /// The root module, and the modules that it calls by path.
+    local_modules: Vec<CheckedModule>,
 }
 
 impl ModuleCheck {
@@ -40,7 +43,19 @@ impl ModuleCheck {
     ///
     /// Fails if the plan has other configuration for one of them.
     pub fn check_saved_plan(&self, path: &Path) -> Result<(), Diagnostic> {
-        check_saved_plan(path, &self.modules)
+        check_saved_plan(path, &self.modules, &|_| true)
+    }
+
+    /// Like [`Self::check_saved_plan`], for the root module and the modules that it calls by path.
+    /// In a unit's working copy, they are its source. `is_compared` selects their files by path.
+    ///
+    /// Fails if the plan has another text for one of these files.
+    pub fn check_saved_source(
+        &self,
+        path: &Path,
+        is_compared: &dyn Fn(&Path) -> bool,
+    ) -> Result<(), Diagnostic> {
+        check_saved_plan(path, &self.local_modules, is_compared)
     }
 }
 
@@ -73,6 +88,11 @@ impl ModuleInstaller<'_> {
             Err(error) => {
                 tracing::info!("going by the module manifest: {error}");
                 checker.unread.push(String::new());
+                checker.result.local_modules.push(CheckedModule {
+                    key: CallKey::root(),
+                    dir: root.dir.clone(),
+                    files: Vec::new(),
+                });
             }
         }
         checker.check_unread_calls().await;
@@ -94,6 +114,7 @@ struct TreeChecker<'c> {
 
 impl TreeChecker<'_> {
     async fn follow_calls(&mut self, walk: &mut ModuleWalk) {
+        let mut remote: Vec<CallKey> = Vec::new();
         loop {
             let calls = walk.advance();
             if let Some((key, changes)) = self.tree.find_changed_input(walk, &self.changed) {
@@ -104,6 +125,7 @@ impl TreeChecker<'_> {
                 break;
             }
 
+            remote.extend(calls.iter().map(|call| call.key.clone()));
             for call in calls {
                 let Some(kept) = self.check_call(&call).await else {
                     walk.skip_call(&call.key);
@@ -122,13 +144,17 @@ impl TreeChecker<'_> {
         for (key, module) in &walk.modules {
             self.check_dir(key, &module.dir);
 
+            let checked = CheckedModule {
+                key: key.clone(),
+                dir: self.root.dir.join(&module.dir),
+                files: module.scan.declarations.files.clone(),
+            };
+
             let modules_dir = self.tree.finder.modules_dir;
             if self.fixed.iter().any(|fixed| modules_dir.is_in_own_package(fixed, &module.dir)) {
-                self.result.modules.push(CheckedModule {
-                    key: key.clone(),
-                    dir: self.root.dir.join(&module.dir),
-                    files: module.scan.declarations.files.clone(),
-                });
+                self.result.modules.push(checked);
+            } else if !remote.iter().any(|call| is_at_or_below(key, call)) {
+                self.result.local_modules.push(checked);
             }
         }
     }

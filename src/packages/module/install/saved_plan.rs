@@ -13,7 +13,7 @@ use zip::ZipArchive;
 use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 
-/// A module in a locked package, as it is installed.
+/// A module as it is installed.
 #[derive(Debug)]
 pub(super) struct CheckedModule {
     pub(super) key: CallKey,
@@ -22,8 +22,13 @@ pub(super) struct CheckedModule {
     pub(super) files: Vec<PathBuf>,
 }
 
-/// Fails if the plan at `path` has other configuration for one of `modules`. Blocks.
-pub(super) fn check_saved_plan(path: &Path, modules: &[CheckedModule]) -> Result<(), Diagnostic> {
+/// Fails if the plan at `path` has other configuration for one of `modules`, in a file for whose
+/// path `is_compared` holds. Blocks.
+pub(super) fn check_saved_plan(
+    path: &Path,
+    modules: &[CheckedModule],
+    is_compared: &dyn Fn(&Path) -> bool,
+) -> Result<(), Diagnostic> {
     if modules.is_empty() || !path.is_file() {
         return Ok(());
     }
@@ -35,10 +40,14 @@ pub(super) fn check_saved_plan(path: &Path, modules: &[CheckedModule]) -> Result
     };
 
     for module in modules {
-        if let Some(name) = find_other_file(&mut plan, module) {
+        if let Some(name) = find_other_file(&mut plan, module, is_compared) {
+            let subject = if module.key == CallKey::root() {
+                "source".to_owned()
+            } else {
+                format!("module `{}`", module.key)
+            };
             let message = format!(
-                "the saved plan was not made with the locked module `{}`: `{}` differs",
-                module.key,
+                "the saved plan was not made with the locked {subject}: `{}` differs",
                 name.escape_debug()
             );
             return Err(ExitCode::Verification.error(message).hint("make the plan again"));
@@ -48,7 +57,11 @@ pub(super) fn check_saved_plan(path: &Path, modules: &[CheckedModule]) -> Result
 }
 
 /// The first configuration file that differs, if `plan` has `module` at all.
-fn find_other_file(plan: &mut ZipArchive<File>, module: &CheckedModule) -> Option<String> {
+fn find_other_file(
+    plan: &mut ZipArchive<File>,
+    module: &CheckedModule,
+    is_compared: &dyn Fn(&Path) -> bool,
+) -> Option<String> {
     let prefix = format!("tfconfig/m-{}/", module.key);
     let planned = plan.file_names().flatten();
     let mut names: BTreeSet<_> =
@@ -59,6 +72,7 @@ fn find_other_file(plan: &mut ZipArchive<File>, module: &CheckedModule) -> Optio
 
     let installed = module.files.iter().filter_map(|file| file.file_name()?.to_str());
     names.extend(installed.map(str::to_owned));
+    names.retain(|name| is_compared(&module.dir.join(name)));
 
     names.into_iter().find(|name| {
         // The plan must not choose a file outside the module.
