@@ -44,10 +44,11 @@ pub(super) enum Decision {
 pub(super) fn decide(kind: FileKind, change: Change, evidence: Evidence) -> Decision {
     match kind {
         FileKind::Configuration => Decision::Stop,
-        FileKind::Tool => Decision::Pass,
-        FileKind::Generated if evidence != Evidence::Missing => Decision::Pass,
+        FileKind::Tool | FileKind::Generated if evidence != Evidence::Missing => Decision::Pass,
         FileKind::Data if change == Change::Added && evidence == Evidence::Locked => Decision::Pass,
-        FileKind::EditableConfiguration | FileKind::Generated | FileKind::Data => Decision::Name,
+        FileKind::EditableConfiguration | FileKind::Generated | FileKind::Tool | FileKind::Data => {
+            Decision::Name
+        }
     }
 }
 
@@ -65,6 +66,7 @@ mod tests {
             (FileKind::Data, Change::Removed, [Name, Name, Name]),
             (FileKind::Data, Change::Added, [Pass, Name, Name]),
             (FileKind::Generated, Change::Added, [Pass, Pass, Name]),
+            (FileKind::Tool, Change::Added, [Pass, Pass, Name]),
         ] {
             let all = [Evidence::Locked, Evidence::SourceAgrees, Evidence::Missing];
             let decisions = all.map(|evidence| decide(kind, change, evidence));
