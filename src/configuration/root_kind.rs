@@ -71,21 +71,34 @@ impl RootModule {
     /// The root module that has the installed packages: this one, or for a unit, the working copy
     /// that Terragrunt has used last. `None` if `init` has not run in any, and for a stack. Blocks.
     pub fn working_copy(&self) -> Option<Self> {
-        let environment = match &self.kind {
-            RootKind::Plain => return Some(self.clone()),
-            RootKind::Stack => return None,
-            RootKind::Unit(environment) => environment,
-        };
+        if self.kind == RootKind::Plain {
+            return Some(self.clone());
+        }
+
+        let data_dir = self.data_dir.unchecked().strip_prefix(&self.dir).ok()?;
+        let dir = self.last_copy(|dir| dir.join(data_dir).is_dir())?;
+        self.moved_to(&dir, data_dir)
+    }
+
+    /// The download that Terragrunt has used last for this unit, even if `init` had nothing to
+    /// install there. Blocks.
+    pub fn last_download(&self) -> Option<DownloadedSource> {
+        let copy = self.last_copy(Path::is_dir)?;
+        DownloadedSource::find(&fs::canonicalize(copy.unchecked()).ok()?)
+    }
+
+    /// The newest working copy of a unit that `is_match` accepts.
+    fn last_copy(&self, is_match: impl Fn(&Path) -> bool) -> Option<RootedPath> {
+        let RootKind::Unit(environment) = &self.kind else { return None };
 
         let subdir = match self.read_unit().ok().flatten()?.source {
             UnitSource::None | UnitSource::Unknown => PathBuf::new(),
             UnitSource::Local { subdir, .. } => subdir.into(),
             UnitSource::Package { source, .. } => source.directory().ok()?.as_str().into(),
         };
-        let data_dir = self.data_dir.unchecked().strip_prefix(&self.dir).ok()?;
 
         let newest = |dirs: Vec<RootedPath>| {
-            let dirs = dirs.into_iter().filter(|dir| dir.join(data_dir).unchecked().is_dir());
+            let dirs = dirs.into_iter().filter(|dir| is_match(dir.unchecked()));
             dirs.max_by_key(|dir| dir.unchecked().metadata().and_then(|dir| dir.modified()).ok())
         };
 
@@ -98,9 +111,8 @@ impl RootModule {
             })
         };
 
-        let dir = newest(self.recorded_copy().into_iter().chain(copies(dirs)).collect())
-            .or_else(|| newest(copies(self.default_downloads()).collect()))?;
-        self.moved_to(&dir, data_dir)
+        newest(self.recorded_copy().into_iter().chain(copies(dirs)).collect())
+            .or_else(|| newest(copies(self.default_downloads()).collect()))
     }
 
     /// The plain root module in `dir`, with the lock files of this one. `None` if a symlink leads to

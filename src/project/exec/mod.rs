@@ -42,4 +42,5 @@ pub use invocation::Invocation;
 pub use program::ToolProgram;
 pub use real_tool::RealTool;
 pub use tool_call::ToolCall;
+pub(crate) use unit_source::verify_unit_source;
 pub use working_dir::WorkingDir;

@@ -11,6 +11,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport};
 
+use crate::exec::verify_unit_source;
 use crate::roots::RootSources;
 use crate::verify::installed::{VerifyInstalledRequest, verify_installed};
 use crate::verify::lock_file::LockFileLocation;
@@ -71,6 +72,13 @@ async fn check_and_fix(
 
         report = check().await?.after_fix(&report);
         report.summary.failures.extend(failures);
+    }
+
+    // Only Terragrunt can download these again, so they come after the repair.
+    for (name, root) in &roots {
+        if let Err(error) = verify_unit_source(context, root).await {
+            report.summary.failures.push(error.in_root("verify", name.as_deref()));
+        }
     }
 
     let has_missing = report.remaining().any(|finding| finding.kind == FindingKind::Missing);

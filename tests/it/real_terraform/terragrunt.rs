@@ -330,3 +330,25 @@ fn saved_plan_of_an_older_source_is_not_applied() {
     context.write("unit/own.tf", "");
     apply().expect_code(0);
 }
+
+#[test]
+fn verify_finds_changes_in_the_downloaded_source() {
+    let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
+    let Some(live) = Live::new(&registry) else { return };
+    let context = &live.fixture.context;
+    publish_archive(&registry, &[("empty.tf", ""), ("data.txt", "")]);
+    context.write("unit/terragrunt.hcl", unit(&registry.url("/module.zip//app"), ""));
+    context.write("unit/own.tf", "");
+    live.fixture.provender(&["lock", "-r"]);
+
+    for name in ["empty.tf", "data.txt"] {
+        live.exec("unit", "--source-update -- init").expect_code(0);
+        context.write("unit/own.tf", format!("# before {name} changes"));
+        live.fixture.provender(&["verify", "-r"]);
+
+        context.write(&live.copied_file("unit", name), "# changed");
+
+        let outcome = context.run(["verify", "-r"]).expect_code(10);
+        assert!(outcome.stderr.contains(&format!("changed `app/{name}`")), "{outcome}");
+    }
+}

@@ -73,6 +73,34 @@ impl Comparison<'_> {
         Ok(())
     }
 
+    /// Hashes all files, and writes no record. Unlike [`Self::run`], it also fails for a changed
+    /// data file, unless a hook may have written it.
+    pub(super) async fn verify(self) -> Result<(), Diagnostic> {
+        self.check_commit().await?;
+        let files = self.files();
+
+        let package = match files.read_record() {
+            Some(record) if record.package.matches(&self.locked.hash.all) => record.package,
+            Some(_) | None => match self.locked_files(&files).await {
+                Ok(package) => package,
+                Err(error) => return self.without_files(error, None),
+            },
+        };
+        let expected = files.downloaded_part(&package);
+
+        // The user may have edited the unit's own files since Terragrunt copied them.
+        let mut differences = files.compare(&expected).map_err(unreadable)?;
+        differences.retain(|file| !files.is_in_unit(&file.name));
+
+        let data = differences.iter().filter(|file| file.kind == FileKind::Data);
+        let changed = describe(data.filter(|file| is_package_file(file)), &expected);
+        if !changed.is_empty() && !self.download.has_other_edits {
+            return Err(self.mismatch(&changed.to_string()).hint(UPDATE_HINT));
+        }
+
+        self.report(&differences, Evidence::Locked, &expected)
+    }
+
     fn files(&self) -> DownloadFiles<'_> {
         let Self { download, locked, .. } = *self;
         let dir = &self.downloaded.dir;

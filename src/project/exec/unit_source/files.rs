@@ -206,6 +206,11 @@ impl DownloadFiles<'_> {
         generated.find(|(name, _)| is_at_path(name)).map(|(_, effect)| *effect)
     }
 
+    /// Whether the unit has a file of its own in the place of the download's file `name`.
+    pub(super) fn is_in_unit(&self, name: &str) -> bool {
+        self.in_unit(&self.dir.join(name)).is_some_and(|own| own.is_file())
+    }
+
     /// The path in the unit that Terragrunt copies to `path`.
     fn in_unit(&self, path: &Path) -> Option<PathBuf> {
         Some(self.unit_dir.join(path.strip_prefix(&self.module_dir).ok()?))

@@ -13,7 +13,7 @@ use provender_configuration::{
     DownloadedSource, ModuleWalk, RootModule, UnitSource, UnresolvedCall,
 };
 use provender_foundation::address::{CallKey, ModuleSource, Origin};
-use provender_foundation::diagnostic::{Diagnostic, Location};
+use provender_foundation::diagnostic::{Diagnostic, Location, UserDisplay};
 use provender_packages::context::RunContext;
 use provender_packages::module::{find_lock_entry, read_module_lock};
 use provender_packages::report::Warnings;
@@ -66,6 +66,36 @@ pub(super) async fn check_unit_source(
     }
 
     Ok(())
+}
+
+/// Hashes the source in the last working copy of `unit`, for `verify`. Does nothing for a plain
+/// root module, or without a working copy or a lock entry, which `verify` reports by itself.
+///
+/// Fails if the source differs from the locked package, or cannot be compared.
+pub(crate) async fn verify_unit_source(
+    context: &RunContext<'_>,
+    unit: &RootModule,
+) -> Result<(), Diagnostic> {
+    if !unit.is_unit() || has_local_source(unit) {
+        return Ok(());
+    }
+
+    let Some(downloaded) = &unit.last_download() else { return Ok(()) };
+    let Ok(Some(lock)) = &read_module_lock(unit) else { return Ok(()) };
+    let Some(locked) = lock.calls.get(&CallKey::unit_source()) else { return Ok(()) };
+
+    let call = &source_call(unit).map_or_else(|| locked_call(unit, locked), Ok)?;
+    let download = &unit.read_download();
+    if find_lock_entry(lock, call).is_none() || downloaded.is_replaced(download, &call.source) {
+        tracing::warn!(
+            "skipped the source of `{}`, because Terragrunt last ran with another address than the locked one",
+            unit.dir.user_display()
+        );
+        return Ok(());
+    }
+
+    let context = &context.for_root(&unit.dir, context.tool_choice())?;
+    Box::pin(Comparison { context, unit, downloaded, download, call, lock, locked }.verify()).await
 }
 
 /// The call that stands for the source of `unit`; `None` if that is local or unknown.
