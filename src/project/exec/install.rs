@@ -7,7 +7,7 @@ use provender_configuration::{
     ModuleWalk, PartKind, RootKind, RootModule, data_dir, find_backend_host,
 };
 use provender_foundation::address::{CallKey, Platform};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, HintTarget, hint, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, HintTarget, hint, with_causes};
 use provender_foundation::fs::RootedPath;
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::{
@@ -27,6 +27,7 @@ use crate::exec::restrictions::Restriction;
 use crate::exec::source_lock::{SourceLock, accept_source_lock};
 use crate::exec::tool_call::{ToolCall, ToolCommand};
 use crate::exec::unit::{find_unit, prepare_unit};
+use crate::exec::unit_source::UPDATE_HINT;
 use crate::exec::working_dir::WorkingDir;
 use crate::list::installed_versions;
 use crate::roots::{RootRequirements, Unread, read_locks, root_requirements};
@@ -217,8 +218,8 @@ impl<'a> CallInstaller<'a> {
             }
         }
 
-        let hint = if unit.is_some() {
-            hint!("run Terragrunt with `--source-update`")
+        let hint: Hint = if unit.is_some() {
+            UPDATE_HINT.into()
         } else if self.call.dir.as_os_str().is_empty() {
             hint!("run ", ["install"])
         } else {

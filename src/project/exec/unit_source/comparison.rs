@@ -22,7 +22,8 @@ use crate::exec::unit_source::decision::{Change, Decision, Evidence, FileKind, d
 use crate::exec::unit_source::files::{Difference, DownloadFiles, Record};
 use crate::roots::MovingSource;
 
-const UPDATE_HINT: &str = "to download the source again, run Terragrunt with `--source-update`";
+pub(crate) const UPDATE_HINT: &str =
+    "run Terragrunt with `--source-update`; it deletes the download, and any local state in it";
 
 /// The download of a unit, and the lock entry that it has to match.
 pub(super) struct Comparison<'c> {
@@ -241,7 +242,7 @@ impl Comparison<'_> {
         if !named.is_empty() {
             let writer = if self.download.has_other_edits { "a hook or a plan" } else { "a plan" };
             tracing::warn!(
-                "the unit's source differs from the module lock: {named}; {writer} may have done this, and `--source-update` undoes it"
+                "the unit's source differs from the module lock: {named}; {writer} may have done this, and `--source-update` undoes it, but deletes any local state"
             );
         }
 

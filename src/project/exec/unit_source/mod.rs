@@ -20,6 +20,7 @@ use provender_packages::report::Warnings;
 
 use crate::exec::denied::check_source_rules;
 use comparison::Comparison;
+pub(super) use comparison::UPDATE_HINT;
 
 /// Fails if the source of `unit` is denied, or if it is locked and `downloaded` is another one or
 /// cannot be compared. `warnings` applies only to a source that is not locked.
