@@ -218,7 +218,7 @@ impl<'a> CallInstaller<'a> {
             }
         }
 
-        let hint: Hint = if unit.is_some() {
+        let mut hint: Hint = if unit.is_some() {
             UPDATE_HINT.into()
         } else if self.call.dir.as_os_str().is_empty() {
             hint!("run ", ["install"])
@@ -226,6 +226,11 @@ impl<'a> CallInstaller<'a> {
             let dir = self.call.dir.display().to_string();
             hint!("run ", ["install"]).for_roots(&HintTarget::Named(vec![dir]))
         };
+        if self.call.saved_plan.is_some() {
+            // A plan keeps what it has read from data files, and no later check can see that.
+            hint = hint.and("then make the plan again");
+        }
+
         let mut errors = modules.failures.clone();
         errors.extend(modules.outdated.iter().map(|error| error.clone().hint(hint.clone())));
         if errors.is_empty() {

@@ -132,6 +132,8 @@ fn saved_plan_of_an_older_lock_is_not_applied() {
 
         net.commit([(name, "# newer")], "v2");
         lock(&modules);
+        let outcome = tool(&modules, "apply saved").expect_code(1);
+        assert!(outcome.stderr.contains("then make the plan again"), "{outcome}");
         modules.install("a", []).expect_code(0);
 
         let outcome = tool(&modules, "apply -no-color saved").expect_code(1);
