@@ -141,6 +141,37 @@ impl<'c> CallGraph<'c> {
         self.nodes.iter().enumerate().map(role).collect()
     }
 
+    /// The names of the libraries that may be root modules after all: nothing calls them, they need
+    /// packages, and they are not below a directory `modules`. `roles` is from [`Self::roles`].
+    pub(super) fn uncertain_libraries(&self, roles: &[Option<DirectoryRole>]) -> Vec<String> {
+        let called: BTreeSet<usize> =
+            self.nodes.iter().flat_map(|node| self.called_from_outside(node)).collect();
+
+        let mut names = Vec::new();
+        for (index, node) in self.nodes.iter().enumerate() {
+            let name = &node.candidate.root.name;
+            if roles[index] == Some(DirectoryRole::Library)
+                && !called.contains(&index)
+                && !name.split('/').any(|part| part == "modules")
+                && self.needs_packages(index)
+            {
+                names.push(name.clone());
+            }
+        }
+
+        names
+    }
+
+    /// Whether a directory, or one that it calls, requires a provider or a remote module.
+    fn needs_packages(&self, index: usize) -> bool {
+        let reached = self.reachable(&BTreeSet::from([index]), TestScope::RootsOnly);
+
+        reached.into_keys().chain([index]).any(|index| {
+            let LocalCalls { non_local, signs, .. } = self.nodes[index].candidate.calls;
+            non_local.in_configuration || signs.is_some_and(|signs| signs.requires_providers)
+        })
+    }
+
     /// The root modules and the libraries that nothing calls.
     fn possible_roots(&self) -> BTreeSet<usize> {
         let visible = self.nodes.iter().filter(|node| node.candidate.link.is_none());

@@ -95,6 +95,8 @@ pub struct DiscoveredRootModules {
     pub indirect: Vec<DiscoveredRootModule>,
     /// The role of each directory, ordered by path.
     pub directories: Vec<ClassifiedDirectory>,
+    /// The names of the libraries that need packages, and may be root modules without a backend.
+    pub uncertain_libraries: Vec<String>,
     /// Directories that the tools would read, but that are neither root modules nor called by one.
     pub skipped: Vec<SkippedDirectory>,
     /// The Terragrunt stacks whose units are missing, ordered by path.
@@ -424,7 +426,9 @@ impl<'s> Walk<'s> {
 
     fn finish(mut self) -> DiscoveredRootModules {
         let candidates = self.read_candidates();
-        let roles = CallGraph::new(&Vec::from_iter(&candidates)).roles();
+        let graph = CallGraph::new(&Vec::from_iter(&candidates));
+        let roles = graph.roles();
+        let uncertain_libraries = graph.uncertain_libraries(&roles);
 
         let mut roots = Vec::new();
         let mut indirect = Vec::new();
@@ -468,6 +472,7 @@ impl<'s> Walk<'s> {
             roots,
             indirect,
             directories,
+            uncertain_libraries,
             skipped,
             ungenerated,
             stale_stacks,

@@ -30,6 +30,7 @@ pub(crate) struct RootSigns {
     /// Whether it has a `backend` or `cloud` block.
     pub(crate) has_backend: bool,
     pub(crate) has_provider_block: bool,
+    pub(crate) requires_providers: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -51,6 +52,7 @@ impl LocalCalls {
                 let signs = Some(RootSigns {
                     has_backend: declarations.state.is_some(),
                     has_provider_block: declarations.has_provider_block,
+                    requires_providers: !declarations.requirements.providers.is_empty(),
                 });
                 Ok(Some(Self { signs, ..Self::from_sources(module.literal_sources()) }))
             }

@@ -218,13 +218,9 @@ async fn search_root_modules(
 
 /// Names a skipped directory with `-v`, because a new root module without a backend looks like a library.
 fn note_libraries(context: &RunContext<'_>, discovered: &DiscoveredRootModules) {
-    let is_named = |name: &str| {
-        let dir = fs::normalize_path(&context.dir.join(name));
-        context.settings.roots.iter().any(|root| fs::normalize_path(root) == dir)
-    };
     let directories = discovered.directories.iter();
-    let mut skipped =
-        directories.filter(|dir| dir.role == DirectoryRole::Library && !is_named(&dir.name));
+    let mut skipped = directories
+        .filter(|dir| dir.role == DirectoryRole::Library && !is_named_root(context, &dir.name));
 
     let Some(first) = skipped.next() else { return };
     let name = if first.name.is_empty() { "." } else { &first.name };
@@ -240,6 +236,26 @@ fn note_libraries(context: &RunContext<'_>, discovered: &DiscoveredRootModules) 
     }
 }
 
+/// Names the skipped directories that may be root modules, for commands that claim to cover all.
+fn note_uncertain_libraries(context: &RunContext<'_>, discovered: &DiscoveredRootModules) {
+    let skipped =
+        discovered.uncertain_libraries.iter().filter(|name| !is_named_root(context, name));
+    let names: Vec<_> = skipped.map(|name| format!("`{name}`")).collect();
+
+    if !names.is_empty() {
+        context.note(&format!(
+            "note: skipped {} for lack of a backend or lock file; pass `--root DIR` for a root module, or `--exclude DIR` for a library",
+            names.join(", ")
+        ));
+    }
+}
+
+/// Whether `--root` selects the directory that the search calls `name`.
+fn is_named_root(context: &RunContext<'_>, name: &str) -> bool {
+    let dir = fs::normalize_path(&context.dir.join(name));
+    context.settings.roots.iter().any(|root| fs::normalize_path(root) == dir)
+}
+
 /// Decides the role of each directory in `--chdir` and below, except the excluded ones.
 pub(crate) async fn search_directories(
     context: &RunContext<'_>,
@@ -248,6 +264,7 @@ pub(crate) async fn search_directories(
     let mut discovered = discover_directories(context).await?;
     if mode == SearchMode::Strict {
         discovered = discovered.require_complete()?;
+        note_uncertain_libraries(context, &discovered);
     }
 
     finish_search(context, &discovered)?;
@@ -272,6 +289,7 @@ pub async fn find_readable_roots(context: &RunContext<'_>) -> Result<FoundRoots,
 
     finish_search(context, &discovered)?;
     note_libraries(context, &discovered);
+    note_uncertain_libraries(context, &discovered);
     Ok(FoundRoots { roots: discovered.roots, unreadable })
 }
 

@@ -221,3 +221,22 @@ fn recursive_list_groups_spellings_sorts_tags_and_survives_a_broken_lock_file() 
     }]);
     assert_eq!(result, json!({ "listed": expected }));
 }
+
+#[test]
+fn checks_name_skipped_directories_that_may_be_root_modules() {
+    let fixture = Fixture::standard();
+    fixture.cx.write("live/main.tf", "terraform {\n  backend \"local\" {}\n}\n");
+    fixture.cx.write("new/main.tf", "module \"a\" {\n  source = \"./inner\"\n}\n");
+    fixture.cx.write("values/main.tf", "locals {}\n");
+    for dir in ["new/inner", "modules/unused"] {
+        fixture.cx.write(&format!("{dir}/main.tf"), "resource \"net_link\" \"a\" {}\n");
+    }
+
+    for line in ["lock -r --check", "install -r --locked", "verify -r --registry"] {
+        let outcome = fixture.cx.run(line.split(' '));
+        assert!(outcome.stderr.contains("note: skipped `new` for lack of"), "{line}: {outcome}");
+    }
+
+    let outcome = fixture.run(["lock", "-r", "--check", "--exclude", "new"]).expect_code(0);
+    assert!(!outcome.stderr.contains("skipped"), "{outcome}");
+}
