@@ -11,7 +11,7 @@
 //! | [`process`] | child processes |
 //! | [`task`] | the blocking pool, parallel work, and what the process is waiting for |
 
-#![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests are exempt"))]
+#![cfg_attr(all(test, unix), expect(clippy::disallowed_methods, reason = "tests are exempt"))]
 
 mod serde_string;
 
