@@ -15,6 +15,10 @@
 //!    The reference copy loses the entries that the tool did not lock.
 //! 7. **`lock` raises a provider whose locked version no longer fits**, where `providers lock` fails.
 //!    The reference copy gets our version for each provider that the tool has rejected.
+//! 8. **A failed `install` records the modules that it has installed.** The tools may download them,
+//!    and write no manifest. The reference copy gets our records for these downloads.
+
+use serde_json::{Value, json};
 
 use super::checkout::{Checkout, LOCK_FILE, RootState, Transcript, remove};
 use super::configuration::{Dependencies, all_registry_calls, registry_calls};
@@ -180,4 +184,29 @@ pub(super) fn raise_rejected_providers(
     }
 
     reference.write(root, LOCK_FILE, &(body.to_string() + &raised.concat()));
+}
+
+/// Difference 8: adds our records of the modules that the tool has downloaded before its `failure`.
+pub(super) fn record_downloaded_modules(
+    reference: &Checkout,
+    ours: &Checkout,
+    root: Root,
+    failure: &Transcript,
+) {
+    let manifest = ".terraform/modules/modules.json";
+    let read = |checkout: &Checkout| {
+        let document: Value = serde_json::from_str(&checkout.read(root, manifest)?).unwrap();
+        document["Modules"].as_array().cloned()
+    };
+
+    let mut records = read(reference).unwrap_or_default();
+    for record in read(ours).unwrap_or_default() {
+        let key = record["Key"].as_str().unwrap();
+        let is_recorded = records.iter().any(|other| other["Key"] == key);
+
+        if !is_recorded && failure.stdout_contains(&format!("- {key} in ")) {
+            records.push(record);
+            reference.write(root, manifest, &json!({ "Modules": records }).to_string());
+        }
+    }
 }

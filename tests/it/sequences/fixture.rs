@@ -71,6 +71,16 @@ impl<'a> Fixture<'a> {
 
         let mut runs = Runs::default();
         self.perform(step, &mut runs);
+        if !runs.reference.is_success() {
+            for root in Root::ALL.into_iter().filter(|root| step.may_change(*root)) {
+                differences::record_downloaded_modules(
+                    &self.reference,
+                    &self.ours,
+                    root,
+                    &runs.reference,
+                );
+            }
+        }
 
         let transition = Transition { step, runs: &runs, before: &before, fixture: self };
         match LAWS.iter().try_for_each(|law| law(&transition)) {
