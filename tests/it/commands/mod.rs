@@ -18,6 +18,7 @@ mod cache;
 mod cli;
 #[cfg(unix)]
 mod exec;
+#[cfg(unix)]
 mod exec_gate;
 mod inspect;
 mod install;

@@ -38,6 +38,7 @@ mod providers_lock;
 #[cfg(unix)]
 mod pull_through;
 mod real_lock_files;
+#[cfg(unix)]
 mod release_policy;
 #[cfg(unix)]
 mod same_command_line;
