@@ -211,6 +211,12 @@ impl<'a> CallInstaller<'a> {
         let mut modules = check().await?;
 
         if unit.is_some() && !modules.outdated.is_empty() {
+            if self.call.saved_plan.is_some() {
+                tracing::warn!(
+                    "the saved plan may have read data files of other modules than the locked ones"
+                );
+            }
+
             let errors = self.refresh(DependencyScope::Modules, LockMode::Keep).await?;
             modules = check().await?;
             if !modules.outdated.is_empty() && !errors.is_empty() {

@@ -36,7 +36,11 @@ pub(super) async fn prepare_unit(
     // Terragrunt runs `init` before the other commands, so that says everything once.
     let warnings = if call.command == ToolCommand::Run { Warnings::Hide } else { Warnings::Show };
     if let Some(downloaded) = &dir.downloaded {
-        check_unit_source(context, unit, downloaded, warnings).await?;
+        let add_hint = |error: Diagnostic| match call.saved_plan {
+            Some(_) => error.hint("then make the plan again"),
+            None => error,
+        };
+        check_unit_source(context, unit, downloaded, warnings).await.map_err(add_hint)?;
     }
 
     // A hook may run the tool in another directory of the download.

@@ -134,7 +134,9 @@ fn saved_plan_of_an_older_lock_is_not_applied() {
         lock(&modules);
         let outcome = tool(&modules, "apply saved").expect_code(1);
         assert!(outcome.stderr.contains("then make the plan again"), "{outcome}");
-        modules.install("a", []).expect_code(0);
+
+        let outcome = modules.install("a", []).expect_code(0);
+        assert!(outcome.stderr.contains("make any saved plan again"), "{outcome}");
 
         let outcome = tool(&modules, "apply -no-color saved").expect_code(1);
         assert!(outcome.stderr.contains("make the plan again"), "{outcome}");

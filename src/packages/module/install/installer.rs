@@ -343,6 +343,13 @@ impl TreeInstaller<'_, '_> {
             return Ok(state);
         }
 
+        // A plan keeps what it has read from data files, and no later check can see that.
+        if matches!(state, InstallState::Outdated) && self.lock_check.lock_entry(call).is_some() {
+            self.installer
+                .reporter
+                .note("note: locked modules have changed; make any saved plan again");
+        }
+
         // Read the clones before one is replaced, since later calls may have copies of it.
         self.tree.other_clones();
         if let InstallState::Changed { locked, difference } = &state {
