@@ -92,7 +92,8 @@ pub async fn install_for_call(
     progress: ShimProgress,
 ) -> Result<NextStep, Diagnostic> {
     let unit = find_unit(context, dir).await;
-    let source_lock = SourceLock::restore(call, dir, unit.as_ref())?;
+    let source_lock =
+        SourceLock::restore(call, dir, unit.as_ref(), &data_dir(context.environment))?;
 
     let mut step = Box::pin(prepare_call(context, call, dir, unit.as_ref(), progress)).await;
     let Some(source_lock) = source_lock else { return step };
@@ -101,13 +102,14 @@ pub async fn install_for_call(
         let installer = CallInstaller::new(context, call, dir, unit.as_ref(), progress)?;
 
         // A failure of the tool must not restore the unchecked file.
-        step = accept_source_lock(&installer.context, &installer.root).await.map(|()| {
-            installer.with_checkpoint(
-                NextStep::run_tool(args),
-                installer.read_lock_file(),
-                Vec::new(),
-            )
-        });
+        step =
+            accept_source_lock(&installer.context, &installer.root, &source_lock).await.map(|()| {
+                installer.with_checkpoint(
+                    NextStep::run_tool(args),
+                    installer.read_lock_file(),
+                    Vec::new(),
+                )
+            });
     }
 
     if !matches!(step, Ok(NextStep::RunTool { .. })) {

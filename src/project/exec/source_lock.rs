@@ -4,7 +4,7 @@
 //! failed. There it counts as reviewed. So the shim first applies the release policy to it, and
 //! removes the hashes that it cannot verify. If the shim stops, it hides the file until the next call.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use provender_configuration::lockfile::{LOCK_FILE_NAME, Locks};
@@ -14,8 +14,10 @@ use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::fs::DiskError;
 use provender_foundation::hash::PackageHash;
 use provender_packages::context::{Purpose, RunContext};
-use provender_packages::provider::{PackageSource, ProvidersDir, check_provider_release};
-use provender_packages::report::WriteMode;
+use provender_packages::provider::{
+    CachedFetcher, LockedHashes, PackageSource, ProvidersDir, check_provider_release,
+};
+use provender_packages::report::{SilentReporter, WriteMode};
 
 use crate::exec::tool_call::{ToolCall, ToolCommand};
 use crate::exec::unit_source::has_local_source;
@@ -29,6 +31,8 @@ const HIDDEN_NAME: &str = ".terraform.lock.hcl.unchecked";
 /// The lock file in a working copy, which does not come from the unit.
 pub(super) struct SourceLock {
     path: PathBuf,
+    /// Whether the working copy had providers before this call. The download may have brought them.
+    had_providers: bool,
 }
 
 impl SourceLock {
@@ -38,11 +42,13 @@ impl SourceLock {
         call: &ToolCall,
         dir: &WorkingDir,
         unit: Option<&RootModule>,
+        data_dir: &Path,
     ) -> Result<Option<Self>, DiskError> {
-        let Some(unit) = unit.filter(|_| dir.downloaded.is_some() && has_unit_file(&dir.path))
-        else {
+        let Some(unit) = unit else { return Ok(None) };
+        if dir.downloaded.is_none() || !has_unit_file(&dir.path) {
             return Ok(None);
-        };
+        }
+
         let is_copied = matches!(call.command, ToolCommand::Init | ToolCommand::ProvidersLock);
 
         let path = dir.path.join(LOCK_FILE_NAME);
@@ -55,7 +61,10 @@ impl SourceLock {
 
         let is_from_source =
             has_entry(&path) && !unit.lock_files.providers.exists() && !has_local_source(unit);
-        Ok((is_copied && is_from_source).then_some(Self { path }))
+        let provider_dirs = [data_dir.join("providers"), "terraform.d".into()];
+        let had_providers = provider_dirs.iter().any(|name| has_entry(&dir.path.join(name)));
+
+        Ok((is_copied && is_from_source).then_some(Self { path, had_providers }))
     }
 
     /// Keeps Terragrunt from copying the file. It is deleted if it cannot be renamed, as when the
@@ -72,10 +81,13 @@ impl SourceLock {
 pub(super) async fn accept_source_lock(
     context: &RunContext<'_>,
     root: &RootModule,
+    source_lock: &SourceLock,
 ) -> Result<(), Diagnostic> {
     let clients = context.clients(Purpose::Install)?;
     let source = &*clients.source;
     let cache = context.writable_cache();
+    let fetcher =
+        CachedFetcher { source, fetcher: &clients.fetcher(&SilentReporter, cache.as_ref()) };
     let providers_dir = ProvidersDir::new(root.data_dir.join("providers"));
 
     let mut accepted = Locks::default();
@@ -91,6 +103,15 @@ pub(super) async fn accept_source_lock(
         }
 
         let mut verified = published_hashes(source, &id).await;
+        if source_lock.had_providers
+            && installed.as_ref().is_some_and(|hash| !verified.contains(hash))
+            && fetcher.lookup(&id, LockedHashes::Required(installed.as_slice())).await?.is_none()
+        {
+            tracing::warn!(
+                "cannot tell whether {id} has come with the unit's source; run `provender verify --registry` before you commit its lock file"
+            );
+        }
+
         verified.extend(installed);
         Arc::make_mut(&mut lock).hashes.retain(|hash| verified.contains(hash));
         accepted.providers.insert(id.addr, lock);

@@ -7,7 +7,7 @@ use crate::support::archive::{ArchiveEntry, zip};
 use crate::support::repository::git;
 use crate::support::{Outcome, Reply, TestRegistry, programs, symlink, tree};
 
-use super::fixture::{Fixture, HOST, configuration, provider};
+use super::fixture::{Fixture, HOST, configuration, current_platform, provider};
 
 #[test]
 fn lock_file_of_a_unit_is_the_one_that_terragrunt_writes() {
@@ -350,5 +350,35 @@ fn verify_finds_changes_in_the_downloaded_source() {
 
         let outcome = context.run(["verify", "-r"]).expect_code(10);
         assert!(outcome.stderr.contains(&format!("changed `app/{name}`")), "{outcome}");
+    }
+}
+
+#[test]
+fn provider_that_comes_with_a_source_is_named() {
+    let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
+    let Some(live) = Live::new(&registry) else { return };
+    let context = &live.fixture.context;
+    let main = configuration(&[(&format!("{HOST}/acme/net"), "1.0.0")]);
+    let plugin = format!(
+        "terraform.d/plugins/{HOST}/acme/net/1.0.0/{}/terraform-provider-net",
+        current_platform()
+    );
+    let lock = format!("provider \"{HOST}/acme/net\" {{\n  version = \"1.0.0\"\n}}\n");
+
+    for (dir, file, is_named) in [("honest", "terraform.d/README", false), ("own", &plugin, true)] {
+        publish_archive(
+            &registry,
+            &[("main.tf", &main), (".terraform.lock.hcl", &lock), (file, "own build")],
+        );
+        context
+            .write(&format!("{dir}/terragrunt.hcl"), unit(&registry.url("/module.zip//app"), ""));
+
+        let outcome = live.exec(dir, "-- init");
+
+        assert_eq!(
+            outcome.stderr.contains("has come with the unit's source"),
+            is_named,
+            "{outcome}"
+        );
     }
 }
