@@ -1,5 +1,5 @@
-//! Applies the `deny` rules to everything that the tool would run, whoever needs it and whoever has
-//! installed it. A pull request chooses the state, and can commit a lock file and `modules.json`.
+//! Applies the `deny` rules to everything that the tool would run, however it was required or
+//! installed. A pull request chooses the state, and can commit a lock file and `modules.json`.
 //! Nothing here makes a request.
 
 use std::cell::LazyCell;
