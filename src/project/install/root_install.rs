@@ -11,6 +11,7 @@ use provender_configuration::{RootModule, UnresolvedCall};
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs::break_hard_links;
+use provender_foundation::hash::HashScheme;
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::{CacheError, LinkMode, PackageCache};
 use provender_packages::module::InstalledModules;
@@ -369,7 +370,11 @@ impl<'a> RootInstall<'a> {
             && let Some(error) = detect_replaced_release(&id, locked, &published)
         {
             tracing::warn!("{error}");
-            published = PublishedHashes::default();
+
+            // A single `zh:` hash may be that of an own build. `init` adds the checksums to it.
+            if locked.iter().filter(|hash| hash.scheme() == HashScheme::Zh).count() > 1 {
+                published = PublishedHashes::default();
+            }
         }
 
         let hashes = hashes_after_install(
