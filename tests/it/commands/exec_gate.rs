@@ -142,3 +142,22 @@ fn saved_plan_of_an_older_lock_is_not_applied() {
         assert!(outcome.stderr.contains("make the plan again"), "{outcome}");
     }
 }
+
+#[test]
+fn saved_plan_of_a_release_with_other_data_files_is_not_applied() {
+    let Some(real) = terraform::all().pop() else { return };
+    let (modules, net) = installed();
+    modules
+        .fixture
+        .cx
+        .run_program(&real.program, ["-chdir=a", "plan", "-out=saved"])
+        .expect_code(0);
+
+    net.commit([("env.txt", "two")], "v2");
+    modules.root("a", [("x", &net.source("?ref=v2"))]);
+    lock(&modules);
+    modules.install("a", []).expect_code(0);
+
+    let outcome = tool(&modules, "apply saved").expect_code(1);
+    assert!(outcome.stderr.contains("another source or version"), "{outcome}");
+}

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use provender_configuration::lockfile::ModuleLock;
 use provender_configuration::{ModuleWalk, RootModule, UnresolvedCall};
-use provender_foundation::address::{CallKey, ModuleSource, Origin};
+use provender_foundation::address::{CallKey, ModuleSource, Origin, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Location};
 use provender_foundation::fs;
 
@@ -35,15 +35,16 @@ pub struct ModuleCheck {
     modules: Vec<CheckedModule>,
     /// The root module, and the modules that it calls by path.
     local_modules: Vec<CheckedModule>,
+    tool: Tool,
 }
 
 impl ModuleCheck {
     /// Compares the saved plan at `path` with the modules that have passed. Warns if it cannot be
     /// read. Blocks.
     ///
-    /// Fails if the plan has other configuration for one of them.
+    /// Fails if the plan has another source, version or configuration for one of them.
     pub fn check_saved_plan(&self, path: &Path) -> Result<(), Diagnostic> {
-        check_saved_plan(path, &self.modules, &|_| true)
+        check_saved_plan(path, self.tool, &self.modules, &|_| true)
     }
 
     /// Like [`Self::check_saved_plan`], for the root module and the modules that it calls by path.
@@ -55,7 +56,7 @@ impl ModuleCheck {
         path: &Path,
         is_compared: &dyn Fn(&Path) -> bool,
     ) -> Result<(), Diagnostic> {
-        check_saved_plan(path, &self.local_modules, is_compared)
+        check_saved_plan(path, self.tool, &self.local_modules, is_compared)
     }
 }
 
@@ -76,7 +77,7 @@ impl ModuleInstaller<'_> {
             fixed: Vec::new(),
             unread: Vec::new(),
             changed: Vec::new(),
-            result: ModuleCheck::default(),
+            result: ModuleCheck { tool: root.tool, ..ModuleCheck::default() },
         };
 
         if lock.calls.is_empty() && !checker.lists_pinned_commit() {
@@ -92,6 +93,7 @@ impl ModuleInstaller<'_> {
                     key: CallKey::root(),
                     dir: root.dir.clone(),
                     files: Vec::new(),
+                    record: None,
                 });
             }
         }
@@ -148,6 +150,7 @@ impl TreeChecker<'_> {
                 key: key.clone(),
                 dir: self.root.dir.join(&module.dir),
                 files: module.scan.declarations.files.clone(),
+                record: self.tree.manifest.records.get(key).cloned(),
             };
 
             let modules_dir = self.tree.finder.modules_dir;
@@ -175,6 +178,7 @@ impl TreeChecker<'_> {
                     key: key.clone(),
                     dir,
                     files: Vec::new(),
+                    record: self.tree.manifest.records.get(key).cloned(),
                 });
             }
         }

@@ -105,12 +105,20 @@ impl ModulesManifest {
     /// Fails if the JSON is invalid, a key is repeated, or a record has an invalid directory or
     /// version.
     pub fn parse(bytes: &[u8], tool: Tool) -> Result<Self, ModulesManifestError> {
-        let mut manifest = Self::default();
         if bytes.is_empty() {
-            return Ok(manifest);
+            return Ok(Self::default());
         }
+        Self::from_raw(json::from_slice::<RawManifest>(bytes)?.modules, tool)
+    }
 
-        for raw in json::from_slice::<RawManifest>(bytes)?.modules {
+    /// Reads the copy in a saved plan, which has only the list of records.
+    pub(super) fn parse_planned(bytes: &[u8], tool: Tool) -> Result<Self, ModulesManifestError> {
+        Self::from_raw(json::from_slice(bytes)?, tool)
+    }
+
+    fn from_raw(records: Vec<RawRecord>, tool: Tool) -> Result<Self, ModulesManifestError> {
+        let mut manifest = Self::default();
+        for raw in records {
             let Some(key) = parse_call_key(&raw.key) else {
                 manifest.foreign.insert(raw.key.clone(), raw);
                 continue;

@@ -1,7 +1,8 @@
 //! Compares a saved plan with the locked modules (promise 4).
 //!
 //! `apply FILE` evaluates the copy of the configuration in that file, which may be older than the
-//! module lock. The file is a zip archive with a directory `tfconfig/m-KEY` for each module.
+//! module lock. The file is a zip archive with a directory `tfconfig/m-KEY` for each module, and
+//! the module manifest.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -10,8 +11,12 @@ use std::path::{Path, PathBuf};
 
 use zip::ZipArchive;
 
-use provender_foundation::address::CallKey;
+use provender_foundation::address::{CallKey, ModuleSource, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+
+use crate::module::install::manifest_format::{ModuleRecord, ModulesManifest};
+
+const MAX_MANIFEST_BYTES: u64 = 16 << 20;
 
 /// A module as it is installed.
 #[derive(Debug)]
@@ -20,19 +25,22 @@ pub(super) struct CheckedModule {
     pub(super) dir: PathBuf,
     /// Its configuration files.
     pub(super) files: Vec<PathBuf>,
+    /// Its entry in the module manifest.
+    pub(super) record: Option<ModuleRecord>,
 }
 
-/// Fails if the plan at `path` has other configuration for one of `modules`, in a file for whose
-/// path `is_compared` holds. Blocks.
+/// Fails if the plan at `path` has another source or version for one of `modules`, or other
+/// configuration in a file for whose path `is_compared` holds. Blocks.
 pub(super) fn check_saved_plan(
     path: &Path,
+    tool: Tool,
     modules: &[CheckedModule],
     is_compared: &dyn Fn(&Path) -> bool,
 ) -> Result<(), Diagnostic> {
     if modules.is_empty() || !path.is_file() {
         return Ok(());
     }
-    let Ok(Ok(mut plan)) = File::open(path).map(ZipArchive::new) else {
+    let Some((mut plan, manifest)) = open_plan(path, tool) else {
         tracing::warn!(
             "cannot compare the saved plan with the module lock; it may be encrypted or remote"
         );
@@ -40,20 +48,46 @@ pub(super) fn check_saved_plan(
     };
 
     for module in modules {
-        if let Some(name) = find_other_file(&mut plan, module, is_compared) {
-            let subject = if module.key == CallKey::root() {
-                "source".to_owned()
-            } else {
-                format!("module `{}`", module.key)
-            };
-            let message = format!(
-                "the saved plan was not made with the locked {subject}: `{}` differs",
-                name.escape_debug()
-            );
-            return Err(ExitCode::Verification.error(message).hint("make the plan again"));
-        }
+        let difference = match find_other_file(&mut plan, module, is_compared) {
+            Some(name) => format!("`{}` differs", name.escape_debug()),
+            // The plan keeps what it has read from the data files of that package.
+            None if has_other_package(&manifest, module, tool) => {
+                "it has another source or version".to_owned()
+            }
+            None => continue,
+        };
+
+        let subject = if module.key == CallKey::root() {
+            "source".to_owned()
+        } else {
+            format!("module `{}`", module.key)
+        };
+        let message =
+            format!("the saved plan was not made with the locked {subject}: {difference}");
+        return Err(ExitCode::Verification.error(message).hint("make the plan again"));
     }
     Ok(())
+}
+
+fn open_plan(path: &Path, tool: Tool) -> Option<(ZipArchive<File>, ModulesManifest)> {
+    let mut plan = ZipArchive::new(File::open(path).ok()?).ok()?;
+
+    let mut bytes = Vec::new();
+    let entry = plan.by_name("tfconfig/modules.json").ok()?;
+    entry.take(MAX_MANIFEST_BYTES).read_to_end(&mut bytes).ok()?;
+
+    Some((plan, ModulesManifest::parse_planned(&bytes, tool).ok()?))
+}
+
+/// Compares ids, because a login in the source may have changed since the plan was made.
+fn has_other_package(planned: &ModulesManifest, module: &CheckedModule, tool: Tool) -> bool {
+    let package = |record: &ModuleRecord| {
+        let source = ModuleSource::parse(&record.source, tool).ok();
+        (source.map(|source| source.id()), record.version.clone())
+    };
+
+    let records = planned.records.get(&module.key).zip(module.record.as_ref());
+    records.is_some_and(|(planned, installed)| package(planned) != package(installed))
 }
 
 /// The first configuration file that differs, if `plan` has `module` at all.
