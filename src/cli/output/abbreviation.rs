@@ -14,6 +14,7 @@ use provender_packages::report::pluralize;
 
 /// How many names a list shows without `-v`.
 const MAX_LIST_ITEMS: usize = 3;
+const MAX_LONG_LIST_ITEMS: usize = 10;
 
 /// The length of a list of root modules that fits into a summary or a table of 80 columns.
 const MAX_ROOT_LIST_LEN: usize = 30;
@@ -87,7 +88,16 @@ pub(super) fn is_verbose() -> bool {
 
 /// Joins up to three texts with commas, and counts the rest. With `-v`, joins all.
 pub(crate) fn format_list(texts: &[String]) -> String {
-    let shown = if is_verbose() { texts.len() } else { texts.len().min(MAX_LIST_ITEMS) };
+    join_at_most(texts, MAX_LIST_ITEMS)
+}
+
+/// Like [`format_list`], for a line whose purpose is to name the texts.
+pub(crate) fn format_long_list(texts: &[String]) -> String {
+    join_at_most(texts, MAX_LONG_LIST_ITEMS)
+}
+
+fn join_at_most(texts: &[String], limit: usize) -> String {
+    let shown = if is_verbose() { texts.len() } else { texts.len().min(limit) };
     let (first, rest) = texts.split_at(shown);
 
     let first = first.join(", ");

@@ -10,7 +10,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::report::{Action, Summary, WriteMode};
 
 use crate::adopt::{AdoptedProvider, Adoption};
-use crate::{CatalogId, CatalogSnapshot, EntryId, Mirror};
+use crate::{CatalogId, CatalogSnapshot, EntryId, Mirror, Remainder};
 
 /// Whether a command changes the mirror, or only reports what it would change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -39,6 +39,8 @@ pub struct UpdateReport {
     pub adopted: Vec<AdoptedProvider>,
     #[serde(flatten)]
     pub summary: Summary,
+    #[serde(skip_serializing_if = "Remainder::is_empty")]
+    pub remainder: Remainder,
     /// The error of `--check`.
     #[serde(skip)]
     pub difference: Option<Diagnostic>,
@@ -48,6 +50,7 @@ pub struct UpdateReport {
 #[derive(Default)]
 pub(crate) struct Update {
     pub(crate) summary: Summary,
+    pub(crate) remainder: Remainder,
     adopted: Vec<AdoptedProvider>,
     /// The entries that the requested modules need.
     pub(crate) module_entries: BTreeSet<(CatalogId, EntryId)>,
@@ -77,6 +80,7 @@ impl Update {
             dry_run: mode != UpdateMode::Apply,
             adopted: self.adopted,
             summary: self.summary,
+            remainder: self.remainder,
             difference,
         }
     }

@@ -43,22 +43,31 @@ impl Status {
     pub(crate) fn is_pruned(&self) -> bool {
         matches!(self, Self::Pruned { .. })
     }
+
+    /// The printable reason of a denial, or until when a version is held back.
+    pub(crate) fn detail(&self) -> Option<String> {
+        match self {
+            Self::Denied { reason } => {
+                let characters = reason.as_ref()?.chars();
+                let printable = characters.filter(|character| !character.is_control());
+                Some(printable.take(MAX_REASON_LEN).collect())
+            }
+            Self::HeldBack { until } => Some(format!("until {}", format_utc_minute((*until)?))),
+            Self::Listed | Self::Pruned { .. } => None,
+        }
+    }
 }
 
 /// Completes "version 1.2.3 is …". The tools print it, so a reason has no control characters.
 impl fmt::Display for Status {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let detail =
+            |prefix| self.detail().map(|text| format!("{prefix}{text}")).unwrap_or_default();
+
         match self {
             Self::Listed => f.write_str("listed"),
-            Self::Denied { reason: Some(reason) } => {
-                let printable = reason.chars().filter(|character| !character.is_control());
-                write!(f, "denied: {}", printable.take(MAX_REASON_LEN).collect::<String>())
-            }
-            Self::Denied { reason: None } => f.write_str("denied"),
-            Self::HeldBack { until: Some(until) } => {
-                write!(f, "held back until {}, because it is too new", format_utc_minute(*until))
-            }
-            Self::HeldBack { until: None } => f.write_str("held back, because it is too new"),
+            Self::Denied { .. } => write!(f, "denied{}", detail(": ")),
+            Self::HeldBack { .. } => write!(f, "held back{}, because it is too new", detail(" ")),
             Self::Pruned { .. } => f.write_str("no longer in this mirror"),
         }
     }

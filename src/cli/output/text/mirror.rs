@@ -19,6 +19,7 @@ use provender_server::SettingsReport;
 use crate::output::lines::Lines;
 use crate::output::progress::describe_verdict;
 use crate::output::table::Table;
+use crate::output::text::remainder::remainder_lines;
 use crate::output::text::summary::{SummaryFormat, plan_lines};
 use crate::output::wrap::message_lines;
 use crate::output::{Printer, Report, TerminalDialog, format_list, stdout_width};
@@ -44,6 +45,8 @@ impl Report for UpdateReport {
             printer.summary(adopted_lines("adopted", &self.adopted));
         }
 
+        printer.summary(remainder_lines(&self.remainder));
+
         let Summary { packages, modules, policy, .. } = &self.summary;
         let is_empty = packages.is_empty() && modules.is_empty() && policy.is_empty();
         if self.adopted.is_empty() || !is_empty {
@@ -52,7 +55,12 @@ impl Report for UpdateReport {
     }
 
     fn errors(&self) -> Vec<Diagnostic> {
-        self.summary.errors().chain(&self.difference).cloned().collect()
+        self.summary
+            .errors()
+            .chain(self.remainder.errors())
+            .chain(&self.difference)
+            .cloned()
+            .collect()
     }
 }
 

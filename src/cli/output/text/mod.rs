@@ -14,6 +14,7 @@ mod mirror;
 mod outcomes;
 mod outdated;
 mod publish;
+mod remainder;
 mod serve;
 mod source_order;
 mod summary;

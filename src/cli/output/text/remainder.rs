@@ -1,0 +1,79 @@
+//! The lines that name what a mirror command has left out.
+
+use std::collections::BTreeMap;
+
+use provender_foundation::version::VersionSortKey;
+use provender_mirror::{Excuse, ExcusedPackages, PackageName, Remainder};
+
+use crate::output::abbreviation::format_long_list;
+use crate::output::format_list;
+use crate::output::lines::Lines;
+
+/// One line for each excuse. Packages without one are among the errors of the report.
+pub(crate) fn remainder_lines(remainder: &Remainder) -> Lines {
+    remainder.excused().map(|excused| line(&excused)).collect()
+}
+
+fn line(excused: &ExcusedPackages<'_>) -> String {
+    let ExcusedPackages { excuse, packages, hint } = excused;
+
+    let first_detail = packages.first().and_then(|(_, detail)| *detail);
+    let is_shared = packages.iter().all(|(_, detail)| *detail == first_detail);
+
+    let mut groups = BTreeMap::<_, Vec<&PackageName>>::new();
+    for (name, detail) in packages {
+        groups.entry((&name.address, *detail)).or_default().push(name);
+    }
+
+    let mut subjects = Vec::new();
+    for ((address, detail), names) in groups {
+        let subject = format!("`{address}`{}", versions_and_platforms(&names));
+        subjects.push(match detail {
+            Some(detail) if !is_shared => format!("{subject} ({detail})"),
+            Some(_) | None => subject,
+        });
+    }
+
+    let verb = if packages.len() == 1 { "is" } else { "are" };
+    let predicate = predicate(*excuse, if is_shared { first_detail } else { None });
+    let hint = hint.map(|hint| format!("; {hint}")).unwrap_or_default();
+    format!("{} {verb} {predicate}{hint}", format_long_list(&subjects))
+}
+
+/// For example ` 1.0.0, 1.1.0 for linux_arm64`. Versions with the same platforms are listed together.
+fn versions_and_platforms(names: &[&PackageName]) -> String {
+    let mut by_version = BTreeMap::<_, Vec<String>>::new();
+    for PackageName { version, platform, .. } in names {
+        let Some(version) = version else { continue };
+        let platforms = by_version.entry((VersionSortKey::new(version), version)).or_default();
+        platforms.extend(platform.as_ref().map(ToString::to_string));
+    }
+
+    let mut by_platforms = BTreeMap::<_, Vec<String>>::new();
+    for ((_, version), platforms) in by_version {
+        by_platforms.entry(platforms).or_default().push(version.clone());
+    }
+
+    let part = |(platforms, versions): (Vec<String>, Vec<String>)| {
+        let preposition = if platforms.is_empty() { "" } else { " for " };
+        format!(" {}{preposition}{}", format_list(&versions), format_list(&platforms))
+    };
+    by_platforms.into_iter().map(part).collect::<Vec<_>>().join(",")
+}
+
+/// Completes "version 1.2.3 is …".
+fn predicate(excuse: Excuse, detail: Option<&str>) -> String {
+    let detail = |prefix| detail.map(|detail| format!("{prefix}{detail}")).unwrap_or_default();
+
+    match excuse {
+        Excuse::Denied => format!("denied{}", detail(": ")),
+        Excuse::HeldBack => format!("held back{}, because it is too new", detail(" ")),
+        Excuse::Pruned => "pruned".to_owned(),
+        Excuse::Deleted => "deleted".to_owned(),
+        Excuse::Filtered => "filtered out by the options".to_owned(),
+        Excuse::Unrunnable => "built for a protocol that neither tool can run".to_owned(),
+        Excuse::Unpublished => "not published".to_owned(),
+        Excuse::External => "external: listed, but stored outside the mirror".to_owned(),
+        Excuse::Local => "local to this machine, and not mirrored".to_owned(),
+    }
+}

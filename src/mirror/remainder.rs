@@ -1,0 +1,206 @@
+//! What a command wanted, less what its destination serves afterwards.
+
+use std::collections::BTreeMap;
+
+use serde::{Serialize, Serializer};
+
+use provender_foundation::address::{PackageId, Platform};
+use provender_foundation::diagnostic::{Diagnostic, Hint};
+
+use crate::{Catalog, EntryId, Status};
+
+/// The packages that were wanted and are not served, each with one reason. A package is either
+/// [excused](Self::excuse), or it [fails](Self::fail) the command after the rest is done.
+#[derive(Debug, Default)]
+pub struct Remainder {
+    packages: BTreeMap<PackageName, Explanation>,
+    hints: BTreeMap<Excuse, Hint>,
+}
+
+/// One package, all packages of a version, or all that has an address.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub struct PackageName {
+    /// An address, a module source without secrets, or the path of a file that has neither.
+    pub address: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub version: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub platform: Option<Platform>,
+}
+
+/// A reason for which a package may be absent without failing the command.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Excuse {
+    Denied,
+    HeldBack,
+    Pruned,
+    Deleted,
+    /// An option such as `--platform` or `--providers-only` excludes it.
+    Filtered,
+    /// Neither tool supports its plugin protocol.
+    Unrunnable,
+    /// The release has no package for a platform that the run may skip.
+    Unpublished,
+    /// An index file refers to an archive outside the mirror.
+    External,
+    /// A module with a `file://` source or an absolute path.
+    Local,
+}
+
+/// The packages with one excuse, which take one line of a report.
+#[derive(Debug)]
+pub struct ExcusedPackages<'r> {
+    pub excuse: Excuse,
+    /// Each with the reason of its denial, or the time until which it is held back.
+    pub packages: Vec<(&'r PackageName, Option<&'r str>)>,
+    pub hint: Option<&'r Hint>,
+}
+
+#[derive(Debug)]
+enum Explanation {
+    Excused { excuse: Excuse, detail: Option<String> },
+    Failed(Diagnostic),
+}
+
+#[derive(Serialize)]
+struct Row<'r> {
+    #[serde(flatten)]
+    name: &'r PackageName,
+    reason: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    detail: Option<String>,
+}
+
+impl Remainder {
+    /// Adds a package that does not fail the command. The first excuse of a package counts.
+    pub fn excuse(&mut self, name: impl Into<PackageName>, excuse: Excuse) {
+        self.insert(name.into(), Explanation::Excused { excuse, detail: None });
+    }
+
+    /// Excuses a version that is denied, held back or pruned. Does nothing for a listed one.
+    pub fn excuse_status(&mut self, name: impl Into<PackageName>, status: &Status) {
+        let excuse = match status {
+            Status::Listed => return,
+            Status::Denied { .. } => Excuse::Denied,
+            Status::HeldBack { .. } => Excuse::HeldBack,
+            Status::Pruned { .. } => Excuse::Pruned,
+        };
+
+        self.insert(name.into(), Explanation::Excused { excuse, detail: status.detail() });
+    }
+
+    /// Adds a package that fails the command. `error` has to name it, and needs a hint that makes
+    /// the next run pass.
+    pub fn fail(&mut self, name: impl Into<PackageName>, error: Diagnostic) {
+        self.insert(name.into(), Explanation::Failed(error));
+    }
+
+    /// Says how to get the packages with `excuse`. The hint is shown only if there are any.
+    pub fn hint(&mut self, excuse: Excuse, hint: impl Into<Hint>) {
+        self.hints.insert(excuse, hint.into());
+    }
+
+    /// Adds the remainder of another part of the run. A failure replaces an excuse.
+    pub fn merge(&mut self, other: Self) {
+        self.hints.extend(other.hints);
+        for (name, explanation) in other.packages {
+            self.insert(name, explanation);
+        }
+    }
+
+    /// Whether the destination serves all that was wanted.
+    pub fn is_empty(&self) -> bool {
+        self.packages.is_empty()
+    }
+
+    /// Whether a package has a reason, or else its version or its address.
+    pub fn contains(&self, name: &PackageName) -> bool {
+        let version = PackageName { platform: None, ..name.clone() };
+        let address = PackageName::new(&name.address);
+
+        [name, &version, &address].into_iter().any(|name| self.packages.contains_key(name))
+    }
+
+    /// The excused packages, grouped by their excuse.
+    pub fn excused(&self) -> impl Iterator<Item = ExcusedPackages<'_>> {
+        let mut groups = BTreeMap::<Excuse, Vec<_>>::new();
+        for (name, explanation) in &self.packages {
+            if let Explanation::Excused { excuse, detail } = explanation {
+                groups.entry(*excuse).or_default().push((name, detail.as_deref()));
+            }
+        }
+
+        groups.into_iter().map(|(excuse, packages)| ExcusedPackages {
+            excuse,
+            packages,
+            hint: self.hints.get(&excuse),
+        })
+    }
+
+    /// The errors of the packages that have no excuse.
+    pub fn errors(&self) -> impl Iterator<Item = &Diagnostic> {
+        self.packages.values().filter_map(|explanation| match explanation {
+            Explanation::Excused { .. } => None,
+            Explanation::Failed(error) => Some(error),
+        })
+    }
+
+    fn insert(&mut self, name: PackageName, explanation: Explanation) {
+        if matches!(explanation, Explanation::Failed(_)) || !self.packages.contains_key(&name) {
+            self.packages.insert(name, explanation);
+        }
+    }
+}
+
+impl Serialize for Remainder {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(self.packages.iter().map(|(name, explanation)| match explanation {
+            Explanation::Excused { excuse, detail } => {
+                Row { name, reason: excuse.name(), detail: detail.clone() }
+            }
+            Explanation::Failed(error) => {
+                Row { name, reason: "missing", detail: Some(error.to_string()) }
+            }
+        }))
+    }
+}
+
+impl PackageName {
+    /// Names all that has this address, source or path.
+    pub fn new(address: impl Into<String>) -> Self {
+        Self { address: address.into(), version: None, platform: None }
+    }
+
+    /// Names all packages of an entry. A repository or an archive has to be in `catalog`, since
+    /// only its entry has its name.
+    pub fn for_entry(catalog: &Catalog, id: &EntryId) -> Self {
+        Self { version: id.version(), ..Self::new(catalog.name()) }
+    }
+}
+
+impl From<&PackageId> for PackageName {
+    fn from(id: &PackageId) -> Self {
+        Self {
+            address: id.addr.to_string(),
+            version: Some(id.version.to_string()),
+            platform: Some(id.platform.clone()),
+        }
+    }
+}
+
+impl Excuse {
+    /// The word in JSON output.
+    fn name(self) -> &'static str {
+        match self {
+            Self::Denied => "denied",
+            Self::HeldBack => "held_back",
+            Self::Pruned => "pruned",
+            Self::Deleted => "deleted",
+            Self::Filtered => "filtered",
+            Self::Unrunnable => "unrunnable",
+            Self::Unpublished => "unpublished",
+            Self::External => "external",
+            Self::Local => "local",
+        }
+    }
+}
