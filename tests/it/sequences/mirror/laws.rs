@@ -1,19 +1,16 @@
-//! What must hold after `mirror`, after `prune`, and after a transfer to another mirror.
+//! Which laws each step has, and what must hold after `mirror` and after `prune`.
 
 use std::collections::BTreeSet;
 
 use super::directory::{MirrorDir, Offer};
 use super::fixture::Fixture;
 use super::project::ROOT_WITH_VARIABLE;
-use super::step::{Destination, MirrorOptions, Name, Parts, Release, Scope, Step, Variables};
-use super::storage::Content;
+use super::step::{MirrorOptions, Name, Parts, Scope, Step, Variables};
+use super::transfer_laws::transfer_is_complete;
 use crate::sequences::checkout::Transcript;
 use crate::sequences::laws::succeeds;
 use crate::sequences::step::Root;
 use crate::support::tree;
-
-/// The exit code for a version number that is taken.
-const REFUSED: i32 = 10;
 
 /// Returns a description of the violation, if there is one. `transcript` is that of the step.
 pub(super) fn check(
@@ -101,73 +98,8 @@ fn prune_breaks_no_installation(
     is_empty("`prune` has removed locked providers from the index files", &lost)
 }
 
-fn transfer_is_complete(
-    fixture: &Fixture<'_>,
-    destination: Destination,
-    transcript: &Transcript,
-) -> Result<(), String> {
-    let storage = &fixture.storage;
-    let target = storage.destination(destination);
-
-    if destination == Destination::Replica {
-        deletions_are_named(fixture, &target, transcript)?;
-    }
-    succeeds("to transfer an intact mirror", transcript)?;
-
-    let lost = lost_offers(fixture, &storage.source, &target);
-    is_empty("the destination lacks packages of the source", &lost)?;
-
-    // Only a new mirror has to be equal, because a transfer removes nothing.
-    if destination == Destination::New {
-        let added = &target.offers() - &storage.source.offers();
-        is_empty("the destination offers packages that the source does not", &added)?;
-    }
-
-    for root in current_roots(fixture, Scope::All) {
-        still_installs(fixture, root, &storage.source, &target, "from the destination")?;
-    }
-
-    refuses_the_same_numbers(fixture, &target)
-}
-
-/// A transfer deletes no own release, but names the command that does. The operator then runs it.
-fn deletions_are_named(
-    fixture: &Fixture<'_>,
-    target: &MirrorDir,
-    transcript: &Transcript,
-) -> Result<(), String> {
-    let storage = &fixture.storage;
-
-    for &release in &storage.deleted {
-        let Release(name, version) = release;
-        if !target.versions(name).iter().any(|offered| offered == version) {
-            continue;
-        }
-
-        if !transcript.stderr_contains("mirror delete") {
-            return Err(format!("the destination keeps the deleted {release:?} without a warning"));
-        }
-        succeeds("to delete as a transfer has advised", &storage.delete_from(target, release))?;
-    }
-
-    Ok(())
-}
-
-fn refuses_the_same_numbers(fixture: &Fixture<'_>, target: &MirrorDir) -> Result<(), String> {
-    let storage = &fixture.storage;
-
-    for &release in &storage.published {
-        let transcript = storage.publish_to(target, release, Content::Other);
-        if transcript.last().code != REFUSED {
-            return Err(format!("the destination does not refuse {release:?}\n{transcript}"));
-        }
-    }
-
-    Ok(())
-}
-
 /// Fails if `root` installs from the mirror `before`, but not from `after`.
-fn still_installs(
+pub(super) fn still_installs(
     fixture: &Fixture<'_>,
     root: Root,
     before: &MirrorDir,
@@ -184,7 +116,11 @@ fn still_installs(
 
 /// What `before` offers and `after` does not. Denied versions do not count, because the tool's
 /// `providers mirror` lists them again.
-fn lost_offers(fixture: &Fixture<'_>, before: &MirrorDir, after: &MirrorDir) -> BTreeSet<Offer> {
+pub(super) fn lost_offers(
+    fixture: &Fixture<'_>,
+    before: &MirrorDir,
+    after: &MirrorDir,
+) -> BTreeSet<Offer> {
     let mut lost = &before.offers() - &after.offers();
     lost.retain(|offer| !offer.is_among(&fixture.project.denied));
 
@@ -197,14 +133,14 @@ fn is_locked_provider(fixture: &Fixture<'_>, root: Root, offer: &Offer) -> bool 
     fixture.project.checkout.state(root).locked_providers.get(name) == Some(&offer.version)
 }
 
-fn current_roots(fixture: &Fixture<'_>, scope: Scope) -> Vec<Root> {
+pub(super) fn current_roots(fixture: &Fixture<'_>, scope: Scope) -> Vec<Root> {
     let mut roots = scope.roots();
     roots.retain(|&root| fixture.project.has_current_lock_files(root));
 
     roots
 }
 
-fn is_empty(problem: &str, offers: &BTreeSet<Offer>) -> Result<(), String> {
+pub(super) fn is_empty(problem: &str, offers: &BTreeSet<Offer>) -> Result<(), String> {
     if offers.is_empty() {
         return Ok(());
     }

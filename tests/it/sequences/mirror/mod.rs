@@ -3,9 +3,11 @@
 //!
 //! | module | holds |
 //! |---|---|
-//! | `step` | the steps, and how often each is drawn |
+//! | `step` | the steps |
+//! | `strategy` | how often each is drawn |
 //! | `fixture` | what each step does |
-//! | `laws` | what must hold after `mirror`, after `prune`, and after a transfer |
+//! | `laws` | what must hold after `mirror` and after `prune` |
+//! | `transfer_laws` | what must hold after a transfer |
 //! | `project` | the repository, and its fresh clones on machines that reach only a mirror |
 //! | `storage` | the mirrors, and the commands of their operator |
 //! | `directory` | what a mirror's index files offer; passing days |
@@ -16,6 +18,8 @@ mod laws;
 mod project;
 mod step;
 mod storage;
+mod strategy;
+mod transfer_laws;
 
 use proptest::test_runner::TestCaseError;
 
@@ -33,7 +37,7 @@ use step::{
 #[test]
 fn random_sequences_leave_nothing_missing() {
     let settings = Settings::from_environment();
-    let failed_seeds = runner::run(&settings, &step::steps(settings.steps), check);
+    let failed_seeds = runner::run(&settings, &strategy::steps(settings.steps), check);
 
     assert!(failed_seeds.is_empty(), "these seeds failed, see above: {failed_seeds:?}");
 }
