@@ -9,15 +9,17 @@ use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
 
 use super::step::{Name, Release};
-use crate::support::{archive, tree};
+use crate::sequences::origins::platforms;
+use crate::support::archive::{self, ArchiveEntry};
+use crate::support::tree;
 
-/// The points in time in a catalog entry, as JSON pointers.
-const DATE_FIELDS: [&str; 4] = ["/requested", "/used", "/status/at", "/denial_imported"];
+/// The points in time in a catalog entry that `prune` reads, as JSON pointers.
+const DATE_FIELDS: [&str; 3] = ["/requested", "/used", "/status/at"];
 
 /// Displays as its absolute path.
 pub(super) struct MirrorDir(pub(super) PathBuf);
 
-/// An archive that the tools find through the index files.
+/// An archive that the tools find through the index files, or an unpacked provider.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Offer {
     pub(super) name: Name,
@@ -29,10 +31,12 @@ pub(super) struct Offer {
 
 impl MirrorDir {
     pub(super) fn offers(&self) -> BTreeSet<Offer> {
-        let mut offers = BTreeSet::new();
+        let mut offers = self.unpacked_offers();
         for name in Name::ALL {
             offers.extend(match name {
-                Name::Provider(_) | Name::OwnProvider => self.provider_offers(name),
+                Name::Provider(_) | Name::OwnProvider | Name::UnpackedProvider => {
+                    self.provider_offers(name)
+                }
                 Name::Module | Name::OwnModule => self.module_offers(name),
             });
         }
@@ -64,6 +68,34 @@ impl MirrorDir {
         offers
     }
 
+    fn unpacked_offers(&self) -> BTreeSet<Offer> {
+        let name = Name::UnpackedProvider;
+        let dir = self.0.join(name.address());
+
+        let mut offers = BTreeSet::new();
+        for path in tree::names(&dir) {
+            let components: Vec<_> = path.split('/').collect();
+            let [version, platform, file] = components[..] else { continue };
+
+            let content = fs::read(dir.join(&path)).unwrap();
+            let zip = archive::zip(&[ArchiveEntry { name: file.into(), mode: 0o755, content }]);
+            offers.insert(Offer::new(name, version, Some(platform), &zip));
+        }
+
+        offers
+    }
+
+    /// Writes a version of the unpacked provider, which has one file for each platform.
+    pub(super) fn add_unpacked(&self, version: &str) {
+        for platform in platforms() {
+            let dir = self.0.join(Name::UnpackedProvider.address()).join(version).join(&platform);
+            let file = dir.join(format!("terraform-provider-cmdb_v{version}"));
+
+            fs::create_dir_all(dir).unwrap();
+            fs::write(file, format!("#!/bin/sh\n# {platform}\n")).unwrap();
+        }
+    }
+
     fn module_offers(&self, name: Name) -> Vec<Offer> {
         let dir = self.0.join("modules").join(name.address());
         let list = read_json(&dir.join("versions"));
@@ -77,7 +109,7 @@ impl MirrorDir {
         offers
     }
 
-    /// Makes everything that the catalogs and their public forms record `days` older.
+    /// Makes the [`DATE_FIELDS`] of the catalogs and their public forms `days` older.
     pub(super) fn pass_days(&self, days: i64) {
         for name in tree::names(&self.0) {
             let path = Path::new(&name);
@@ -98,9 +130,18 @@ impl fmt::Display for MirrorDir {
 impl Offer {
     /// `None` if the listed file is missing.
     fn read(name: Name, version: &str, platform: Option<&str>, file: &Path) -> Option<Self> {
-        let digest = archive::zh(&fs::read(file).ok()?);
+        Some(Self::new(name, version, platform, &fs::read(file).ok()?))
+    }
 
-        Some(Self { name, version: version.into(), platform: platform.map(Into::into), digest })
+    fn new(name: Name, version: &str, platform: Option<&str>, zip: &[u8]) -> Self {
+        // A transfer packs an unpacked provider, so only its contents can be compared.
+        let digest = if name == Name::UnpackedProvider {
+            archive::h1(zip).unwrap()
+        } else {
+            archive::zh(zip)
+        };
+
+        Self { name, version: version.into(), platform: platform.map(Into::into), digest }
     }
 
     pub(super) fn is_among(&self, releases: &BTreeSet<Release>) -> bool {

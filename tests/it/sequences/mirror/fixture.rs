@@ -56,7 +56,23 @@ impl<'a> Fixture<'a> {
                 self.providers_mirror(provider, constraint, platforms)
             }
             Step::Prune(scope, retention, variables) => self.prune(scope, retention, variables),
-            Step::Deny(release) => self.deny(release),
+            Step::AddUnpacked(version) => {
+                self.storage.source.add_unpacked(version);
+                Transcript::default()
+            }
+            Step::Check(scope, platforms) => self.inspect("--check", scope, platforms),
+            Step::Deny(release) => {
+                self.project.deny(release);
+                self.apply_rule(release)
+            }
+            Step::Allow(release) => {
+                self.project.allow(release);
+                self.apply_rule(release)
+            }
+            Step::Require(name, constraint) => {
+                self.project.require(name, constraint);
+                Transcript::default()
+            }
             Step::Publish(release) => self.storage.publish(release),
             Step::Delete(release) => {
                 let mut transcript = self.publish_once(release);
@@ -64,7 +80,11 @@ impl<'a> Fixture<'a> {
                 transcript
             }
             Step::Copy(destination) => self.storage.copy(destination),
-            Step::Export(destination) => self.storage.export_and_import(destination),
+            Step::Export(destination) => self.storage.export_and_import(destination, ""),
+            Step::ExportSinceReceipt => self.storage.export_since_receipt(),
+            Step::SendDelta(delivery) => self.storage.send_delta(delivery),
+            Step::ImportLateDelta => self.storage.import_late_delta(),
+            Step::Restore(disk) => self.storage.restore(disk),
             Step::Edit(root, edit, locks) => self.project.edit(root, edit, locks),
             Step::Upgrade(root) => self.project.lock(root, "--upgrade"),
             Step::PassDays(days) => {
@@ -115,10 +135,19 @@ impl<'a> Fixture<'a> {
     fn shared(&self, options: MirrorOptions) -> String {
         let variable = self.project.variable_option(options.variables);
 
-        match options.platforms {
-            Platforms::Default => variable,
-            Platforms::Both => format!("{variable} --platform {}", platforms().join(",")),
-        }
+        format!("{variable} {}", platform_option(options.platforms))
+    }
+
+    /// Runs `mirror --check` or `mirror verify`, with `--json`.
+    pub(super) fn inspect(&self, command: &str, scope: Scope, platforms: Platforms) -> Transcript {
+        let source = &self.storage.source;
+        let targets = root_options(&scope.roots());
+        let variable = self.project.variable_option(Variables::Given);
+        let platforms = platform_option(platforms);
+
+        self.run(&format!(
+            "mirror {command} {targets} --mirror {source} {variable} {platforms} --json"
+        ))
     }
 
     fn mirror_address(&self, name: Name, versions: Versions) -> Transcript {
@@ -138,14 +167,14 @@ impl<'a> Fixture<'a> {
         checkout.context.write(&format!("{OTHER_TEAM}/main.tf"), main);
 
         let options = match choice {
-            Platforms::Default => String::new(),
+            Platforms::Default | Platforms::Current => String::new(),
             Platforms::Both => platforms().map(|name| format!("-platform={name}")).join(" "),
         };
         checkout.tool_in(OTHER_TEAM, &format!("providers mirror {options} {}", self.storage.source))
     }
 
     fn prune(&self, scope: Scope, retention: Retention, variables: Variables) -> Transcript {
-        self.storage.back_up();
+        self.storage.back_up(&self.storage.source);
 
         let source = &self.storage.source;
         let targets = root_options(&scope.roots());
@@ -158,17 +187,15 @@ impl<'a> Fixture<'a> {
         self.run(&format!("mirror prune {targets} --mirror {source} --yes {limits} {variable}"))
     }
 
-    fn deny(&mut self, release: Release) -> Transcript {
+    fn apply_rule(&mut self, release: Release) -> Transcript {
         let mut transcript = self.publish_once(release);
-        self.project.deny(release);
-
         transcript.append(self.mirror_address(Name::Provider("dns"), Versions::Locked));
         transcript
     }
 
     /// Publishes an own release, unless an earlier step has done so.
     fn publish_once(&mut self, release: Release) -> Transcript {
-        if !release.0.is_own() || self.storage.published.contains(&release) {
+        if !release.0.is_own() || self.storage.releases.published.contains(&release) {
             return Transcript::default();
         }
 
@@ -201,5 +228,15 @@ fn version_option(versions: Versions) -> String {
         Versions::Locked => String::new(),
         Versions::Latest(count) => format!("--latest {count}"),
         Versions::All => "--all-versions".to_owned(),
+    }
+}
+
+fn platform_option(choice: Platforms) -> String {
+    let [current, foreign] = platforms();
+
+    match choice {
+        Platforms::Default => String::new(),
+        Platforms::Current => format!("--platform {current}"),
+        Platforms::Both => format!("--platform {current},{foreign}"),
     }
 }

@@ -1,15 +1,19 @@
 //! Which laws each step has, and what must hold after `mirror` and after `prune`.
 
 use std::collections::BTreeSet;
+use std::fmt::Debug;
 
+use super::check_laws::checks_agree;
 use super::directory::{MirrorDir, Offer};
 use super::fixture::Fixture;
 use super::project::ROOT_WITH_VARIABLE;
-use super::step::{MirrorOptions, Name, Parts, Scope, Step, Variables};
-use super::transfer_laws::transfer_is_complete;
+use super::step::{
+    Destination, MirrorOptions, Name, Parts, Platforms, Release, Scope, Step, Variables,
+};
+use super::transfer_laws::{delta_hides_no_loss, restore_hides_no_loss, transfer_is_complete};
 use crate::sequences::checkout::Transcript;
 use crate::sequences::laws::succeeds;
-use crate::sequences::step::Root;
+use crate::sequences::step::{Constraint, Root};
 use crate::support::tree;
 
 /// Returns a description of the violation, if there is one. `transcript` is that of the step.
@@ -20,15 +24,30 @@ pub(super) fn check(
 ) -> Result<(), String> {
     match step {
         Step::Mirror(scope, options) if transcript.is_success() => {
-            mirror_leaves_nothing_missing(fixture, scope, options)
+            mirror_leaves_nothing_missing(fixture, scope, options)?;
+            mirror_stores_project_packages(fixture, scope, options)?;
+
+            // The run may have left out modules, a platform or other root modules.
+            let check = fixture.inspect("--check", Scope::All, Platforms::Default);
+            checks_agree(fixture, Scope::All, Platforms::Default, &check)
         }
-        Step::Prune(scope, _, variables) => prune_breaks_no_installation(fixture, scope, variables),
-        Step::Copy(destination) | Step::Export(destination) if !fixture.storage.is_empty() => {
+        Step::Check(scope, platforms) => checks_agree(fixture, scope, platforms, transcript),
+        Step::Prune(scope, _, variables) => {
+            prune_breaks_no_installation(fixture, scope, variables)?;
+            prune_keeps_project_packages(fixture)
+        }
+        Step::Copy(destination) | Step::Export(destination) => {
             transfer_is_complete(fixture, destination, transcript)
         }
+        Step::ExportSinceReceipt => transfer_is_complete(fixture, Destination::Replica, transcript),
+        Step::SendDelta(_) | Step::ImportLateDelta => {
+            delta_hides_no_loss(fixture, step, transcript)
+        }
+        Step::Restore(_) => restore_hides_no_loss(fixture, transcript),
         Step::Mirror(..)
-        | Step::Copy(_)
-        | Step::Export(_)
+        | Step::AddUnpacked(_)
+        | Step::Allow(_)
+        | Step::Require(..)
         | Step::MirrorAddress(..)
         | Step::ProvidersMirror(..)
         | Step::PassDays(_)
@@ -64,6 +83,40 @@ fn mirror_leaves_nothing_missing(
         succeeds(situation, &project.install_from(&storage.source, root))?;
     }
     succeeds(situation, &project.init_from(&storage.source, &roots))
+}
+
+fn mirror_stores_project_packages(
+    fixture: &Fixture<'_>,
+    scope: Scope,
+    options: MirrorOptions,
+) -> Result<(), String> {
+    if scope != Scope::All || options.parts != Parts::Everything {
+        return Ok(());
+    }
+
+    let missing = missing_project_packages(fixture, &fixture.storage.source);
+    is_empty("`mirror --recursive` has left out packages of the project file", &missing)
+}
+
+fn prune_keeps_project_packages(fixture: &Fixture<'_>) -> Result<(), String> {
+    let before = missing_project_packages(fixture, &fixture.storage.backup());
+    let after = missing_project_packages(fixture, &fixture.storage.source);
+
+    is_empty("`prune` has removed packages of the project file", &(&after - &before))
+}
+
+/// The blocks of the project file that no offered version matches, and no denied one either.
+fn missing_project_packages(fixture: &Fixture<'_>, mirror: &MirrorDir) -> BTreeSet<Name> {
+    let project = &fixture.project;
+    let is_met = |name: Name, constraint: Constraint| {
+        let mut denied = project.denied.iter();
+        denied.any(|&Release(other, version)| other == name && constraint.allows(version))
+            || mirror.versions(name).iter().any(|version| constraint.allows(version))
+    };
+
+    let mut packages = project.packages.clone();
+    packages.retain(|&name, &mut constraint| !is_met(name, constraint));
+    packages.into_keys().collect()
 }
 
 /// Holds whether `prune` succeeds or not.
@@ -140,10 +193,10 @@ pub(super) fn current_roots(fixture: &Fixture<'_>, scope: Scope) -> Vec<Root> {
     roots
 }
 
-pub(super) fn is_empty(problem: &str, offers: &BTreeSet<Offer>) -> Result<(), String> {
-    if offers.is_empty() {
+pub(super) fn is_empty(problem: &str, packages: &BTreeSet<impl Debug>) -> Result<(), String> {
+    if packages.is_empty() {
         return Ok(());
     }
 
-    Err(format!("{problem}: {offers:#?}"))
+    Err(format!("{problem}: {packages:#?}"))
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
 use super::directory::MirrorDir;
-use super::step::{Edit, Locks, Release, Variables};
+use super::step::{Edit, Locks, Name, Release, Variables};
 use crate::sequences::checkout::{
     COMMITTED_FILES, Checkout, LOCK_FILE, MODULE_LOCK, Transcript, remove,
 };
@@ -39,8 +39,12 @@ variable "app_version" {
 pub(super) struct Project<'a> {
     /// The copy that reaches the origins.
     pub(super) checkout: Checkout,
-    /// What the project file denies. Without a denial, there is no such file.
+    /// What the project file denies. There is no such file until it has a block.
     pub(super) denied: BTreeSet<Release>,
+    /// What it has allowed at any time. A later denial takes precedence.
+    pub(super) allowed: BTreeSet<Release>,
+    /// Its `provider` and `module` blocks.
+    pub(super) packages: BTreeMap<Name, Constraint>,
     tool: &'a RealTool,
     dependencies: BTreeMap<Root, Dependencies>,
     /// The root modules that have not been edited since `lock` succeeded.
@@ -53,6 +57,8 @@ impl<'a> Project<'a> {
         let project = Self {
             checkout,
             denied: BTreeSet::new(),
+            allowed: BTreeSet::new(),
+            packages: BTreeMap::new(),
             tool,
             dependencies: Root::ALL.map(|root| (root, initial_dependencies(root))).into(),
             current: Root::ALL.into(),
@@ -126,9 +132,32 @@ impl<'a> Project<'a> {
 
     pub(super) fn deny(&mut self, release: Release) {
         self.denied.insert(release);
+        self.write_project_file();
+    }
 
-        let block = |release: &Release| format!("deny \"{}\" {{}}\n", release.address());
-        let blocks: Vec<_> = self.denied.iter().map(block).collect();
+    pub(super) fn allow(&mut self, release: Release) {
+        self.denied.remove(&release);
+        self.allowed.insert(release);
+        self.write_project_file();
+    }
+
+    pub(super) fn require(&mut self, name: Name, constraint: Constraint) {
+        self.packages.insert(name, constraint);
+        self.write_project_file();
+    }
+
+    fn write_project_file(&self) {
+        let mut blocks = Vec::new();
+        for (&name, constraint) in &self.packages {
+            let kind = if name == Name::Module { "module" } else { "provider" };
+            let versions = constraint.text();
+            blocks.push(format!("{kind} \"{}\" {{ versions = \"{versions}\" }}\n", name.address()));
+        }
+
+        let rule = |kind, release: &Release| format!("{kind} \"{}\" {{}}\n", release.address());
+        blocks.extend(self.allowed.difference(&self.denied).map(|release| rule("allow", release)));
+        blocks.extend(self.denied.iter().map(|release| rule("deny", release)));
+
         self.checkout.context.write("provender.hcl", blocks.concat());
     }
 

@@ -14,16 +14,32 @@ pub(super) enum Step {
     MirrorAddress(Name, Versions),
     /// Another team runs the real tool's `providers mirror` for one provider, into the same directory.
     ProvidersMirror(&'static str, Constraint, Platforms),
+    /// Another team puts a version of its in-house provider into the directory, unpacked.
+    AddUnpacked(&'static str),
+    /// Runs `mirror --check`.
+    Check(Scope, Platforms),
     Prune(Scope, Retention, Variables),
     PassDays(i64),
     /// Adds a `deny` block, and runs `mirror` to apply it. Publishes an own release first.
     Deny(Release),
+    /// Like `Deny`, with an `allow` block in place of the `deny` block.
+    Allow(Release),
+    /// Adds a `provider` or `module` block to the project file, or replaces it.
+    Require(Name, Constraint),
     Publish(Release),
     /// Publishes the release first.
     Delete(Release),
     Copy(Destination),
-    /// Exports and imports, with a receipt if the destination is the replica.
+    /// Exports and imports everything.
     Export(Destination),
+    /// Exports and imports what the replica lacks according to its receipt.
+    ExportSinceReceipt,
+    /// Exports what is new since the previous delta, for the site behind a one-way link.
+    SendDelta(Delivery),
+    /// The site imports the oldest delta that was lost, if there is one.
+    ImportLateDelta,
+    /// Copies the replica back to the source, if it offers anything.
+    Restore(Disk),
     Edit(Root, Edit, Locks),
     /// Runs `lock --upgrade`.
     Upgrade(Root),
@@ -60,6 +76,8 @@ pub(super) enum Versions {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Platforms {
     Default,
+    /// Only this platform, whatever the mirror has.
+    Current,
     /// This platform and the foreign one.
     Both,
 }
@@ -98,6 +116,19 @@ pub(super) enum Destination {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Delivery {
+    OnTime,
+    Lost,
+}
+
+/// What has happened to the files of the source before a restore.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Disk {
+    Intact,
+    Erased,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Edit {
     /// Also adds the dependency if it is missing.
     Constrain(Dependency, Constraint),
@@ -118,6 +149,7 @@ pub(super) enum Name {
     Module,
     OwnModule,
     OwnProvider,
+    UnpackedProvider,
 }
 
 /// A version of a package.
@@ -136,13 +168,14 @@ impl Scope {
 
 impl Name {
     /// No root module needs the provider `log`.
-    pub(super) const ALL: [Self; 6] = [
+    pub(super) const ALL: [Self; 7] = [
         Self::Provider("net"),
         Self::Provider("dns"),
         Self::Provider("log"),
         Self::Module,
         Self::OwnModule,
         Self::OwnProvider,
+        Self::UnpackedProvider,
     ];
 
     pub(super) fn address(self) -> String {
@@ -151,6 +184,7 @@ impl Name {
             Self::Module => format!("{HOST}/acme/app/any"),
             Self::OwnModule => format!("{OWN_HOST}/acme/own/any"),
             Self::OwnProvider => format!("{OWN_HOST}/acme/own"),
+            Self::UnpackedProvider => format!("{OWN_HOST}/acme/cmdb"),
         }
     }
 

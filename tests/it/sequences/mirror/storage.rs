@@ -1,24 +1,51 @@
 //! The mirrors, and the commands of their operator.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 use std::fmt::Write as _;
 
-use super::directory::MirrorDir;
-use super::step::{Destination, Name, Release};
+use serde_json::Value;
+
+use super::directory::{MirrorDir, Offer};
+use super::step::{Delivery, Destination, Disk, Name, Release};
 use crate::sequences::checkout::{Checkout, Transcript, remove};
 use crate::sequences::origins::platforms;
 use crate::support::archive::{release_entries, zh, zip};
 use crate::support::signing::Signer;
 use crate::support::tree;
 
+/// The exit code for a version number that is taken, and for a missing signature.
+pub(super) const REFUSED: i32 = 10;
+
 pub(super) struct Storage {
     /// The mirror that the project fills.
     pub(super) source: MirrorDir,
-    /// The own releases that the source has accepted, including the deleted ones.
-    pub(super) published: BTreeSet<Release>,
-    pub(super) deleted: BTreeSet<Release>,
+    /// The mirror behind a one-way link, which gets only deltas.
+    pub(super) site: MirrorDir,
+    pub(super) releases: OwnReleases,
+    /// The own releases at the last transfer to the replica.
+    replicated: OwnReleases,
+    /// The delta that the site has imported in the last step that concerned it.
+    pub(super) arrived: Option<Delta>,
+    lost: VecDeque<Delta>,
+    delta_count: usize,
     /// A machine without the project file.
     operator: Checkout,
+}
+
+/// The own releases that the source has accepted.
+#[derive(Clone, Default)]
+pub(super) struct OwnReleases {
+    /// Includes the deleted ones.
+    pub(super) published: BTreeSet<Release>,
+    pub(super) deleted: BTreeSet<Release>,
+}
+
+/// An exported file.
+pub(super) struct Delta {
+    file: String,
+    digest: String,
+    /// What the source offered at the time of the export.
+    pub(super) offers: BTreeSet<Offer>,
 }
 
 /// Which files are published under a version number.
@@ -35,8 +62,12 @@ impl Storage {
 
         Self {
             source: MirrorDir(operator.context.path("source")),
-            published: BTreeSet::new(),
-            deleted: BTreeSet::new(),
+            site: MirrorDir(operator.context.path("site")),
+            releases: OwnReleases::default(),
+            replicated: OwnReleases::default(),
+            arrived: None,
+            lost: VecDeque::new(),
+            delta_count: 0,
             operator,
         }
     }
@@ -48,13 +79,13 @@ impl Storage {
         }))
     }
 
-    /// Replaces the previous backup by a plain copy of the source's files.
-    pub(super) fn back_up(&self) {
+    /// Replaces the previous backup by a plain copy of a mirror's files.
+    pub(super) fn back_up(&self, mirror: &MirrorDir) {
         let backup = self.backup();
         remove(&backup.0);
 
-        if self.source.0.exists() {
-            tree::copy(&self.source.0, &backup.0);
+        if mirror.0.exists() {
+            tree::copy(&mirror.0, &backup.0);
         }
     }
 
@@ -64,13 +95,13 @@ impl Storage {
 
     /// Whether the source has neither packages nor reserved numbers.
     pub(super) fn is_empty(&self) -> bool {
-        self.published.is_empty() && self.source.offers().is_empty()
+        self.releases.published.is_empty() && self.source.offers().is_empty()
     }
 
     pub(super) fn publish(&mut self, release: Release) -> Transcript {
         let transcript = self.publish_to(&self.source, release, Content::Original);
         if transcript.is_success() {
-            self.published.insert(release);
+            self.releases.published.insert(release);
         }
 
         transcript
@@ -118,7 +149,7 @@ impl Storage {
     pub(super) fn delete(&mut self, release: Release) -> Transcript {
         let transcript = self.delete_from(&self.source, release);
         if transcript.is_success() {
-            self.deleted.insert(release);
+            self.releases.deleted.insert(release);
         }
 
         transcript
@@ -128,27 +159,118 @@ impl Storage {
         self.run(&format!("mirror delete {} --mirror {mirror} --yes", release.address()))
     }
 
-    pub(super) fn copy(&self, destination: Destination) -> Transcript {
-        let target = self.prepare(destination);
+    /// The versions that a mirror records as denied, as `ADDRESS@VERSION`.
+    pub(super) fn denials(&self, mirror: &MirrorDir) -> BTreeSet<String> {
+        let mut entries = self.run(&format!("mirror list {mirror} --json")).json_list("entries");
+        entries.retain(|entry| entry["status"]["kind"] == "denied");
 
-        self.run(&format!("mirror copy --from {} --to {target}", self.source))
+        entries.iter().map(release_address).collect()
     }
 
-    pub(super) fn export_and_import(&self, destination: Destination) -> Transcript {
+    pub(super) fn copy(&mut self, destination: Destination) -> Transcript {
         let target = self.prepare(destination);
 
-        let mut transcript = Transcript::default();
-        let mut export = format!("mirror export update.tar --json --mirror {}", self.source);
-        if destination == Destination::Replica {
-            transcript.append(self.run(&format!("mirror receipt receipt.json --mirror {target}")));
-            export.push_str(" --since receipt.json");
-        }
-        transcript.append(self.run(&export));
+        self.receive(&format!("copy --from {}", self.source), &target)
+    }
 
-        // There is no digest if nothing is new.
-        if let Some(digest) = transcript.last().result()["digest"].as_str() {
-            let import = format!("mirror import update.tar --digest {digest} --mirror {target}");
-            transcript.append(self.run(&import));
+    pub(super) fn export_and_import(
+        &mut self,
+        destination: Destination,
+        options: &str,
+    ) -> Transcript {
+        let target = self.prepare(destination);
+
+        let (mut transcript, delta) = self.export("update.tar", options);
+        if let Some(delta) = delta {
+            transcript.append(self.import(&delta, &target));
+        }
+
+        transcript
+    }
+
+    pub(super) fn export_since_receipt(&mut self) -> Transcript {
+        let replica = self.destination(Destination::Replica);
+
+        let mut transcript = self.run(&format!("mirror receipt receipt.json --mirror {replica}"));
+        transcript.append(self.export_and_import(Destination::Replica, "--since receipt.json"));
+        transcript
+    }
+
+    /// No receipt comes back over a one-way link, so the source writes its own after each export.
+    pub(super) fn send_delta(&mut self, delivery: Delivery) -> Transcript {
+        self.arrived = None;
+
+        let options = if self.delta_count == 0 { "" } else { "--since sent.json" };
+        let (mut transcript, delta) = self.export(&format!("{}.tar", self.delta_count), options);
+        let Some(delta) = delta else { return transcript };
+
+        self.delta_count += 1;
+        transcript.append(self.run(&format!("mirror receipt sent.json --mirror {}", self.source)));
+        match delivery {
+            Delivery::OnTime => transcript.append(self.deliver(delta)),
+            Delivery::Lost => self.lost.push_back(delta),
+        }
+
+        transcript
+    }
+
+    pub(super) fn import_late_delta(&mut self) -> Transcript {
+        self.arrived = None;
+
+        self.lost.pop_front().map(|delta| self.deliver(delta)).unwrap_or_default()
+    }
+
+    fn deliver(&mut self, delta: Delta) -> Transcript {
+        self.back_up(&self.site);
+
+        let transcript = self.import(&delta, &self.site);
+        self.arrived = Some(delta);
+        transcript
+    }
+
+    pub(super) fn can_restore(&self) -> bool {
+        !self.destination(Destination::Replica).offers().is_empty()
+    }
+
+    pub(super) fn restore(&mut self, disk: Disk) -> Transcript {
+        if !self.can_restore() {
+            return Transcript::default();
+        }
+
+        if disk == Disk::Erased {
+            remove(&self.source.0);
+            self.releases = self.replicated.clone();
+        }
+        self.back_up(&self.source);
+
+        let replica = self.destination(Destination::Replica);
+        self.receive(&format!("copy --from {replica} --accept-new-keys"), &self.source)
+    }
+
+    /// There is no delta if nothing is new.
+    fn export(&self, file: &str, options: &str) -> (Transcript, Option<Delta>) {
+        let source = &self.source;
+        let transcript =
+            self.run(&format!("mirror export {file} {options} --json --mirror {source}"));
+
+        let digest = transcript.last().json()["result"]["digest"].as_str().map(str::to_owned);
+        let delta =
+            digest.map(|digest| Delta { file: file.into(), digest, offers: source.offers() });
+        (transcript, delta)
+    }
+
+    fn import(&self, delta: &Delta, target: &MirrorDir) -> Transcript {
+        self.receive(&format!("import {} --digest {}", delta.file, delta.digest), target)
+    }
+
+    /// Runs `mirror copy` or `mirror import`.
+    fn receive(&self, command: &str, target: &MirrorDir) -> Transcript {
+        let command = format!("mirror {command} --json --mirror {target}");
+        let transcript = self.run(&command);
+
+        // The tools' `providers mirror` adds unsigned versions, also of providers with a pinned key.
+        if transcript.last().code == REFUSED && transcript.stdout_contains("to get its signature") {
+            return self.run(&format!("{command} --accept-new-keys"));
         }
 
         transcript
@@ -158,12 +280,18 @@ impl Storage {
         self.operator.provender_in(".", arguments)
     }
 
-    fn prepare(&self, destination: Destination) -> MirrorDir {
+    fn prepare(&mut self, destination: Destination) -> MirrorDir {
         let target = self.destination(destination);
-        if destination == Destination::New {
-            remove(&target.0);
+        match destination {
+            Destination::New => remove(&target.0),
+            Destination::Replica => self.replicated = self.releases.clone(),
         }
 
         target
     }
+}
+
+/// `ADDRESS@VERSION` for an object in the output of `--json`. The version may be empty.
+pub(super) fn release_address(object: &Value) -> String {
+    ["address", "version"].map(|field| object[field].as_str().unwrap_or_default()).join("@")
 }

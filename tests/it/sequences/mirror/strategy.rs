@@ -1,12 +1,14 @@
 //! How often each step is drawn. Choices shrink toward the first one.
 
+use std::iter;
+
 use proptest::prelude::{Just, Strategy};
 use proptest::sample::select;
 use proptest::{collection, prop_oneof};
 
 use super::step::{
-    Destination, Edit, Locks, MirrorOptions, Name, Parts, Platforms, Release, Retention, Scope,
-    Step, Variables, Versions,
+    Delivery, Destination, Disk, Edit, Locks, MirrorOptions, Name, Parts, Platforms, Release,
+    Retention, Scope, Step, Variables, Versions,
 };
 use crate::sequences::step::{Constraint, Dependency, Package, Root, constraints};
 
@@ -16,38 +18,78 @@ pub(super) fn steps(len: usize) -> impl Strategy<Value = Vec<Step>> {
         3 => mirror_options().prop_map(|options| Step::Mirror(Scope::All, options)),
         1 => providers_mirror(),
     ];
-    let others = prop_oneof![5 => changes(), 6 => commands(), 3 => operations()];
+    let groups = prop_oneof![5 => single_steps().prop_map(|step| vec![step]), 1 => related_steps()];
 
-    (first, collection::vec(others, len.saturating_sub(1)))
-        .prop_map(|(first, others)| [vec![first], others].concat())
+    (first, collection::vec(groups, len)).prop_map(move |(first, groups)| {
+        iter::once(first).chain(groups.concat()).take(len).collect()
+    })
+}
+
+fn single_steps() -> impl Strategy<Value = Step> {
+    prop_oneof![5 => changes(), 6 => commands(), 3 => operations()].boxed()
+}
+
+/// Steps that matter only in an order that independent draws would rarely produce.
+fn related_steps() -> impl Strategy<Value = Vec<Step>> {
+    let lost_delta = (operations(), operations()).prop_map(|(first, second)| {
+        vec![
+            first,
+            Step::SendDelta(Delivery::Lost),
+            second,
+            Step::SendDelta(Delivery::OnTime),
+            Step::ImportLateDelta,
+        ]
+    });
+    let lifted_denial = (deniable_releases(), updates()).prop_map(|(release, update)| {
+        vec![Step::Deny(release), update, Step::Allow(release), update]
+    });
+    let restore = (operations(), restores())
+        .prop_map(|(step, restore)| vec![Step::Copy(Destination::Replica), step, restore]);
+    let project_package = (requirements(), mirror_options())
+        .prop_map(|(step, options)| vec![step, Step::Mirror(Scope::All, options)]);
+
+    prop_oneof![project_package, restore, lifted_denial, lost_delta].boxed()
 }
 
 /// The steps that have laws.
 fn commands() -> impl Strategy<Value = Step> {
     let retentions = select(vec![Retention::Default, Retention::FilesOnly, Retention::Nothing]);
-    let destinations = || prop_oneof![1 => Just(Destination::New), 2 => Just(Destination::Replica)];
 
     prop_oneof![
         4 => (scopes(), mirror_options()).prop_map(|(scope, options)| Step::Mirror(scope, options)),
         4 => (scopes(), retentions, variables())
             .prop_map(|(scope, retention, variables)| Step::Prune(scope, retention, variables)),
-        1 => destinations().prop_map(Step::Copy),
-        2 => destinations().prop_map(Step::Export),
+        3 => (scopes(), platforms()).prop_map(|(scope, platforms)| Step::Check(scope, platforms)),
+        1 => select(vec![Step::Copy(Destination::New), Step::Export(Destination::New)]),
+        3 => updates(),
+        1 => restores(),
     ]
+}
+
+/// The transfers to a mirror that keeps what it has received before.
+fn updates() -> impl Strategy<Value = Step> {
+    select(vec![
+        Step::Copy(Destination::Replica),
+        Step::Export(Destination::Replica),
+        Step::ExportSinceReceipt,
+        Step::SendDelta(Delivery::OnTime),
+    ])
+}
+
+fn restores() -> impl Strategy<Value = Step> {
+    select(vec![Disk::Intact, Disk::Erased]).prop_map(Step::Restore)
 }
 
 /// The other steps that change the mirror.
 fn operations() -> impl Strategy<Value = Step> {
-    let public = || select(vec![Name::Provider("net"), Name::Provider("dns"), Name::Module]);
-    let own = || releases(select(vec![Name::OwnModule, Name::OwnProvider]), &["1.0.0", "1.1.0"]);
-    let denied = prop_oneof![releases(public(), &["2.0.0", "1.0.0", "1.1.0"]), own()];
-
     prop_oneof![
         3 => providers_mirror(),
-        1 => (public(), versions()).prop_map(|(name, versions)| Step::MirrorAddress(name, versions)),
-        2 => own().prop_map(Step::Publish),
-        2 => own().prop_map(Step::Delete),
-        2 => denied.prop_map(Step::Deny),
+        2 => select(vec!["1.0.0", "1.1.0"]).prop_map(Step::AddUnpacked),
+        1 => (public_names(), versions())
+            .prop_map(|(name, versions)| Step::MirrorAddress(name, versions)),
+        2 => own_releases().prop_map(Step::Publish),
+        2 => own_releases().prop_map(Step::Delete),
+        2 => deniable_releases().prop_map(Step::Deny),
     ]
 }
 
@@ -73,8 +115,16 @@ fn changes() -> impl Strategy<Value = Step> {
         2 => select(Package::ALL.to_vec()).prop_map(Step::NewVersion),
         1 => roots().prop_map(Step::DeleteLockFiles),
         2 => roots().prop_map(Step::Upgrade),
+        2 => requirements(),
         7 => (roots(), edits, locks).prop_map(|(root, edit, locks)| Step::Edit(root, edit, locks)),
     ]
+}
+
+fn requirements() -> impl Strategy<Value = Step> {
+    let names = select(vec![Name::Provider("log"), Name::Provider("net"), Name::Module]);
+    let constraints = prop_oneof![3 => Just(Constraint::Oldest), 1 => Just(Constraint::FirstMajor)];
+
+    (names, constraints).prop_map(|(name, constraint)| Step::Require(name, constraint))
 }
 
 fn providers_mirror() -> impl Strategy<Value = Step> {
@@ -103,6 +153,18 @@ fn mirror_options() -> impl Strategy<Value = MirrorOptions> {
     )
 }
 
+fn public_names() -> impl Strategy<Value = Name> {
+    select(vec![Name::Provider("net"), Name::Provider("dns"), Name::Module])
+}
+
+fn own_releases() -> impl Strategy<Value = Release> {
+    releases(select(vec![Name::OwnModule, Name::OwnProvider]), &["1.0.0", "1.1.0"])
+}
+
+fn deniable_releases() -> impl Strategy<Value = Release> {
+    prop_oneof![2 => releases(public_names(), &["2.0.0", "1.0.0", "1.1.0"]), 1 => own_releases()]
+}
+
 fn releases(
     names: impl Strategy<Value = Name>,
     versions: &'static [&'static str],
@@ -120,7 +182,11 @@ fn versions() -> impl Strategy<Value = Versions> {
 }
 
 fn platforms() -> impl Strategy<Value = Platforms> {
-    prop_oneof![3 => Just(Platforms::Default), 1 => Just(Platforms::Both)]
+    prop_oneof![
+        3 => Just(Platforms::Default),
+        1 => Just(Platforms::Current),
+        2 => Just(Platforms::Both),
+    ]
 }
 
 fn variables() -> impl Strategy<Value = Variables> {
@@ -131,7 +197,7 @@ fn scopes() -> impl Strategy<Value = Scope> {
     prop_oneof![
         3 => roots().prop_map(Scope::One),
         2 => Just(Scope::DevAndProd),
-        1 => Just(Scope::All),
+        2 => Just(Scope::All),
     ]
 }
 

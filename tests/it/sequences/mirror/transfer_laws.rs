@@ -1,16 +1,16 @@
 //! What must hold after a transfer from one mirror to another.
 
-use super::directory::MirrorDir;
+use std::collections::BTreeSet;
+
+use super::directory::{MirrorDir, Offer};
 use super::fixture::Fixture;
 use super::laws::{current_roots, is_empty, lost_offers, still_installs};
-use super::step::{Destination, Release, Scope};
-use super::storage::Content;
+use super::step::{Destination, Release, Scope, Step};
+use super::storage::{Content, REFUSED, release_address};
 use crate::sequences::checkout::Transcript;
 use crate::sequences::laws::succeeds;
 
-/// The exit code for a version number that is taken.
-const REFUSED: i32 = 10;
-
+/// These destinations neither prune nor deny, and miss no update, so nothing may be left out.
 pub(super) fn transfer_is_complete(
     fixture: &Fixture<'_>,
     destination: Destination,
@@ -18,6 +18,9 @@ pub(super) fn transfer_is_complete(
 ) -> Result<(), String> {
     let storage = &fixture.storage;
     let target = storage.destination(destination);
+    if storage.is_empty() {
+        return Ok(());
+    }
 
     if destination == Destination::Replica {
         deletions_are_named(fixture, &target, transcript)?;
@@ -40,6 +43,94 @@ pub(super) fn transfer_is_complete(
     refuses_the_same_numbers(fixture, &target)
 }
 
+pub(super) fn delta_hides_no_loss(
+    fixture: &Fixture<'_>,
+    step: Step,
+    transcript: &Transcript,
+) -> Result<(), String> {
+    let Fixture { project, storage, .. } = fixture;
+    if storage.is_empty() {
+        return Ok(());
+    }
+
+    succeeds("to transfer a delta", transcript)?;
+    let Some(delta) = &storage.arrived else { return Ok(()) };
+
+    // A late delta cannot name what the source has gained since, but must not take that away.
+    let expected = &delta.offers | &storage.backup().offers();
+    let lost = &lost_offers(fixture, &storage.source, &storage.site) & &expected;
+    are_named(lost, transcript)?;
+
+    let mut lifted = lifted_denials(fixture, &storage.site);
+    lifted.retain(|address| project.allowed.iter().all(|release| release.address() != *address));
+    is_empty("a delta has lifted denials without an `allow`", &lifted)?;
+
+    if step == Step::ImportLateDelta {
+        return Ok(());
+    }
+    installs_unless_named(fixture, &storage.source, &storage.site, transcript)
+}
+
+pub(super) fn restore_hides_no_loss(
+    fixture: &Fixture<'_>,
+    transcript: &Transcript,
+) -> Result<(), String> {
+    let storage = &fixture.storage;
+    let replica = storage.destination(Destination::Replica);
+    if !storage.can_restore() {
+        return Ok(());
+    }
+
+    succeeds("to restore an intact mirror", transcript)?;
+    are_named(lost_offers(fixture, &replica, &storage.source), transcript)?;
+    installs_unless_named(fixture, &replica, &storage.source, transcript)?;
+
+    // The replica is never newer than the source, so it undoes nothing there.
+    let lost = lost_offers(fixture, &storage.backup(), &storage.source);
+    is_empty("a restore has removed packages", &lost)?;
+    is_empty("a restore has lifted denials", &lifted_denials(fixture, &storage.source))?;
+
+    refuses_the_same_numbers(fixture, &storage.source)
+}
+
+fn are_named(mut lost: BTreeSet<Offer>, transcript: &Transcript) -> Result<(), String> {
+    let named = remainders(transcript);
+    lost.retain(|offer| !named.contains(&format!("{}@{}", offer.name.address(), offer.version)));
+
+    is_empty("the destination lacks packages that the command does not name", &lost)
+}
+
+/// Also covers the git module, which no index file offers.
+fn installs_unless_named(
+    fixture: &Fixture<'_>,
+    source: &MirrorDir,
+    target: &MirrorDir,
+    transcript: &Transcript,
+) -> Result<(), String> {
+    let is_git_named = remainders(transcript).iter().any(|name| name.contains("/vpc"));
+    if is_git_named || !lost_offers(fixture, source, target).is_empty() {
+        return Ok(());
+    }
+
+    for root in current_roots(fixture, Scope::All) {
+        still_installs(fixture, root, source, target, "from the destination")?;
+    }
+
+    Ok(())
+}
+
+/// What the last command says that its destination does not serve, as `ADDRESS@VERSION`.
+fn remainders(transcript: &Transcript) -> BTreeSet<String> {
+    transcript.json_list("remainder").iter().map(release_address).collect()
+}
+
+/// What `target` denied before the step, and no longer does.
+fn lifted_denials(fixture: &Fixture<'_>, target: &MirrorDir) -> BTreeSet<String> {
+    let storage = &fixture.storage;
+
+    &storage.denials(&storage.backup()) - &storage.denials(target)
+}
+
 /// A transfer deletes no own release, but names the command that does. The operator then runs it.
 fn deletions_are_named(
     fixture: &Fixture<'_>,
@@ -48,7 +139,7 @@ fn deletions_are_named(
 ) -> Result<(), String> {
     let storage = &fixture.storage;
 
-    for &release in &storage.deleted {
+    for &release in &storage.releases.deleted {
         let Release(name, version) = release;
         if !target.versions(name).iter().any(|offered| offered == version) {
             continue;
@@ -66,7 +157,7 @@ fn deletions_are_named(
 fn refuses_the_same_numbers(fixture: &Fixture<'_>, target: &MirrorDir) -> Result<(), String> {
     let storage = &fixture.storage;
 
-    for &release in &storage.published {
+    for &release in &storage.releases.published {
         let transcript = storage.publish_to(target, release, Content::Other);
         if transcript.last().code != REFUSED {
             return Err(format!("the destination does not refuse {release:?}\n{transcript}"));
