@@ -170,7 +170,7 @@ impl CacheEntry {
         };
 
         let package = archive.verify_locked(id, verdict, locked);
-        Ok(package.map(|package| (package, verification.published.for_all_projects())))
+        Ok(package.map(|package| (package, verification.published)))
     }
 
     /// Adds a package, its archive if it is new, its verdict and the hashes published with it.

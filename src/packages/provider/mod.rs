@@ -23,7 +23,7 @@ pub use explain::{
     ExplainRequest, ExplainedHost, ExplainedMethod, Explanation, explain, explain_host,
 };
 pub use fetch::cache_access::{tolerate_cache_error, warn_cache_unusable};
-pub use fetch::cached_fetcher::{AcquiredPackage, CachedFetcher};
+pub use fetch::cached_fetcher::{AcquiredPackage, CachedFetcher, LocatedPackage};
 pub use fetch::fetcher::{
     PackageSizes, ProviderFetcher, SignaturePolicy, VerifiedDownload, claim_download_file,
     open_download_file,

@@ -10,8 +10,8 @@ use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_packages::cache::CacheError;
 use provender_packages::provider::verify::{PublishedHashes, UnpackedPackage};
 use provender_packages::provider::{
-    AcquiredPackage, CachedFetcher, LockedHashes, PackageError, PackageLocation, PackageMeta,
-    PluginCache, ProvidersDir, SourceTrust, StagedPackage, UnpackMode, WorkerSlot,
+    AcquiredPackage, CachedFetcher, LocatedPackage, LockedHashes, PackageError, PackageLocation,
+    PackageMeta, PluginCache, ProvidersDir, SourceTrust, StagedPackage, UnpackMode, WorkerSlot,
     tolerate_cache_error,
 };
 use provender_packages::report::Stage;
@@ -62,7 +62,7 @@ impl ProviderInstaller<'_> {
         Ok(InstallJob { id, meta })
     }
 
-    /// Installs a package, replacing any installed copy. Makes no request if a cached archive
+    /// Installs a package, replacing any installed copy. Downloads nothing if a cached archive
     /// matches a locked hash.
     pub(crate) async fn install(
         &self,
@@ -70,17 +70,14 @@ impl ProviderInstaller<'_> {
         locked_hashes: LockedHashes<'_>,
         slot: &WorkerSlot,
     ) -> Result<InstalledProvider, PackageError> {
-        let cached = match job.meta {
-            Some(_) => None,
-            None => self.cached_fetcher.lookup(&job.id, locked_hashes).await?,
-        };
-        if let Some(acquired) = cached {
-            return self.install_archive(acquired, locked_hashes).await;
-        }
-
         let meta = match job.meta {
             Some(meta) => meta,
-            None => self.cached_fetcher.source.package_meta(&job.id).await?,
+            None => match self.cached_fetcher.locate(&job.id, locked_hashes).await? {
+                LocatedPackage::Announced(meta) => *meta,
+                LocatedPackage::Cached(cached) => {
+                    return self.install_archive(*cached, locked_hashes).await;
+                }
+            },
         };
         if let PackageLocation::Directory(dir) = meta.location.clone() {
             return self.install_unpacked(meta, dir, locked_hashes).await;
@@ -194,11 +191,11 @@ fn stage(
     providers_dir: &ProvidersDir,
     mut acquired: AcquiredPackage,
 ) -> Result<StagedPackage, CacheError> {
-    let AcquiredPackage { package, published, file, entry, .. } = &mut acquired;
+    let AcquiredPackage { package, published, recorded, file, entry, .. } = &mut acquired;
     let Some(entry) = entry else { return providers_dir.stage(package) };
 
     let had_file = file.is_some();
-    match entry.insert(package, published, file) {
+    match entry.insert(package, recorded.as_ref().unwrap_or(published), file) {
         Ok(cached) => providers_dir.stage_cached(package, cached, Arc::clone(entry)),
         Err(error) if error.is_about_disk() && had_file == file.is_some() => {
             let staged = providers_dir.stage(package)?;

@@ -11,8 +11,8 @@ use provender_packages::provider::verify::{
     ContentHashes, PackageExpectation, PublishedHashes, UnpackedPackage,
 };
 use provender_packages::provider::{
-    AcquiredPackage, CachedFetcher, LockedHashes, PackageError, PackageLocation, PackageMeta,
-    PackageSource, ProviderFetcher, UnpackMode, WorkerSlot, tolerate_cache_error,
+    AcquiredPackage, CachedFetcher, LocatedPackage, LockedHashes, PackageError, PackageLocation,
+    PackageMeta, PackageSource, ProviderFetcher, UnpackMode, WorkerSlot, tolerate_cache_error,
 };
 use provender_packages::report::Stage;
 use provender_protocols::signature::{GpgEnforcement, Verdict};
@@ -71,11 +71,13 @@ impl<'a> PackageHasher<'a> {
         id: &PackageId,
         locked: &[PackageHash],
     ) -> Result<HashLookup, PackageError> {
-        if let Some(hashed) = self.lookup_cached(id, locked).await? {
-            return Ok(HashLookup::Known(hashed));
-        }
+        let meta = match self.cached_fetcher.locate(id, LockedHashes::Locked(locked)).await? {
+            LocatedPackage::Announced(meta) => *meta,
+            LocatedPackage::Cached(cached) => {
+                return self.hash_archive(*cached).await.map(HashLookup::Known);
+            }
+        };
 
-        let meta = self.cached_fetcher.source.package_meta(id).await?;
         match self.trusted_registry_hashes(tool, &meta)? {
             Some(hashed) => self.check_min_age(&meta, hashed).map(HashLookup::Known),
             None => Ok(HashLookup::Unknown(meta)),

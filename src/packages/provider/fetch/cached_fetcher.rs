@@ -6,8 +6,9 @@ use std::sync::Arc;
 use provender_foundation::address::PackageId;
 use provender_foundation::fs;
 use provender_foundation::fs::{RootedPath, TempFile};
-use provender_foundation::hash::Sha256Digest;
+use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::task::run_blocking;
+use provender_protocols::signature::GpgEnforcement;
 
 use crate::cache::{CacheEntry, CacheError, PackageCache};
 use crate::provider::error::PackageError;
@@ -29,12 +30,24 @@ pub struct CachedFetcher<'a> {
 /// A verified package and the location of its bytes.
 pub struct AcquiredPackage {
     pub package: Arc<VerifiedPackage>,
+    /// The hashes that may be locked with it.
     pub published: PublishedHashes,
+    /// The hashes in the cache's record, if the source was not asked. They may be from another
+    /// source.
+    pub recorded: Option<PublishedHashes>,
     /// The download; `None` if the archive was already cached. Removed unless the cache takes it.
     pub file: Option<TempFile>,
     /// `None` if the cache is not used.
     pub entry: Option<Arc<CacheEntry>>,
     pub trust: SourceTrust,
+}
+
+/// Where a package is to be taken from.
+pub enum LocatedPackage {
+    /// The cache has it, and it matches a locked hash.
+    Cached(Box<AcquiredPackage>),
+    /// The source has described it. Pass this to [`CachedFetcher::fetch`].
+    Announced(Box<PackageMeta>),
 }
 
 impl AcquiredPackage {
@@ -46,6 +59,7 @@ impl AcquiredPackage {
         Self {
             package: Arc::new(download.package),
             published: meta.published_hashes(),
+            recorded: None,
             file: Some(download.file),
             entry,
             trust: meta.trust,
@@ -58,7 +72,8 @@ impl AcquiredPackage {
     /// Fails if the archive is not a valid package, or the entry cannot be written.
     pub fn keep_archive(mut self) -> Result<(), CacheError> {
         let Some(entry) = &self.entry else { return Ok(()) };
-        entry.insert_archive(&self.package, &self.published, &mut self.file).map(drop)
+        let published = self.recorded.as_ref().unwrap_or(&self.published);
+        entry.insert_archive(&self.package, published, &mut self.file).map(drop)
     }
 }
 
@@ -127,9 +142,9 @@ impl CachedFetcher<'_> {
             let Some(entry) = entry else { continue };
 
             let id = id.clone();
-            let locked = locked.to_vec();
+            let hashes = locked.to_vec();
             let handle = Arc::clone(&entry);
-            let cached = run_blocking(move || handle.lookup(&id, &locked)).await;
+            let cached = run_blocking(move || handle.lookup(&id, &hashes)).await;
             let cached = tolerate_cache_error(cached)?.flatten();
 
             if let Some((package, published)) = cached
@@ -137,7 +152,8 @@ impl CachedFetcher<'_> {
             {
                 return Ok(Some(AcquiredPackage {
                     package: Arc::new(package),
-                    published,
+                    published: published.clone().for_any_source(locked),
+                    recorded: Some(published),
                     file: None,
                     entry: Some(entry),
                     trust: SourceTrust::Trusted,
@@ -146,6 +162,47 @@ impl CachedFetcher<'_> {
         }
 
         Ok(None)
+    }
+
+    /// Like [`Self::lookup`], but asks the source if the cache lacks the package.
+    ///
+    /// It also asks if the lock entry may gain hashes that the cache does not share, so that the
+    /// lock file is the same as without a cache. The cached package is used if that request fails.
+    ///
+    /// Fails if the package is not cached and the source cannot describe it.
+    pub async fn locate(
+        &self,
+        id: &PackageId,
+        locked_hashes: LockedHashes<'_>,
+    ) -> Result<LocatedPackage, PackageError> {
+        let Some(cached) = self.lookup(id, locked_hashes).await? else {
+            return Ok(LocatedPackage::Announced(Box::new(self.source.package_meta(id).await?)));
+        };
+
+        if self.may_gain_hashes(&cached, locked_hashes) {
+            match self.source.package_meta(id).await {
+                Ok(meta) if meta.announced_digest() == Some(cached.package.digest()) => {
+                    return Ok(LocatedPackage::Announced(Box::new(meta)));
+                }
+                Ok(_) => {}
+                Err(error) => tracing::info!("cannot get the published hashes of {id}: {error}"),
+            }
+        }
+
+        Ok(LocatedPackage::Cached(Box::new(cached)))
+    }
+
+    /// Whether the cache has recorded a hash that is neither locked nor shared.
+    fn may_gain_hashes(&self, cached: &AcquiredPackage, locked_hashes: LockedHashes<'_>) -> bool {
+        let LockedHashes::Locked(locked) = locked_hashes else { return false };
+        let Some(recorded) = &cached.recorded else { return false };
+
+        let is_missing =
+            |hash: &PackageHash| !locked.contains(hash) && !cached.published.signed.contains(hash);
+        match self.fetcher.enforcement {
+            GpgEnforcement::Lenient => recorded.for_release().any(is_missing),
+            GpgEnforcement::Strict => recorded.signed.iter().any(is_missing),
+        }
     }
 
     fn accepts_cached(&self, package: &VerifiedPackage, trust_source: &TrustSource) -> bool {
@@ -220,6 +277,7 @@ impl CachedFetcher<'_> {
                 return Ok(Some(AcquiredPackage {
                     package: Arc::new(package),
                     published,
+                    recorded: None,
                     file: None,
                     entry,
                     trust: meta.trust,

@@ -66,10 +66,18 @@ impl PublishedHashes {
         hashes.iter().filter(|hash| hash.scheme() == HashScheme::Zh).collect()
     }
 
-    /// Drops the hashes that only a mirror's users trust, so that the rest can be shared with other
-    /// projects.
+    /// The hashes that may be locked for the release as a whole.
+    pub fn for_release(&self) -> impl Iterator<Item = &PackageHash> {
+        self.signed.iter().chain(&self.trusted)
+    }
+
+    /// The cached hashes that count for an entry with the `locked` hashes, whatever its source is.
+    /// Only those that a registry's key has signed can be new to it. A `host` block can make any
+    /// server the registry, so its reported hashes are not shared either.
     #[must_use]
-    pub(crate) fn for_all_projects(self) -> Self {
+    pub(crate) fn for_any_source(mut self, locked: &[PackageHash]) -> Self {
+        self.trusted.retain(|hash| locked.contains(hash));
+
         match self.trust_source {
             TrustSource::Mirror | TrustSource::MirrorKey(_) => {
                 Self { signed: Vec::new(), trusted: Vec::new(), ..self }
