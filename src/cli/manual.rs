@@ -448,7 +448,7 @@ const CACHE_FILES: &[(&str, &str)] = &[
 const MIRROR_FILES: &[(&str, &str)] = &[
     (
         "catalogs/providers/HOST/NAMESPACE/TYPE.json, catalogs/modules/..., catalogs/git/..., catalogs/archives/...",
-        "The catalogs, which are the only state: versions, digests, signed checksums, pinned keys, status, and who requested what. Do not serve them.",
+        "The catalogs, which are the only state: versions, digests, signed checksums, reported hashes, pinned keys, status, and who requested what. Do not serve them.",
     ),
     (
         "HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH.zip",

@@ -291,7 +291,7 @@ pub fn package_response(
         shasums_signature_url: checksums_url(ChecksumsPart::Signature),
         shasum: package.sha256.to_string(),
         signing_keys: SigningKeys { gpg_public_keys: Vec::from_iter(key) },
-        packages: BTreeMap::new(),
+        packages: release.reported_with(&id.platform).cloned().unwrap_or_default(),
         own_release: catalog.is_published(&EntryId::Provider(id.version.clone())),
     }
 }

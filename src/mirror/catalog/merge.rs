@@ -141,6 +141,7 @@ fn add_release(old: &mut ProviderRelease, mut new: ProviderRelease) -> Option<St
         old.protocols = mem::take(&mut new.protocols);
     }
 
+    keep_reported(old, &mut new);
     let contradiction = add_checksums(old, &mut new);
     add_packages(old, new);
     conflict.or(contradiction)
@@ -179,6 +180,17 @@ fn add_packages(old: &mut ProviderRelease, new: ProviderRelease) {
 
         if stored.is_none() || new.checksums.is_some() {
             old.packages.insert(platform, package);
+        }
+    }
+}
+
+/// What was reported with a SHA256SUMS document stays, also if `new` comes from a source without it.
+fn keep_reported(old: &ProviderRelease, new: &mut ProviderRelease) {
+    if let (Some(old), Some(new)) = (&old.checksums, &mut new.checksums)
+        && old.document == new.document
+    {
+        for (platform, package) in &old.reported {
+            new.reported.entry(platform.clone()).or_insert_with(|| package.clone());
         }
     }
 }
@@ -270,7 +282,13 @@ mod tests {
 
         let lines = listed.split_whitespace().map(|word| format!("{}  {word}\n", digest(word)));
         let document = lines.collect::<Vec<_>>().concat().into_bytes();
-        let checksums = Checksums { document, signature: Vec::new(), key: None, signed_at: None };
+        let checksums = Checksums {
+            document,
+            signature: Vec::new(),
+            key: None,
+            signed_at: None,
+            reported: [].into(),
+        };
 
         Contents::Provider(ProviderRelease {
             checksums: (!listed.is_empty()).then_some(checksums),

@@ -6,8 +6,9 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::address::Platform;
-use provender_foundation::hash::{PackageHash, Sha256Digest};
+use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
 use provender_foundation::version::Version;
+use provender_protocols::registry::ReportedPackage;
 use provender_protocols::signature::Verdict;
 
 use crate::catalog::unknown::StrictVerdict;
@@ -65,6 +66,10 @@ pub struct Checksums {
     pub key: Option<Sha256Digest>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signed_at: Option<Timestamp>,
+    /// The `packages` that the registry has reported with the document (facts/providers 2.12), also
+    /// for platforms that the mirror lacks. Nobody has signed them, so they verify no package.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub reported: BTreeMap<Platform, ReportedPackage>,
 }
 
 /// A key that has signed the provider, and is therefore pinned for it.
@@ -87,6 +92,23 @@ impl ProviderRelease {
             packages: BTreeMap::new(),
             external: BTreeMap::new(),
         }
+    }
+
+    /// The reported `packages` to pass on with the package for `platform`. `None` unless they
+    /// describe that package, since clients would then refuse it.
+    pub fn reported_with(
+        &self,
+        platform: &Platform,
+    ) -> Option<&BTreeMap<Platform, ReportedPackage>> {
+        let reported = &self.checksums.as_ref()?.reported;
+        let package = self.packages.get(platform)?;
+        let ReportedPackage { hashes, size } = reported.get(platform)?;
+
+        let zh = PackageHash::zh(package.sha256);
+        let is_described = u64::try_from(*size) == Ok(package.size)
+            && hashes.contains(&zh)
+            && hashes.iter().all(|hash| hash.scheme() != HashScheme::Zh || *hash == zh);
+        is_described.then_some(reported)
     }
 
     /// The packages that the SHA256SUMS document lists, which the registry protocol can serve.

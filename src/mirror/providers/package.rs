@@ -1,5 +1,6 @@
 //! Verifies one provider package, and stores it unless the mirror has the same bytes.
 
+use std::collections::BTreeMap;
 use std::slice;
 use std::sync::Arc;
 use std::time::SystemTime;
@@ -323,7 +324,7 @@ impl Run<'_> {
 
     /// The `h1:` that `tofu` would take from the registry, so that the package need not be unpacked.
     fn reported_h1<'m>(&self, meta: &'m PackageMeta) -> Option<&'m PackageHash> {
-        if self.context.fetcher.enforcement == GpgEnforcement::Lenient {
+        if self.context.fetcher.enforcement == GpgEnforcement::Lenient && meta.is_from_registry() {
             meta.reported_h1()
         } else {
             None
@@ -332,8 +333,8 @@ impl Run<'_> {
 }
 
 /// Makes the checks for adding a registry's package to `catalog` that need no download. Returns a
-/// catalog with only this package, for its index files. It has neither size nor `h1:` hash, so it
-/// must not be stored.
+/// catalog with only this package, for its index files. It has no `h1:` hash and no verified size,
+/// so it must not be stored.
 ///
 /// Fails if the package does not come from a registry, its signature or signer is not accepted, or
 /// it contradicts `catalog`.
@@ -348,7 +349,8 @@ pub fn preview_package(
     trust.for_adding_to(catalog).check_signer(&meta.id.addr, expected.shasums.signer())?;
 
     let sha256 = expected.announced;
-    let addition = addition(meta, sha256, 0, PackageHash::zh(sha256), expected.verdict()?);
+    let size = meta.size.unwrap_or(0);
+    let addition = addition(meta, sha256, size, PackageHash::zh(sha256), expected.verdict()?);
     addition.check(catalog, Overwrite::Refuse)?;
 
     let mut preview = Catalog::new(catalog.id.clone());
@@ -386,11 +388,12 @@ fn addition(
     verdict: Verdict,
 ) -> Addition {
     let id = meta.id.clone();
-    let filename = if let ExpectedChecksums::Registry { filename, .. } = &meta.checksums {
-        filename.clone()
-    } else {
-        id.archive_name()
-    };
+    let (filename, reported) =
+        if let ExpectedChecksums::Registry { filename, packages, .. } = &meta.checksums {
+            (filename.clone(), packages.clone())
+        } else {
+            (id.archive_name(), BTreeMap::new())
+        };
     let package = ProviderPackage {
         filename,
         foreign_name: None,
@@ -408,6 +411,7 @@ fn addition(
         signature: sums.signature.clone(),
         key: key.as_ref().map(PinnedKey::digest),
         signed_at: signer.and_then(|signer| Timestamp::try_from(signer.signed_at).ok()),
+        reported,
     });
 
     Addition {

@@ -116,6 +116,7 @@ pub(super) fn check_provider(
         signature: manifest.signature.clone(),
         key: Some(key.digest()),
         signed_at: Timestamp::try_from(signer.signed_at).ok(),
+        reported: [].into(),
     };
     let release = ProviderRelease {
         version: version.clone(),

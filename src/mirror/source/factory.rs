@@ -69,7 +69,7 @@ impl SourceBuilder<'_> {
         }
 
         let locks_archive_hash = !matches!(location, MirrorLocation::Bucket(_));
-        let options = SourceOptions { layouts, locks_archive_hash, locks_signed_hashes: true };
+        let options = SourceOptions { layouts, locks_archive_hash, locks_published_hashes: true };
         Sources {
             providers: self.mirror_source(&reader, Uncataloged::IfShared(others), options),
             modules: Some(Arc::new(MirrorModules::new(reader))),
@@ -82,7 +82,7 @@ impl SourceBuilder<'_> {
         let options = SourceOptions {
             layouts: AcceptedLayouts::Any,
             locks_archive_hash: false,
-            locks_signed_hashes: false,
+            locks_published_hashes: false,
         };
 
         self.directory_providers(&Arc::new(reader), dir, options)
@@ -96,7 +96,7 @@ impl SourceBuilder<'_> {
     ) -> Sources {
         let has_catalogs = dir.join(CATALOGS_DIR).is_dir();
         let options =
-            SourceOptions { layouts, locks_archive_hash: false, locks_signed_hashes: true };
+            SourceOptions { layouts, locks_archive_hash: false, locks_published_hashes: true };
         Sources {
             providers: self.directory_providers(&reader, dir, options),
             modules: has_catalogs.then(|| Arc::new(MirrorModules::new(reader)) as Arc<_>),

@@ -1,12 +1,11 @@
 //! The providers of a mirror as a [`PackageSource`]. A package in a catalog has to match the
 //! publisher's signature there, so what `mirror verify` rejects is not installed.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, FutureExt};
 
-use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::PackageHash;
 use provender_foundation::task::run_cpu_bound;
@@ -21,9 +20,7 @@ use provender_protocols::signature::Verdict;
 use provender_settings::{BlockedRelease, ReleaseRules};
 
 use crate::backend::PullTarget;
-use crate::catalog::{
-    Catalog, CatalogId, Contents, Entry, EntryId, ProviderPackage, ProviderRelease,
-};
+use crate::catalog::{Catalog, CatalogId, Contents, Entry, EntryId, ProviderRelease};
 use crate::layout::PackageFile;
 use crate::policy::check_denied;
 use crate::source::reader::{MirrorReader, MirroredArchive};
@@ -38,9 +35,9 @@ pub(crate) struct SourceOptions {
     pub(crate) layouts: AcceptedLayouts,
     /// Whether `zh:` hashes are locked, as the tools do for network and OCI mirrors.
     pub(crate) locks_archive_hash: bool,
-    /// Whether a signed SHA256SUMS document counts as it does from a registry. Not for a
+    /// Whether SHA256SUMS and the reported hashes count as they do from a registry. Not for a
     /// `filesystem_mirror`, where the lock file has to be the one that the tools write.
-    pub(crate) locks_signed_hashes: bool,
+    pub(crate) locks_published_hashes: bool,
 }
 
 /// A source that reads the catalogs of a mirror.
@@ -125,38 +122,37 @@ impl MirrorSource {
             size: Some(archive.file.size),
             location: PackageLocation::Stored(Arc::new(archive)),
             protocols: release.protocols.clone(),
-            checksums: self.expected_checksums(&release.packages[&id.platform], shasums),
+            checksums: self.expected_checksums(release, &id.platform, shasums),
             trust: SourceTrust::Trusted,
         })
     }
 
-    /// The `h1:` hash of a catalog is left out: nobody has signed it.
+    /// No `h1:` hash of a catalog verifies the package: nobody has signed it.
     fn expected_checksums(
         &self,
-        package: &ProviderPackage,
+        release: &ProviderRelease,
+        platform: &Platform,
         shasums: Option<ReleaseChecksums>,
     ) -> ExpectedChecksums {
+        let package = &release.packages[platform];
         let digest = package.sha256;
-        let SourceOptions { layouts, locks_archive_hash, locks_signed_hashes } = self.options;
-        let is_passed_on = |shasums: &ReleaseChecksums| {
-            layouts == AcceptedLayouts::Archives
-                || (locks_signed_hashes && shasums.verified.signer().is_some())
-        };
+        let SourceOptions { layouts, locks_archive_hash, locks_published_hashes } = self.options;
+        let is_passed_on = layouts == AcceptedLayouts::Archives || locks_published_hashes;
 
-        match shasums.filter(is_passed_on) {
-            Some(shasums) => ExpectedChecksums::Registry {
+        match shasums {
+            Some(shasums) if is_passed_on => ExpectedChecksums::Registry {
                 filename: package.filename.clone(),
                 listed: Box::new(Ok(digest)),
                 announced: digest,
                 shasums: Arc::new(shasums),
-                packages: BTreeMap::new(),
+                packages: release.reported_with(platform).cloned().unwrap_or_default(),
             },
-            None if locks_archive_hash => ExpectedChecksums::Mirror {
+            Some(_) | None if locks_archive_hash => ExpectedChecksums::Mirror {
                 hashes: vec![PackageHash::zh(digest)],
                 digest: Some(digest),
                 trust: HashTrust::Matching,
             },
-            None => ExpectedChecksums::Recorded([PackageHash::zh(digest)]),
+            Some(_) | None => ExpectedChecksums::Recorded([PackageHash::zh(digest)]),
         }
     }
 

@@ -103,6 +103,7 @@ struct VerificationJson {
 #[serde(tag = "kind", rename_all = "snake_case")]
 enum TrustSourceJson {
     Mirror,
+    MirrorChecksums,
     MirrorKey {
         fingerprint: String,
         expires: Option<u64>,
@@ -120,6 +121,7 @@ impl TrustSourceJson {
     fn new(trust_source: &TrustSource) -> Self {
         match trust_source {
             TrustSource::Mirror => Self::Mirror,
+            TrustSource::MirrorChecksums => Self::MirrorChecksums,
             TrustSource::MirrorKey(signer) => {
                 Self::MirrorKey { fingerprint: signer.fingerprint.clone(), expires: signer.expires }
             }
@@ -133,6 +135,7 @@ impl TrustSourceJson {
     fn into_trust_source(self) -> TrustSource {
         match self {
             Self::Mirror => TrustSource::Mirror,
+            Self::MirrorChecksums => TrustSource::MirrorChecksums,
             Self::MirrorKey { fingerprint, expires } => {
                 TrustSource::MirrorKey(SignerIdentity { fingerprint, expires })
             }

@@ -114,8 +114,7 @@ impl<'a> Provider<'a> {
     pub(crate) fn is_needed(&self, route: &ProviderRoute) -> bool {
         match route {
             ProviderRoute::List(_) | ProviderRoute::Archives(_) => true,
-            // The catalog lacks the hashes of other platforms, which `tofu` locks (facts/providers 3.11).
-            ProviderRoute::Metadata(_) => is_from_opentofu(self.addr) || !self.is_stored(route),
+            ProviderRoute::Metadata(id) => !self.is_stored(route) || self.lacks_reported(id),
             ProviderRoute::Checksums(_) | ProviderRoute::Package(_) => !self.is_stored(route),
         }
     }
@@ -138,6 +137,13 @@ impl<'a> Provider<'a> {
 
         self.is_listed(&id.version)
             && release.checksummed().any(|(platform, _)| *platform == id.platform)
+    }
+
+    /// Whether the catalog lacks the reported hashes that `tofu` locks (facts/providers 3.11).
+    fn lacks_reported(&self, id: &PackageId) -> bool {
+        is_from_opentofu(self.addr)
+            && find_package(&self.catalog, id)
+                .is_none_or(|(release, _)| release.reported_with(&id.platform).is_none())
     }
 
     fn has_package(&self, id: &PackageId) -> bool {

@@ -205,9 +205,18 @@ impl PackageMeta {
     }
 
     /// The reported `h1:` if `tofu` locks it without checking it. It does so only for its own
-    /// registry (facts/providers 3.11).
+    /// registry (facts/providers 3.11). The package of a mirror is always hashed.
     pub fn lockable_h1(&self) -> Option<&PackageHash> {
-        if self.is_from_opentofu_registry() { self.reported_h1() } else { None }
+        if self.is_from_registry() && self.is_from_opentofu_registry() {
+            self.reported_h1()
+        } else {
+            None
+        }
+    }
+
+    /// Whether this is the response of a registry, and not the copy in a mirror's catalog.
+    pub fn is_from_registry(&self) -> bool {
+        self.shasums().is_some() && matches!(self.location, PackageLocation::Url(_))
     }
 
     fn is_from_opentofu_registry(&self) -> bool {
@@ -231,7 +240,11 @@ impl PackageMeta {
             // it is.
             trusted.extend(document.unwrap_or_default());
             return PublishedHashes {
-                trust_source: TrustSource::Registry,
+                trust_source: if self.is_from_registry() {
+                    TrustSource::Registry
+                } else {
+                    TrustSource::MirrorChecksums
+                },
                 signed: Vec::new(),
                 listed: vec![zh],
                 trusted,
@@ -242,9 +255,8 @@ impl PackageMeta {
             fingerprint: key.fingerprint.clone(),
             expires: key.expires_at.map(unix_seconds),
         };
-        let is_from_registry = matches!(self.location, PackageLocation::Url(_));
         PublishedHashes {
-            trust_source: if is_from_registry {
+            trust_source: if self.is_from_registry() {
                 TrustSource::Key(signer)
             } else {
                 TrustSource::MirrorKey(signer)

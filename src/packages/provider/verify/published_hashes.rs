@@ -24,6 +24,8 @@ pub enum TrustSource {
     /// A mirror. This only counts for projects that use a mirror.
     #[default]
     Mirror,
+    /// The unsigned checksums in a mirror's catalog. They count like [`Self::Mirror`].
+    MirrorChecksums,
     /// The key in a mirror's catalog. Unlike a registry's, it does not become a known signer, and
     /// only counts for projects that use a mirror.
     MirrorKey(SignerIdentity),
@@ -49,7 +51,7 @@ impl TrustSource {
 
     fn strength(&self) -> u8 {
         match self {
-            Self::Mirror => 0,
+            Self::Mirror | Self::MirrorChecksums => 0,
             Self::MirrorKey(_) => 1,
             Self::Registry => 2,
             Self::Key(_) => 3,
@@ -61,7 +63,8 @@ impl PublishedHashes {
     /// The `zh:` hashes in the publisher's checksums, also if its registry may omit the signature.
     /// Empty if the source has no such document.
     pub fn checksums(&self) -> BTreeSet<&PackageHash> {
-        let is_unsigned = self.trust_source == TrustSource::Registry;
+        let is_unsigned =
+            matches!(self.trust_source, TrustSource::Registry | TrustSource::MirrorChecksums);
         let hashes = if is_unsigned { &self.trusted } else { &self.signed };
         hashes.iter().filter(|hash| hash.scheme() == HashScheme::Zh).collect()
     }
@@ -79,7 +82,7 @@ impl PublishedHashes {
         self.trusted.retain(|hash| locked.contains(hash));
 
         match self.trust_source {
-            TrustSource::Mirror | TrustSource::MirrorKey(_) => {
+            TrustSource::Mirror | TrustSource::MirrorChecksums | TrustSource::MirrorKey(_) => {
                 Self { signed: Vec::new(), trusted: Vec::new(), ..self }
             }
             TrustSource::Registry | TrustSource::Key(_) => self,

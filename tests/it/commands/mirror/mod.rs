@@ -30,6 +30,7 @@ mod oci;
 mod old_releases;
 mod policy;
 pub(super) mod prune;
+mod reported;
 #[cfg(unix)]
 mod repositories;
 mod selection;
