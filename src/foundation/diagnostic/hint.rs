@@ -83,6 +83,7 @@ impl CommandLine {
         let has_address = self.args.first().is_some_and(|word| !word.starts_with("--"));
         ["lock", "tree", "upgrade"].contains(&self.subcommand)
             || (self.subcommand == "install" && !has_address)
+            || (self.subcommand == "verify" && self.args == ["--registry"])
     }
 
     /// Whether it also changes root modules whose lock files fit.

@@ -48,6 +48,16 @@ impl PackageCache {
         Ok(locked)
     }
 
+    /// The `h1:` hashes of the cached archives that have one of these `zh:` hashes. Blocks.
+    pub fn content_hashes(&self, archives: &[PackageHash]) -> Vec<PackageHash> {
+        archives
+            .iter()
+            .filter_map(|hash| hash.as_str().strip_prefix("zh:")?.parse().ok())
+            .filter_map(|digest| self.trusted_record(digest))
+            .flat_map(|record| [record.contents.h1_zip, record.contents.h1_directory])
+            .collect()
+    }
+
     /// The `h1:` of an installed directory. Its files are read only if they changed since the last
     /// time. Returns `None` if the directory contains anything but files. Blocks.
     pub fn hash_installed_dir(&self, dir: &Path) -> Option<PackageHash> {

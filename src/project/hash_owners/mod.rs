@@ -266,6 +266,6 @@ pub fn has_checksum_list(locked: &[PackageHash]) -> bool {
 }
 
 /// The tools ignore other schemes, and no package has a malformed hash.
-fn is_comparable(hash: &PackageHash) -> bool {
+pub(crate) fn is_comparable(hash: &PackageHash) -> bool {
     hash.scheme() != HashScheme::Other && hash.is_well_formed()
 }

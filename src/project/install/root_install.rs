@@ -34,7 +34,7 @@ use crate::resolve::{
 use crate::roots::{
     DependencyScope, RootCommand, RootContext, RootOptions, RootRequirements, RootState,
     detect_replaced_release, hashes_after_install, hashes_after_link, root_requirements,
-    write_if_changed,
+    unattributed_hashes, write_if_changed,
 };
 
 /// A root module whose packages are being installed.
@@ -248,7 +248,7 @@ impl<'a> RootInstall<'a> {
         let installer = self.installer(fetcher);
         let installed = installer.install(job, self.locked_hashes(&id), slot).await?;
         self.make_executable(&id).await?;
-        Ok(self.package_result(id, installed))
+        Ok(self.package_result(id, installed, fetcher.cache).await)
     }
 
     /// Installs a package without any request, if a cached archive matches a locked hash.
@@ -268,7 +268,8 @@ impl<'a> RootInstall<'a> {
         }
 
         let installed = installer.install_from_cache(id, self.locked_hashes(id)).await?;
-        Ok(installed.map(|installed| self.package_result(id.clone(), installed)))
+        let Some(installed) = installed else { return Ok(None) };
+        Ok(Some(self.package_result(id.clone(), installed, fetcher.cache).await))
     }
 
     fn installer<'i>(&'i self, fetcher: &'i ProviderFetcher<'i>) -> ProviderInstaller<'i> {
@@ -358,34 +359,38 @@ impl<'a> RootInstall<'a> {
         }
     }
 
-    fn package_result(&self, id: PackageId, installed: InstalledProvider) -> PackageResult {
+    async fn package_result(
+        &self,
+        id: PackageId,
+        installed: InstalledProvider,
+        cache: Option<&PackageCache>,
+    ) -> PackageResult {
         let locked = self.state.existing_hashes(&id);
         if self.lock_mode == LockMode::Locked && !locked.contains(&installed.h1) {
             self.note_missing_h1(&id);
         }
 
         // New checksums in place of locked ones would admit the replacements of other platforms.
-        let mut published = installed.published;
-        if published.checksums().iter().any(|hash| !locked.contains(hash))
+        // But a single `zh:` hash may be that of an own build, and `init` adds the checksums to it.
+        let InstalledProvider { mut published, archive_hashes: mut own, h1, .. } = installed;
+        let has_checksums =
+            locked.iter().filter(|hash| hash.scheme() == HashScheme::Zh).count() > 1;
+        if (has_checksums || self.lock_mode == LockMode::Locked)
+            && published.checksums().iter().any(|hash| !locked.contains(hash))
             && let Some(error) = detect_replaced_release(&id, locked, &published)
         {
             tracing::warn!("{error}");
-
-            // A single `zh:` hash may be that of an own build. `init` adds the checksums to it.
-            if locked.iter().filter(|hash| hash.scheme() == HashScheme::Zh).count() > 1 {
-                published = PublishedHashes::default();
-            }
+            published = PublishedHashes::default();
         }
 
-        let hashes = hashes_after_install(
-            self.tool(),
-            locked,
-            installed.h1,
-            &published,
-            &installed.archive_hashes,
-        );
-        let lock = self.state.new_lock(&id, hashes);
+        let new = hashes_after_install(self.tool(), &[], h1.clone(), &published, &own);
+        let hashes = hashes_after_install(self.tool(), locked, h1.clone(), &published, &own);
+        own.push(h1);
+        if !unattributed_hashes(locked, &own, new, cache).await.is_empty() {
+            self.state.record_unattributed(&id);
+        }
 
+        let lock = self.state.new_lock(&id, hashes);
         let outcome =
             PackageOutcome::new(id, Action::Installed, Some(installed.verdict), installed.size);
         (outcome, lock)
@@ -431,7 +436,7 @@ impl<'a> RootInstall<'a> {
         self.is_complete.set(written.is_ok());
         match written {
             Ok(None) => {}
-            Ok(Some(_)) => self.state.detect_lost_platforms(&new),
+            Ok(Some(_)) => self.state.record_written_locks(&new),
             Err(error) => self.state.fail(error.into()),
         }
     }

@@ -27,7 +27,7 @@ use crate::install::units::cache_modules;
 use crate::resolve::{
     Pins, ProviderSelection, ReadFor, RootFiles, RootFilesReader, select_providers,
 };
-use crate::roots::{RootContext, read_locks, warn_about_lost_platforms};
+use crate::roots::{RootContext, read_locks, warn_about_written_locks};
 
 /// Removes the temporary files that killed runs without a cache have left in data directories.
 fn remove_stale_temps(data_dirs: &[RootedPath]) {
@@ -115,7 +115,7 @@ pub async fn install_roots(
     }
 
     let states: Vec<_> = readable.iter().map(|install| &install.state).collect();
-    warn_about_lost_platforms(&states);
+    warn_about_written_locks(&states);
 
     let installs = installs.into_iter();
     installs.map(|install| install.map(|install| install.state.into_summary())).collect()

@@ -129,7 +129,7 @@ impl<'r> LockPlan<'r> {
             Ok(WriteOutcome::Unchanged) => {}
             Ok(WriteOutcome::Written) => {
                 state.mark_written();
-                state.detect_lost_platforms(&new);
+                state.record_written_locks(&new);
                 self.note_removed_providers();
             }
             Ok(WriteOutcome::WouldChange) => {

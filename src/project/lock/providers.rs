@@ -16,7 +16,7 @@ use std::rc::Rc;
 use futures_util::{StreamExt, stream};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, HintTarget, hint};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
 use provender_packages::provider::verify::PublishedHashes;
@@ -35,7 +35,8 @@ use crate::lock::plan::LockPlan;
 use crate::lock::platforms::LockedPlatforms;
 use crate::lock::request::LockOptions;
 use crate::roots::{
-    RootCommand, RootState, SourceId, detect_replaced_release, hashes_after_install, replaced_error,
+    RootCommand, RootState, SourceId, detect_replaced_release, hashes_after_install,
+    replaced_error, unattributed_hashes,
 };
 
 const MISSING_IN_MIRROR_HINT: &str = "on this machine the provider comes only from a mirror; add the package there, or pass `--no-mirror` to ask its registry";
@@ -67,10 +68,10 @@ pub(crate) async fn hash_providers<'a>(
     run_largest_first(packages, options.jobs, |((_, id), _)| package_span(id), prepare, hash).await;
 
     let mut releases = run.releases.take();
-    releases.retain(|_, release| !release.unmatched.is_empty());
+    releases.retain(|_, release| !release.unmatched.is_empty() || !release.unattributed.is_empty());
 
     let prepare = async |(_, work)| Prepared::Work { work, size: 0 };
-    let compare = |release, slot| run.record_unmatched(release, slot);
+    let compare = |release, slot| run.compare(release, slot);
     run_largest_first(
         releases,
         options.jobs,
@@ -138,6 +139,8 @@ struct HashedRelease<'a> {
     owners: HashOwners,
     /// The packages that match no hash in the entry of a root module.
     unmatched: Vec<(&'a RootState<'a>, PackageId, Rc<HashedPackage>)>,
+    /// The packages that add checksums to an entry, with its hashes that have no known owner yet.
+    unattributed: Vec<(&'a RootState<'a>, PackageId, Vec<PackageHash>)>,
 }
 
 /// A package whose hashes are needed, and the root modules that need them.
@@ -193,6 +196,7 @@ impl<'a> LockRun<'a, '_> {
         let new = || HashedRelease {
             owners: HashOwners::new(&id.addr, &id.version, state.root.platforms.iter().cloned()),
             unmatched: Vec::new(),
+            unattributed: Vec::new(),
         };
 
         RefMut::map(self.releases.borrow_mut(), |releases| releases.entry(key).or_insert_with(new))
@@ -213,7 +217,7 @@ impl<'a> LockRun<'a, '_> {
                 for &state in states {
                     let locked = state.existing_hashes(id);
                     if locked.is_empty() || hashed.hashes().any(|hash| locked.contains(hash)) {
-                        self.record_matching(state, id, &hashed);
+                        self.record_matching(state, id, &hashed).await;
                     } else if mirror_use != MirrorUse::Never && lacks_signature(locked, &hashed) {
                         // Only a source that the user names may add such a package. An installation
                         // method can be a directory of the checkout (promise 3).
@@ -261,9 +265,15 @@ impl<'a> LockRun<'a, '_> {
     }
 
     /// Locks a package that matches its entry, or has none.
-    fn record_matching(&self, state: &RootState<'_>, id: &PackageId, hashed: &HashedPackage) {
+    async fn record_matching(
+        &self,
+        state: &'a RootState<'a>,
+        id: &PackageId,
+        hashed: &HashedPackage,
+    ) {
         let Some(error) = detect_replaced_release(id, state.existing_hashes(id), &hashed.published)
         else {
+            self.collect_unattributed(state, id, hashed).await;
             return self.record_hashes(state, id, hashed, &hashed.published);
         };
 
@@ -277,14 +287,61 @@ impl<'a> LockRun<'a, '_> {
         self.record_hashes(state, id, hashed, &PublishedHashes::default());
     }
 
-    /// Locks the packages that are for new platforms, and refuses the others.
-    async fn record_unmatched(&self, release: HashedRelease<'_>, slot: WorkerSlot) {
-        let HashedRelease { mut owners, unmatched } = release;
+    /// Collects the locked hashes whose packages the checksums of `hashed` may replace.
+    async fn collect_unattributed(
+        &self,
+        state: &'a RootState<'a>,
+        id: &PackageId,
+        hashed: &HashedPackage,
+    ) {
+        if self.write_mode == WriteMode::DryRun {
+            return;
+        }
 
-        for (state, id, hashed) in unmatched {
+        let HashedPackage { h1, archive, published, .. } = hashed;
+        let own: Vec<_> = hashed.hashes().cloned().collect();
+        let new = hashes_after_install(state.tool(), &[], h1.clone(), published, archive);
+
+        let unattributed =
+            unattributed_hashes(state.existing_hashes(id), &own, new, self.fetcher.cache).await;
+        if !unattributed.is_empty() {
+            self.release(state, id).unattributed.push((state, id.clone(), unattributed));
+        }
+    }
+
+    /// Decides what needs the packages of other platforms.
+    async fn compare(&self, mut release: HashedRelease<'_>, slot: WorkerSlot) {
+        self.record_unmatched(&mut release, &slot).await;
+        self.record_unattributed(release, &slot).await;
+    }
+
+    /// Records the entries with a hash that belongs to none of the source's packages.
+    async fn record_unattributed(&self, release: HashedRelease<'_>, slot: &WorkerSlot) {
+        let HashedRelease { mut owners, unattributed, .. } = release;
+
+        for (state, id, locked) in unattributed {
             let fetcher = state.root.fetcher(self.fetcher);
             let hasher = PackageHasher::new(state.root.source, &fetcher, self.temp_dir);
-            let hash = async |meta: &PackageMeta| hasher.hash_for_comparison(meta, &slot).await;
+            let hash = async |meta: &PackageMeta| hasher.hash_for_comparison(meta, slot).await;
+            let is_done = |owners: &HashOwners| {
+                owners.unowned(&locked).is_empty() || owners.source_failure().is_some()
+            };
+
+            owners.search(hasher.cached_fetcher, hash, is_done).await;
+            if !owners.unowned(&locked).is_empty() {
+                state.record_unattributed(&id);
+            }
+        }
+    }
+
+    /// Locks the packages that are for new platforms, and refuses the others.
+    async fn record_unmatched(&self, release: &mut HashedRelease<'_>, slot: &WorkerSlot) {
+        let HashedRelease { owners, unmatched, .. } = release;
+
+        for (state, id, hashed) in unmatched.drain(..) {
+            let fetcher = state.root.fetcher(self.fetcher);
+            let hasher = PackageHasher::new(state.root.source, &fetcher, self.temp_dir);
+            let hash = async |meta: &PackageMeta| hasher.hash_for_comparison(meta, slot).await;
 
             let hashes: Vec<_> = hashed.hashes().cloned().collect();
             let locked = state.existing_hashes(&id);
@@ -296,7 +353,7 @@ impl<'a> LockRun<'a, '_> {
                 hash,
             );
 
-            match check_coverage(coverage.await, &owners, &id) {
+            match check_coverage(coverage.await, owners, state, &id) {
                 Ok(()) => self.record_hashes(state, &id, &hashed, &hashed.published),
                 Err(error) => {
                     state.record_failure(&id, package_error(RootCommand::Lock.verb(), &id, error));
@@ -350,6 +407,7 @@ impl<'a> LockRun<'a, '_> {
 fn check_coverage(
     coverage: LockCoverage,
     owners: &HashOwners,
+    state: &RootState<'_>,
     id: &PackageId,
 ) -> Result<(), Diagnostic> {
     match (coverage, owners.source_failure()) {
@@ -361,8 +419,11 @@ fn check_coverage(
             Err(replaced_error(id, "the lock file has the hashes of another build"))
         }
         (LockCoverage::Unknown, None) => {
+            let hint = hint!("run ", ["verify", "--registry"], " before you commit its hash");
+            let hint =
+                hint.for_roots(&HintTarget::Named(state.root.name.iter().cloned().collect()));
             tracing::warn!(
-                "could not compare {id} with the locked hashes, because {}; commit its hash only if this platform is new and you trust the source",
+                "could not compare {id} with the locked hashes, because {}; {hint}",
                 owners.describe_unknown()
             );
             Ok(())

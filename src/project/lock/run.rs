@@ -23,7 +23,7 @@ use crate::resolve::{
 };
 use crate::roots::{
     DependencyScope, RootCommand, RootContext, RootsSummary, unlocked_provider_error,
-    unlocked_unit_error, warn_about_lost_platforms,
+    unlocked_unit_error, warn_about_written_locks,
 };
 
 /// Locks the modules that the root modules call, and the providers that they require.
@@ -52,7 +52,7 @@ pub(super) async fn lock_roots(
     } else {
         warn_about_moving_sources(&readable).await;
     }
-    warn_about_lost_platforms(&readable.iter().map(|plan| &plan.state).collect::<Vec<_>>());
+    warn_about_written_locks(&readable.iter().map(|plan| &plan.state).collect::<Vec<_>>());
 
     let results = plans.into_iter().map(|plan| plan.map(LockPlan::into_summary));
     let summary = RootsSummary::new(RootCommand::Lock.verb(), &request.roots, results.collect());

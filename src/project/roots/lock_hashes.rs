@@ -5,7 +5,11 @@ use std::collections::BTreeSet;
 use provender_foundation::address::{PackageId, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_foundation::task::run_blocking;
+use provender_packages::cache::PackageCache;
 use provender_packages::provider::verify::PublishedHashes;
+
+use crate::hash_owners::is_comparable;
 
 /// The hashes to lock for a package that was just installed. `archive` contains the hashes of its
 /// archive, if there was one.
@@ -63,6 +67,50 @@ pub(crate) fn detect_replaced_release(
     })
 }
 
+/// The `locked` hashes that may belong to replaced packages, whose replacements the `new` hashes
+/// would admit. `new` come with a package that has the hashes `own`. Makes no request.
+pub(crate) async fn unattributed_hashes(
+    locked: &[PackageHash],
+    own: &[PackageHash],
+    new: Vec<PackageHash>,
+    cache: Option<&PackageCache>,
+) -> Vec<PackageHash> {
+    let mut unattributed = unlisted_hashes(locked, own, &new);
+
+    if !unattributed.is_empty()
+        && let Some(cache) = cache.cloned()
+    {
+        let cached = run_blocking(move || cache.content_hashes(&new)).await;
+        unattributed.retain(|hash| !cached.contains(hash));
+    }
+
+    unattributed
+}
+
+/// Like [`unattributed_hashes`], without the cache.
+fn unlisted_hashes(
+    locked: &[PackageHash],
+    own: &[PackageHash],
+    new: &[PackageHash],
+) -> Vec<PackageHash> {
+    let is_zh = |hash: &PackageHash| hash.scheme() == HashScheme::Zh;
+    if !new.iter().any(|hash| is_zh(hash) && !locked.contains(hash) && !own.contains(hash)) {
+        return Vec::new();
+    }
+
+    let mut others = locked.to_vec();
+    others.retain(|hash| is_comparable(hash) && !own.contains(hash));
+
+    // If each `h1:` hash has come with a `zh:` hash, the latter shows a replacement.
+    let archives = others.iter().filter(|hash| is_zh(hash)).count();
+    if archives >= others.len() - archives {
+        others.retain(is_zh);
+    }
+
+    others.retain(|hash| !new.contains(hash));
+    others
+}
+
 pub(crate) fn replaced_error(
     PackageId { addr, version, .. }: &PackageId,
     evidence: &str,
@@ -87,6 +135,34 @@ mod tests {
     };
 
     use super::*;
+
+    #[test]
+    fn hash_is_unlisted_only_beside_new_checksums_of_other_packages() {
+        // An upper-case letter is the `h1:` hash of a package, and a lower-case one its `zh:` hash.
+        let hash = |letter: char| match letter {
+            'a'..='f' => format!("zh:{}", letter.to_string().repeat(64)),
+            _ => format!("h1:{letter}{}=", "A".repeat(42)),
+        };
+        let hashes = |letters: &str| -> Vec<PackageHash> {
+            letters.chars().map(|letter| hash(letter).parse().unwrap()).collect()
+        };
+
+        for (locked, new, unlisted) in [
+            ("", "Aab", ""),
+            ("A", "Aab", ""),
+            ("AB", "Aa", ""),
+            ("AB", "ABab", ""),
+            ("ABab", "Aab", ""),
+            ("ABab", "Aabc", ""),
+            ("AB", "Aac", "B"),
+            ("AB", "ACac", "B"),
+            ("ABa", "Aac", "B"),
+            ("Ab", "Aac", "b"),
+        ] {
+            let found = unlisted_hashes(&hashes(locked), &hashes("Aa"), &hashes(new));
+            assert_eq!(found, hashes(unlisted), "{locked} + {new}");
+        }
+    }
 
     #[test]
     fn only_tofu_locks_matching_hashes_from_a_mirror() {

@@ -35,6 +35,7 @@ pub(crate) use lock_file::{
 };
 pub(crate) use lock_hashes::{
     detect_replaced_release, hashes_after_install, hashes_after_link, replaced_error,
+    unattributed_hashes,
 };
 pub use lock_location::locate_lock_files;
 pub(crate) use lock_location::{copy_lock_file, has_entry, update_copies};
@@ -45,7 +46,7 @@ pub(crate) use requirements::{
     RootRequirements, installed_requirements, requires_providers, root_requirements, trusted_hosts,
 };
 pub use root_context::{RootContext, SourceId};
-pub(crate) use root_state::{RootCommand, RootOptions, RootState, warn_about_lost_platforms};
+pub(crate) use root_state::{RootCommand, RootOptions, RootState, warn_about_written_locks};
 pub use scope::DependencyScope;
 pub(crate) use search::discover_root_modules;
 pub use selection::{FoundRoots, add_root_dirs, find_readable_roots, reject_directories};

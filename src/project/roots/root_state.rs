@@ -71,6 +71,10 @@ struct RootResults {
 
     /// Whether a written lock has fewer platforms than the lock that it replaced.
     has_lost_platforms: bool,
+    /// The entries that gain checksums beside a hash of no known package.
+    unattributed: BTreeSet<(ProviderAddr, Version)>,
+    /// Whether the new locks are in the lock file.
+    is_written: bool,
 }
 
 impl<'r> RootState<'r> {
@@ -87,6 +91,8 @@ impl<'r> RootState<'r> {
             pending: 0,
             has_failed: false,
             has_lost_platforms: false,
+            unattributed: BTreeSet::new(),
+            is_written: false,
         };
         Self {
             root,
@@ -320,8 +326,13 @@ impl<'r> RootState<'r> {
         self.results.borrow_mut().summary.written_lock_files.push(LOCK_FILE_NAME);
     }
 
-    /// Compares the platforms in written locks with those that the file had before.
-    pub(crate) fn detect_lost_platforms(&self, new: &Locks) {
+    /// Records that the entry of `id` gains checksums beside a hash of no known package.
+    pub(crate) fn record_unattributed(&self, id: &PackageId) {
+        self.results.borrow_mut().unattributed.insert((id.addr.clone(), id.version.clone()));
+    }
+
+    /// Records what [`warn_about_written_locks`] needs to know about the `new` locks.
+    pub(crate) fn record_written_locks(&self, new: &Locks) {
         let platforms = |lock: &ProviderLock| {
             lock.hashes.iter().filter(|hash| hash.scheme() == HashScheme::H1).count()
         };
@@ -330,7 +341,9 @@ impl<'r> RootState<'r> {
             old.is_some_and(|old| platforms(old) > platforms(new))
         });
 
-        self.results.borrow_mut().has_lost_platforms |= has_lost_any;
+        let mut results = self.results.borrow_mut();
+        results.has_lost_platforms |= has_lost_any;
+        results.is_written = true;
     }
 
     /// Changes `Locked` outcomes to `Skipped`, because the lock file does not change.
@@ -390,8 +403,32 @@ fn label_with_root(modules: Summary, command: RootCommand, root: Option<&str>) -
     }
 }
 
+/// Warns about the changes to lock files that the user should check.
+pub(crate) fn warn_about_written_locks(states: &[&RootState<'_>]) {
+    warn_about_lost_platforms(states);
+    warn_about_unattributed_hashes(states);
+}
+
+/// Warns once for each release. The hash may be that of an own build, so this is no error.
+fn warn_about_unattributed_hashes(states: &[&RootState<'_>]) {
+    let mut releases = BTreeMap::<_, Vec<_>>::new();
+    for state in states.iter().filter(|state| state.results.borrow().is_written) {
+        for release in &state.results.borrow().unattributed {
+            releases.entry(release.clone()).or_default().extend(state.root.name.clone());
+        }
+    }
+
+    for ((addr, version), names) in releases {
+        let hint = hint!("run ", ["verify", "--registry"], " to check it");
+        let hint = hint.for_roots(&HintTarget::Named(names));
+        tracing::warn!(
+            "added the checksums of `{addr}` {version} beside a locked hash that may belong to a replaced package; {hint}"
+        );
+    }
+}
+
 /// Warns once if any lock file lacks platforms that it had.
-pub(crate) fn warn_about_lost_platforms(states: &[&RootState<'_>]) {
+fn warn_about_lost_platforms(states: &[&RootState<'_>]) {
     let mut affected = states.to_vec();
     affected.retain(|state| state.results.borrow().has_lost_platforms);
     if affected.is_empty() {

@@ -15,7 +15,7 @@ use crate::lock::{LockOptions, LockPlan, hash_providers};
 use crate::resolve::{ModuleFiles, UnusedEntries};
 use crate::roots::{
     RootsSummary, SearchMode, SelectedRoots, find_other_roots, update_copies,
-    warn_about_lost_platforms,
+    warn_about_written_locks,
 };
 use crate::upgrade::changes::VersionChanges;
 use crate::upgrade::report::UpgradeReport;
@@ -92,7 +92,7 @@ async fn upgrade_roots(
     let files = planner.edited_files();
     if request.options.write_mode == WriteMode::Write {
         write_upgrade(&files, &locks.values().collect::<Vec<_>>()).await?;
-        warn_about_lost_platforms(&locks.values().map(|lock| &lock.state).collect::<Vec<_>>());
+        warn_about_written_locks(&locks.values().map(|lock| &lock.state).collect::<Vec<_>>());
     }
 
     let mut changes = VersionChanges::default();

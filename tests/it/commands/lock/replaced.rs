@@ -123,3 +123,45 @@ fn failed_download_of_another_platform_does_not_admit_a_replacement() {
 
     assert_eq!(fixture.lock_file(), before);
 }
+
+/// An entry with only the `h1:` hashes of both platforms. The cache has the package for macOS.
+fn locked_without_checksums() -> Fixture {
+    let fixture = Fixture::with_providers([net()]);
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.run(["lock", "--platform", MACOS]).expect_code(0);
+    lock(&fixture, LINUX).expect_code(0);
+
+    let text = fixture.cx.read(LOCK);
+    let lines = text.split_inclusive('\n').filter(|line| !line.contains("zh:"));
+    fixture.cx.write(LOCK, lines.collect::<String>());
+    fixture
+}
+
+#[test]
+fn checksums_beside_the_hash_of_a_replaced_package_are_added_with_a_warning() {
+    for line in
+        ["lock", "lock --no-cache", "lock --platform darwin_arm64", "install", "install --no-cache"]
+    {
+        let fixture = locked_without_checksums();
+        let linux = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
+        fixture.registry.publish(&net().payload_size(99).archive(LINUX, linux));
+
+        let outcome = fixture.cx.run(line.split(' ').chain(["--platform", LINUX])).expect_code(0);
+
+        assert_eq!(outcome.stderr.matches("warning").count(), 1, "{line}\n{outcome}");
+        assert!(outcome.stderr.contains("`provender verify --registry`"), "{outcome}");
+        assert!(fixture.cx.read(LOCK).contains(&fixture.registry.zh("acme/net", "1.0.0", MACOS)));
+        fixture.run(["verify", "--registry", "--platform", LINUX]).expect_code(10);
+    }
+}
+
+#[test]
+fn honest_entry_without_checksums_gets_no_warning() {
+    for line in ["lock", "lock --no-cache", "install", "install --locked --no-cache"] {
+        let fixture = locked_without_checksums();
+
+        let outcome = fixture.cx.run(line.split(' ').chain(["--platform", LINUX])).expect_code(0);
+
+        assert!(!outcome.stderr.contains("warning"), "{line}\n{outcome}");
+    }
+}
