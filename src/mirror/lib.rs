@@ -59,7 +59,7 @@ pub use store::read_only::{CatalogSnapshot, ReadOnlyMirror};
 pub(crate) use store::staged_file::StagedFile;
 pub use targets::Targets;
 pub use transfer::{
-    CopyRequest, DigestCheck, ExportReport, ExportRequest, ImportRequest, ReceiptReport,
-    ReceiptRequest, copy, export, import, receipt,
+    CopyRequest, DigestCheck, ExportReport, ExportRequest, ImportRequest, PrunedVersions,
+    ReceiptReport, ReceiptRequest, copy, export, import, receipt,
 };
 pub use verify::command::{VerifyRequest, VerifyScope, verify};

@@ -45,6 +45,10 @@ pub enum Excuse {
     External,
     /// A module with a `file://` source or an absolute path.
     Local,
+    /// An export assumes that the mirror has it. The mirror may have pruned it.
+    NotExported,
+    /// The destination keeps branches of a repository that are newer than those of the source.
+    Superseded,
 }
 
 /// The packages with one excuse, which take one line of a report.
@@ -201,6 +205,8 @@ impl Excuse {
             Self::Unpublished => "unpublished",
             Self::External => "external",
             Self::Local => "local",
+            Self::NotExported => "not_exported",
+            Self::Superseded => "superseded",
         }
     }
 }

@@ -65,8 +65,8 @@ impl Update {
     }
 
     /// The results of an importer, which reports only the statuses that it changes.
-    pub(crate) fn from_transfer(summary: Summary) -> Self {
-        Self { changes_status: !summary.policy.is_empty(), summary, ..Self::default() }
+    pub(crate) fn from_transfer(summary: Summary, remainder: Remainder) -> Self {
+        Self { changes_status: !summary.policy.is_empty(), summary, remainder, ..Self::default() }
     }
 
     /// Adds the error of `--check` if the run would change what clients get.

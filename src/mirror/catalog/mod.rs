@@ -4,6 +4,7 @@
 //! A catalog may come from a mirror that somebody else operates, or from an export. Its signatures
 //! are always verified, and only values that were parsed into types become paths.
 
+mod denials;
 mod evicted;
 mod foreign;
 mod id;
@@ -43,6 +44,7 @@ use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::sanitize_server_text;
 
+use crate::catalog::denials::DenialHistories;
 use crate::catalog::unknown::{StrictStatus, UnknownPart};
 
 /// The largest catalog that is read or written, in bytes (promise 8).
@@ -65,6 +67,8 @@ pub struct Catalog {
     evicted: BTreeMap<EntryId, Arc<Entry>>,
     /// The published versions that are pending or deleted. Never served.
     reserved: BTreeMap<EntryId, Reservation>,
+    /// When versions were denied and allowed. Never served.
+    denials: DenialHistories,
     /// See [`Self::check_understood`].
     unknown: UnknownPart,
 }
@@ -78,9 +82,9 @@ pub struct Entry {
     /// Whether clients are offered this entry.
     #[serde(default, with = "StrictStatus", skip_serializing_if = "Status::is_listed")]
     pub status: Status,
-    /// When the denial was imported from another mirror. `None` if this mirror's project file denies it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub denial_imported: Option<Timestamp>,
+    /// Whether the denial is that of another mirror, and not of this mirror's project file.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub denial_imported: bool,
     /// Why clients should not choose it. It stays until a project file allows the version.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deprecation: Option<String>,
@@ -146,6 +150,8 @@ struct Document<K, E, V> {
     evicted: Vec<V>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     reserved: Vec<Reservation>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    denials: DenialHistories,
 }
 
 impl Catalog {
@@ -158,6 +164,7 @@ impl Catalog {
             entries: BTreeMap::new(),
             evicted: BTreeMap::new(),
             reserved: BTreeMap::new(),
+            denials: BTreeMap::new(),
             unknown: UnknownPart::default(),
         }
     }
@@ -176,12 +183,13 @@ impl Catalog {
             entries,
             evicted,
             reserved,
+            denials,
         } = document;
         if format != FORMAT {
             return Err(JsonError::FormatVersion { found: format.to_string() });
         }
 
-        let mut catalog = Self { host_has_other_services, unknown, ..Self::new(id) };
+        let mut catalog = Self { host_has_other_services, denials, unknown, ..Self::new(id) };
         for key in keys {
             catalog.pin(key);
         }
@@ -214,7 +222,12 @@ impl Catalog {
         let entries: Vec<_> = self.entries().collect();
         let reserved = self.reserved.values().cloned().collect();
 
-        self.render_entries(entries, self.evicted_entries().collect(), reserved)
+        self.render_entries(
+            entries,
+            self.evicted_entries().collect(),
+            reserved,
+            self.denials.clone(),
+        )
     }
 
     /// Like [`Self::render`], but fails if the result would lack an unknown part, or is too large
@@ -262,7 +275,7 @@ impl Catalog {
             } = entry;
             Public { status, deprecation: deprecation.as_deref(), contents }
         });
-        self.render_entries(entries.collect::<Vec<_>>(), Vec::new(), Vec::new())
+        self.render_entries(entries.collect::<Vec<_>>(), Vec::new(), Vec::new(), BTreeMap::new())
     }
 
     fn render_entries(
@@ -270,6 +283,7 @@ impl Catalog {
         entries: impl Serialize,
         evicted: Vec<&Entry>,
         reserved: Vec<Reservation>,
+        denials: DenialHistories,
     ) -> Vec<u8> {
         let keys: Vec<&PinnedKey> = self.keys.values().map(Arc::as_ref).collect();
         let document = Document {
@@ -280,6 +294,7 @@ impl Catalog {
             entries,
             evicted,
             reserved,
+            denials,
         };
 
         let mut bytes = Vec::with_capacity(self.buffer_capacity());
@@ -424,7 +439,7 @@ impl Entry {
     pub fn new(contents: Contents) -> Self {
         Self {
             status: Status::Listed,
-            denial_imported: None,
+            denial_imported: false,
             deprecation: None,
             requested: None,
             required_by: BTreeSet::new(),

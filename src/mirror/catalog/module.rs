@@ -2,10 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::hash::{CommitId, PackageIdentity, Sha256Digest};
 use provender_foundation::version::ModuleVersion;
+
+use crate::catalog::denials::time_after;
+
+/// Stands for the default branch in [`Repository::updated`].
+const HEAD: &str = "HEAD";
 
 /// The start of the tags that a mirror adds. The id of the object follows.
 pub const KEPT_TAG_PREFIX: &str = "refs/tags/provender-kept-";
@@ -57,6 +63,10 @@ pub struct Repository {
     pub head: Option<String>,
     /// Object ids by full ref name.
     pub refs: BTreeMap<String, CommitId>,
+    /// When a mirror first found the current value of a ref at the origin: for `HEAD`, the branches,
+    /// and the tags that have moved.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) updated: BTreeMap<String, Timestamp>,
     /// In the order of creation. A bundle depends only on earlier bundles.
     pub(crate) bundles: Vec<Bundle>,
 }
@@ -108,16 +118,48 @@ impl Repository {
         self.refs.insert(format!("{KEPT_TAG_PREFIX}{object}"), object);
     }
 
-    /// Merges a later state of the repository, and returns the name of a moved tag, if any. If `new`
-    /// was not derived from this state, the objects that lose their refs are tagged.
+    /// Records the time for the refs that the origin has changed since `old`.
+    pub(crate) fn record_updates(&mut self, old: &Self) {
+        let now = time_after(old.updated.values().max().copied());
+
+        for (name, object) in &self.refs {
+            let is_new_branch = name.starts_with("refs/heads/") && !old.refs.contains_key(name);
+            if is_new_branch || old.displaces(name, object) {
+                self.updated.insert(name.clone(), now);
+            }
+        }
+        if self.head != old.head {
+            self.updated.insert(HEAD.to_owned(), now);
+        }
+    }
+
+    /// Whether the ref `name`, or one that it would remove, was updated after `time`.
+    fn is_updated_after(&self, name: &str, time: Option<&Timestamp>) -> bool {
+        let is_later = |name: &str| self.updated.get(name) > time;
+        is_later(name) || self.conflicts(name).iter().any(|conflict| is_later(conflict))
+    }
+
+    /// Merges another state of the repository, and returns the name of a moved tag, if any. A branch
+    /// gets the later of its two values. Unless one state was derived from the other, the objects
+    /// that lose their refs are tagged.
     pub(super) fn add(&mut self, new: Self) -> Option<String> {
         let is_successor = self.bundles.iter().all(|bundle| new.bundles.contains(bundle));
+        let is_predecessor = new.bundles.iter().all(|bundle| self.bundles.contains(bundle));
         let mut moved_tag = None;
 
         for (name, object) in new.refs {
-            let is_moved = self.displaces(&name, &object);
-            if is_moved && let Some(tag) = name.strip_prefix("refs/tags/") {
-                moved_tag = Some(tag.to_owned());
+            if self.displaces(&name, &object) {
+                let is_outdated = self.is_updated_after(&name, new.updated.get(&name));
+                if is_outdated && is_predecessor {
+                    continue;
+                }
+
+                if let Some(tag) = name.strip_prefix("refs/tags/") {
+                    moved_tag = Some(tag.to_owned());
+                } else if is_outdated {
+                    self.keep(object);
+                    continue;
+                }
             }
 
             for lost in self.set_ref(&name, &object) {
@@ -133,8 +175,15 @@ impl Repository {
             }
         }
 
+        if !self.is_updated_after(HEAD, new.updated.get(HEAD)) {
+            self.head = new.head.or(self.head.take());
+        }
+        for (name, time) in new.updated {
+            let stored = self.updated.entry(name).or_insert(time);
+            *stored = time.max(*stored);
+        }
+
         self.urls.extend(new.urls);
-        self.head = new.head.or(self.head.take());
         moved_tag
     }
 }

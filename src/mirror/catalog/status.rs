@@ -40,6 +40,10 @@ impl Status {
         *self == Self::Listed
     }
 
+    pub(crate) fn is_denied(&self) -> bool {
+        matches!(self, Self::Denied { .. })
+    }
+
     pub(crate) fn is_pruned(&self) -> bool {
         matches!(self, Self::Pruned { .. })
     }

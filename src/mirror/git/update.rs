@@ -116,6 +116,7 @@ impl RepositoryWriter<'_> {
             new.bundles.extend(store_bundle(self.mirror, id, copy, old, &new).await?);
         }
 
+        new.record_updates(old);
         new.urls.extend(source.public_address());
         if new != *old {
             let contents = Contents::Repository(new);

@@ -7,21 +7,27 @@ use std::path::Path;
 use futures_util::future::BoxFuture;
 use serde::Serialize;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint};
 use provender_foundation::fs::{Durability, RootedPath, TempDir, read_capped, write_atomically};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
 use provender_packages::context::{MirrorAccess, RunContext};
 use provender_packages::provider::SignaturePolicy;
+use provender_packages::report::pluralize;
 
-use crate::add::update::Update;
 use crate::policy::PolicyRun;
-use crate::transfer::Receipt;
 use crate::transfer::export::{Export, write_export};
 use crate::transfer::export_file::ExportFile;
+use crate::transfer::filter::CopyFilter;
 use crate::transfer::import::Importer;
+use crate::transfer::receipt::ReceiptLabel;
+use crate::transfer::subtraction::restore_hint;
+use crate::transfer::{PrunedVersions, Receipt};
 use crate::trust::{NewKeyPolicy, TrustPolicy};
-use crate::{MirrorContext, Overwrite, UpdateMode, UpdateReport, existing_mirror, open_mirror};
+use crate::{
+    Excuse, MirrorContext, Overwrite, Remainder, UpdateMode, UpdateReport, existing_mirror,
+    open_mirror,
+};
 
 const DIGEST_HINT: &str = "pass the digest that `mirror export` printed with `--digest sha256:…`; carry it separately from the file";
 
@@ -69,6 +75,7 @@ pub struct ExportRequest<'a> {
     pub file: &'a Path,
     /// The receipt of the mirror that will import the file.
     pub since: Option<&'a Path>,
+    pub pruned: PrunedVersions,
 }
 
 /// The file of `mirror export`, and what it contains.
@@ -94,8 +101,16 @@ pub async fn export(
     let mirror = existing_mirror(context, &location).await?;
 
     let target = RootedPath::from_file(&context.resolve_path(request.file));
-    let contents = write_export(&mirror, since.as_ref(), target, context.settings.jobs).await?;
-    Ok(ExportReport { file: request.file.display().to_string(), contents })
+    let jobs = context.settings.jobs;
+    let mut contents = write_export(&mirror, since.as_ref(), request.pruned, target, jobs).await?;
+
+    let file = request.file.display().to_string();
+    if let Some(receipt) = request.since.map(Path::to_string_lossy) {
+        let arguments = ["export", &file, "--since", &receipt, "--mirror", &location.to_string()];
+        contents.remainder.hint(Excuse::Pruned, restore_hint(&arguments));
+    }
+
+    Ok(ExportReport { file, contents })
 }
 
 fn read_receipt(path: &Path) -> Result<Receipt, Diagnostic> {
@@ -115,6 +130,9 @@ pub struct ImportRequest<'a> {
     pub mirror: Option<&'a str>,
     pub file: &'a Path,
     pub digest: DigestCheck<'a>,
+    /// Whether a provider with pinned keys may get an unsigned version.
+    pub unsigned: NewKeyPolicy,
+    pub pruned: PrunedVersions,
     pub overwrite: Overwrite,
     pub mode: UpdateMode,
 }
@@ -129,7 +147,8 @@ pub enum DigestCheck<'a> {
     Unavailable,
 }
 
-/// Verifies an exported file, and adds all of its contents to a mirror, or none.
+/// Verifies an exported file, and adds its contents to a mirror. A missing signature stops only
+/// its own version, and any other failure of the verification stops all.
 ///
 /// Fails if the file, the mirror or the known signing keys cannot be read, or the file's digest is
 /// wrong or not confirmed. Failures of packages are in the report.
@@ -152,6 +171,9 @@ pub async fn import(
     let importer = Importer {
         mirror: &mirror,
         trust: &trust,
+        unsigned: request.unsigned,
+        pruned: request.pruned.max(file.pruned()),
+        filter: &CopyFilter::default(),
         signatures: SignaturePolicy::SourceDefault,
         rules: &context.policy().rules,
         reporter: &*reporter,
@@ -159,8 +181,20 @@ pub async fn import(
         mode,
         jobs: context.settings.jobs,
     };
+
+    let receipt = file.receipt().cloned();
+    let name = request.file.to_string_lossy();
+    let digest = format!("sha256:{}", file.digest());
+    let location = location.to_string();
+
     let scratch = TempDir::create_scratch_in(&context.temp_dir())?;
-    let mut update = Update::from_transfer(Box::pin(importer.import(file, scratch.path())).await);
+    let mut update = Box::pin(importer.import(file, scratch.path())).await;
+
+    let arguments = ["import", &name, "--digest", &digest, "--mirror", &location];
+    update.remainder.hint(Excuse::Pruned, restore_hint(&arguments));
+    if let Some(receipt) = &receipt {
+        warn_about_lacking(&update.remainder, receipt, &location);
+    }
 
     if update.summary.exit_code().is_none() {
         let policy = PolicyRun::start(&mirror, context.policy(), mode).await?;
@@ -169,6 +203,20 @@ pub async fn import(
     }
 
     Ok(update.into_report(&mirror, request.mode).await)
+}
+
+/// Not an error, because the mirror may have pruned these packages.
+fn warn_about_lacking(remainder: &Remainder, receipt: &ReceiptLabel, location: &str) {
+    let Some(lacking) = remainder.excused().find(|group| group.excuse == Excuse::NotExported)
+    else {
+        return;
+    };
+
+    let packages = pluralize(lacking.packages.len(), "package");
+    let command = hint!(["mirror", "receipt", "receipt.json", "--mirror", location]);
+    tracing::warn!(
+        "the mirror lacks {packages} that the export leaves out because of {receipt}; run {command} and export again with that receipt, or export without `--since`"
+    );
 }
 
 async fn open_export(

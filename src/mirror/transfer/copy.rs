@@ -1,16 +1,18 @@
 //! `mirror copy`: adds everything that another mirror has.
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint};
 use provender_foundation::version::Prereleases;
 use provender_packages::context::{MirrorLocation, RunContext};
 use provender_packages::provider::{MissingPlatformPolicy, PlatformChoice};
 
 use crate::add::destination::{PackageSelection, ProviderWriter};
-use crate::add::update::Update;
 use crate::policy::PolicyRun;
 use crate::providers::requirements_without_catalog;
-use crate::transfer::import::{CopyFilter, Importer};
-use crate::{Destination, MirrorContext, UpdateReport, existing_mirror};
+use crate::transfer::PrunedVersions;
+use crate::transfer::filter::CopyFilter;
+use crate::transfer::import::Importer;
+use crate::transfer::subtraction::restore_hint;
+use crate::{Destination, Excuse, Mirror, MirrorContext, UpdateReport, existing_mirror};
 
 /// Where to copy the source mirror of the run.
 #[derive(Debug)]
@@ -19,6 +21,7 @@ pub struct CopyRequest<'a> {
     /// Whether to take every platform instead of those of the run.
     pub all_platforms: bool,
     pub providers_only: bool,
+    pub pruned: PrunedVersions,
 }
 
 /// Verifies and copies the packages of a mirror.
@@ -39,9 +42,16 @@ pub async fn copy(
 
     let policy = PolicyRun::start(&mirror, context.policy(), mode).await?;
     let reporter = context.reporter();
+    let filter = CopyFilter {
+        platforms: (!request.all_platforms).then(|| context.platforms()),
+        providers_only: request.providers_only,
+    };
     let importer = Importer {
         mirror: &mirror,
         trust: &destination.trust(context)?,
+        unsigned: destination.new_keys,
+        pruned: request.pruned,
+        filter: &filter,
         signatures: destination.signatures,
         rules: &context.policy().rules,
         reporter: &*reporter,
@@ -49,11 +59,8 @@ pub async fn copy(
         mode,
         jobs: context.settings.jobs,
     };
-    let filter = CopyFilter {
-        platforms: (!request.all_platforms).then(|| context.platforms()),
-        providers_only: request.providers_only,
-    };
-    let mut update = Update::from_transfer(Box::pin(importer.copy(&source, &filter)).await?);
+    let mut update = Box::pin(importer.copy(&source)).await?;
+    update.remainder.hint(Excuse::Pruned, pruned_hint(source_location(context)?, &mirror, &filter));
 
     if !uncataloged.is_empty() {
         let writer = ProviderWriter::new(context, destination, &mirror)?;
@@ -64,6 +71,17 @@ pub async fn copy(
     update.changes_status |= policy.changes_status();
     policy.finish(&mut update.summary).await;
     Ok(update.into_report(&mirror, destination.mode).await)
+}
+
+fn pruned_hint(source: &MirrorLocation, destination: &Mirror, filter: &CopyFilter) -> Hint {
+    let source = source.to_string();
+    let destination = destination.backend().location();
+    let platforms: Vec<_> = filter.platforms.iter().flatten().map(ToString::to_string).collect();
+
+    let mut arguments = vec!["copy", "--from", &source, "--to", &destination];
+    arguments.extend(platforms.iter().flat_map(|platform| ["--platform", platform]));
+    arguments.extend(filter.providers_only.then_some("--providers-only"));
+    restore_hint(&arguments)
 }
 
 fn source_location<'c>(context: &'c RunContext<'_>) -> Result<&'c MirrorLocation, Diagnostic> {

@@ -13,8 +13,8 @@ use provender_foundation::task::run_blocking;
 use crate::catalog::ReservationState;
 use crate::transfer::export_file::ExportWriter;
 use crate::transfer::receipt::{CatalogReceipt, Difference, Receipt};
-use crate::transfer::rules::{deletion_advice, outgoing};
-use crate::{Catalog, Mirror, PackageFile};
+use crate::transfer::rules::{PrunedVersions, deletion_advice, outgoing, transferred_files};
+use crate::{Catalog, Excuse, Mirror, PackageFile, PackageName, Remainder};
 
 /// The result of an export.
 #[derive(Debug, Default, Serialize)]
@@ -28,23 +28,25 @@ pub struct Export {
     pub modules: usize,
     /// The total size of the packages in the file. Identical packages are stored and counted once.
     pub bytes: u64,
-    /// The listed versions that were left out, because the mirror of the receipt denies them.
-    pub denied: Vec<String>,
+    /// What this mirror serves, and the other one will not serve after the import.
+    #[serde(skip_serializing_if = "Remainder::is_empty")]
+    pub remainder: Remainder,
 }
 
 #[derive(Default)]
 struct ExportContents {
     packages: Vec<PackageFile>,
-    denied: Vec<String>,
+    remainder: Remainder,
     has_news: bool,
 }
 
-/// Writes everything that is not in the receipt `since` to `target`.
+/// Writes all catalogs, and the packages that are not in the receipt `since`, to `target`.
 ///
 /// Fails with exit code 10, and writes nothing, if one of these packages is missing or damaged.
 pub(super) async fn write_export(
     mirror: &Mirror,
     since: Option<&Receipt>,
+    pruned: PrunedVersions,
     target: RootedPath,
     jobs: usize,
 ) -> Result<Export, Diagnostic> {
@@ -58,16 +60,17 @@ pub(super) async fn write_export(
         stored.check_understood()?;
 
         let inventory = since.and_then(|receipt| receipt.inventory(&stored.id)).unwrap_or(&empty);
-        let mut catalog = selection.add(&stored, inventory);
-        selection.add_reservations(&mut catalog, inventory, since);
-        if !catalog.is_empty() || catalog.has_own_releases() {
+        let catalog = outgoing(&stored, Timestamp::now(), |_| true);
+        selection.add(&catalog, inventory, pruned);
+        selection.add_reservations(&catalog, inventory, since);
+        if !catalog.is_empty() || catalog.has_own_releases() || catalog.has_denial_history() {
             writer = write(writer, move |writer| writer.add_catalog(&catalog)).await?;
         }
     }
 
-    let ExportContents { packages, denied, has_news } = selection;
+    let ExportContents { packages, remainder, has_news } = selection;
     if !has_news {
-        return Ok(Export { denied, ..Export::default() });
+        return Ok(Export { remainder, ..Export::default() });
     }
 
     // Identical packages are written once.
@@ -79,7 +82,7 @@ pub(super) async fn write_export(
     }
 
     let since = since.map(|receipt| receipt.label.clone());
-    let digest = run_blocking(move || writer.finish(since)).await?;
+    let digest = run_blocking(move || writer.finish(since, pruned)).await?;
 
     let bytes = distinct.values().map(|file| file.size).sum();
     let (providers, modules): (Vec<_>, Vec<_>) =
@@ -92,7 +95,7 @@ pub(super) async fn write_export(
         provider_packages: providers.len(),
         modules: modules.len(),
         bytes,
-        denied,
+        remainder,
     })
 }
 
@@ -104,15 +107,15 @@ async fn write(
 }
 
 impl ExportContents {
-    /// Keeps the reserved numbers of `catalog` that `inventory` lacks.
+    /// Looks for reserved numbers of `catalog` that `inventory` lacks.
     fn add_reservations(
         &mut self,
-        catalog: &mut Catalog,
+        catalog: &Catalog,
         inventory: &CatalogReceipt,
         since: Option<&Receipt>,
     ) {
-        catalog.retain_reservations(|reservation| !inventory.has_reservation(reservation));
-        self.has_news |= catalog.reservations().next().is_some();
+        self.has_news |=
+            catalog.reservations().any(|reservation| !inventory.has_reservation(reservation));
 
         let Some(receipt) = since else { return };
         for entry in catalog.reserved_entries(ReservationState::Deleted) {
@@ -122,22 +125,21 @@ impl ExportContents {
         }
     }
 
-    /// Selects the packages that `inventory` lacks. Returns the entries that differ from it.
-    fn add(&mut self, catalog: &Catalog, inventory: &CatalogReceipt) -> Catalog {
-        outgoing(catalog, Timestamp::now(), |entry| match inventory.compare(&catalog.id, entry) {
-            Difference::None => false,
-            Difference::Denied => {
-                self.denied.push(catalog.entry_name(entry));
-                false
+    /// Selects the packages that `inventory` lacks, and names those that its mirror would not serve.
+    fn add(&mut self, catalog: &Catalog, inventory: &CatalogReceipt, pruned: PrunedVersions) {
+        for entry in catalog.entries() {
+            match (inventory.compare(catalog, entry), pruned) {
+                (Difference::None, _) => {}
+                (Difference::News, _)
+                | (Difference::LeftOut(Excuse::Pruned), PrunedVersions::Restore) => {
+                    let files = transferred_files(&catalog.id, entry).into_iter();
+                    self.packages.extend(files.filter(|file| !inventory.covers(file)));
+                    self.has_news = true;
+                }
+                (Difference::LeftOut(excuse), _) => {
+                    self.remainder.excuse(PackageName::for_entry(catalog, &entry.id()), excuse);
+                }
             }
-            Difference::Request => true,
-            Difference::News => {
-                let files =
-                    entry.files(&catalog.id).into_iter().filter(|file| !inventory.has(file));
-                self.packages.extend(files);
-                self.has_news = true;
-                true
-            }
-        })
+        }
     }
 }

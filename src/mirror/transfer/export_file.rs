@@ -1,5 +1,6 @@
 //! The format of an export: a tar file with `export.json`, `catalogs/NUMBER.json` and
-//! `packages/SHA256`.
+//! `packages/SHA256`. The catalogs describe the whole source. An export that is based on a receipt
+//! assumes that the other side has the packages that they list and the file lacks.
 //!
 //! The file is untrusted. Its names never become paths: packages are found by their computed digests.
 //! Whatever is read after the digest of the whole was computed is hashed again (promise 7).
@@ -9,7 +10,6 @@ use std::fs::File;
 use std::io::{self, BufReader, BufWriter, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 
-use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use sha2::Digest;
 
@@ -18,9 +18,10 @@ use provender_foundation::fs::{DiskError, Durability, RootedPath, TempFile, open
 use provender_foundation::hash::{Sha256Digest, Sha256Hasher};
 use provender_foundation::json::JsonError;
 
-use crate::Catalog;
 use crate::catalog::{MAX_CATALOG_LEN, UPGRADE_HINT};
+use crate::transfer::PrunedVersions;
 use crate::transfer::receipt::ReceiptLabel;
+use crate::{Catalog, PackageFile};
 
 const FORMAT: u32 = 1;
 const MANIFEST: &str = "export.json";
@@ -32,6 +33,8 @@ const BUFFER_LEN: usize = 128 << 10;
 struct Manifest {
     format: u32,
     since: Option<ReceiptLabel>,
+    #[serde(default)]
+    pruned: PrunedVersions,
 }
 
 /// What the manifests of all formats have in common.
@@ -64,6 +67,7 @@ pub(crate) struct ExportFile {
 #[derive(Debug, Default)]
 struct Members {
     since: Option<ReceiptLabel>,
+    pruned: PrunedVersions,
     catalogs: Vec<Member>,
     packages: BTreeMap<Sha256Digest, Member>,
 }
@@ -98,8 +102,12 @@ impl ExportWriter {
     }
 
     /// Moves the file into place, and returns its digest.
-    pub(super) fn finish(mut self, since: Option<ReceiptLabel>) -> Result<Sha256Digest, DiskError> {
-        let manifest = serde_json::to_vec(&Manifest { format: FORMAT, since });
+    pub(super) fn finish(
+        mut self,
+        since: Option<ReceiptLabel>,
+        pruned: PrunedVersions,
+    ) -> Result<Sha256Digest, DiskError> {
+        let manifest = serde_json::to_vec(&Manifest { format: FORMAT, since, pruned });
         let manifest = manifest.expect("texts and numbers make JSON");
         self.add(MANIFEST, manifest.len() as u64, &*manifest)?;
 
@@ -150,9 +158,18 @@ impl ExportFile {
         self.digest
     }
 
-    /// The creation time of the receipt that the export is based on, if any.
-    pub(super) fn receipt_time(&self) -> Option<Timestamp> {
-        self.members.since.as_ref().map(|label| label.created)
+    /// The receipt that the export is based on, if any.
+    pub(super) fn receipt(&self) -> Option<&ReceiptLabel> {
+        self.members.since.as_ref()
+    }
+
+    pub(super) fn pruned(&self) -> PrunedVersions {
+        self.members.pruned
+    }
+
+    /// Whether the export leaves out a package of its catalogs because of its receipt.
+    pub(super) fn omits(&self, file: &PackageFile) -> bool {
+        self.receipt().is_some() && !self.members.packages.contains_key(&file.sha256)
     }
 
     /// The number of catalogs.
@@ -181,15 +198,7 @@ impl ExportFile {
         to: &File,
     ) -> Result<(), Diagnostic> {
         let member = self.members.packages.get(&sha256).filter(|member| member.size == size);
-        self.copy(*member.ok_or_else(|| self.missing_package())?, to)
-    }
-
-    fn missing_package(&self) -> Diagnostic {
-        let Some(since) = &self.members.since else { return damaged(&self.path) };
-        let path = self.path.user_display();
-        ExitCode::NotFound
-            .error(format!("`{path}` needs a mirror that has all packages in {since}"))
-            .hint("run `provender mirror receipt` for this mirror, and export again with that receipt")
+        self.copy(*member.ok_or_else(|| damaged(&self.path))?, to)
     }
 
     fn copy(&self, member: Member, to: impl Write) -> Result<(), Diagnostic> {
@@ -235,8 +244,8 @@ impl Members {
                     return Ok(None);
                 }
 
-                let Manifest { since, .. } = serde_json::from_slice(&bytes)?;
-                return invalid.map_or(Ok(Some(Self { since, ..members })), Err);
+                let Manifest { since, pruned, .. } = serde_json::from_slice(&bytes)?;
+                return invalid.map_or(Ok(Some(Self { since, pruned, ..members })), Err);
             }
 
             let mut hashing = Hashing::new(io::sink());

@@ -7,10 +7,10 @@ use futures_util::{StreamExt, stream};
 use jiff::Timestamp;
 use tokio::sync::Semaphore;
 
-use provender_foundation::address::Platform;
 use provender_foundation::archive::hash_zip;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::fs::{RootedPath, TempFile, copy_hashed_to};
+use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_packages::provider::{PackageError, SignaturePolicy};
 use provender_packages::report::{
@@ -19,25 +19,34 @@ use provender_packages::report::{
 };
 use provender_settings::ReleaseRules;
 
+use crate::add::update::Update;
 use crate::catalog::{ProviderPackage, ProviderRelease, Reservation, ReservationState};
-use crate::policy::{apply_rules, outcome};
+use crate::policy::{apply_rules, find_rule, outcome};
 use crate::transfer::export_file::ExportFile;
+use crate::transfer::filter::CopyFilter;
 use crate::transfer::receipt::CatalogReceipt;
-use crate::transfer::rules::{add_entry, deletion_advice, lift_denials, outgoing};
-use crate::trust::{NewKeyPolicy, TrustPolicy, verify_release};
+use crate::transfer::rules::{
+    PrunedVersions, add_entry, deletion_advice, outgoing, restore_pruned, transferred_files,
+};
+use crate::transfer::subtraction::Subtraction;
+use crate::trust::{NewKeyPolicy, TrustError, TrustPolicy, verify_release};
 use crate::{
-    Catalog, CatalogId, CatalogSnapshot, Contents, Entry, EntryId, EntryOrigin, Mirror, Overwrite,
-    PackageFile, Status,
+    Catalog, CatalogId, CatalogSnapshot, Contents, Entry, EntryId, Excuse, Mirror, Overwrite,
+    PackageFile, Remainder, Status,
 };
 
 const DAMAGED_SOURCE_HINT: &str = "the other mirror is damaged or was changed; after finding the cause, its operator can run `provender mirror verify --mirror MIRROR --fix`";
 
-const ADOPTED_HINT: &str = "the other mirror has adopted this version; to get its signature, run `provender mirror ADDRESS@VERSION` there, or copy it as it is with `--accept-new-keys`";
+const UNSIGNED_HINT: &str = "to get its signature, run `provender mirror ADDRESS@VERSION` for the other mirror; or take it as it is with `--accept-new-keys`, or leave it out with a `deny` block";
 
 /// Adds the entries of other mirrors to `mirror`.
 pub(crate) struct Importer<'a> {
     pub(crate) mirror: &'a Mirror,
     pub(crate) trust: &'a TrustPolicy,
+    /// Whether a provider with pinned keys may get an unsigned version.
+    pub(crate) unsigned: NewKeyPolicy,
+    pub(crate) pruned: PrunedVersions,
+    pub(crate) filter: &'a CopyFilter,
     pub(crate) signatures: SignaturePolicy,
     /// The `deny` and `allow` blocks of the project file.
     pub(crate) rules: &'a ReleaseRules,
@@ -45,14 +54,6 @@ pub(crate) struct Importer<'a> {
     pub(crate) overwrite: Overwrite,
     pub(crate) mode: WriteMode,
     pub(crate) jobs: usize,
-}
-
-/// Limits what is copied from another mirror.
-#[derive(Debug, Default)]
-pub(crate) struct CopyFilter {
-    /// `None` for all platforms.
-    pub(crate) platforms: Option<BTreeSet<Platform>>,
-    pub(crate) providers_only: bool,
 }
 
 /// What one pass over the incoming catalogs does.
@@ -67,10 +68,11 @@ enum Pass<'p> {
 }
 
 impl Pass<'_> {
-    fn receipt_time(self) -> Option<Timestamp> {
+    /// Whether the source assumes that the mirror has this package.
+    fn omits(self, file: &PackageFile) -> bool {
         match self {
-            Self::Verify(export, _) | Self::Store(export) => export.receipt_time(),
-            Self::Copy(_) => None,
+            Self::Verify(export, _) | Self::Store(export) => export.omits(file),
+            Self::Copy(_) => false,
         }
     }
 }
@@ -86,12 +88,15 @@ struct Addition {
     merged: Catalog,
     /// The packages that the mirror lacks.
     needed: Vec<PackageFile>,
+    /// What the mirror had before.
+    inventory: CatalogReceipt,
+    failed: BTreeSet<EntryId>,
     summary: Summary,
 }
 
 impl Importer<'_> {
-    /// Adds an export, but only if all of it passes verification. `temporary` is a private directory.
-    pub(crate) async fn import(&self, export: ExportFile, temporary: &RootedPath) -> Summary {
+    /// Adds an export, but only if it passes verification. `temporary` is a private directory.
+    pub(crate) async fn import(&self, export: ExportFile, temporary: &RootedPath) -> Update {
         let export = Arc::new(export);
         let read = |index| {
             let export = Arc::clone(&export);
@@ -99,12 +104,13 @@ impl Importer<'_> {
         };
         let catalogs = || (0..export.count_catalogs()).map(read);
 
-        let verified = self.run(Pass::Verify(&export, temporary), catalogs()).await;
+        let verified = self.run(Pass::Verify(&export, temporary), catalogs()).await.summary;
         if verified.exit_code().is_some() {
-            return Summary {
-                failures: verified.errors().cloned().collect(),
-                ..Summary::default()
-            };
+            let failures = verified.errors().cloned().collect();
+            return Update::from_transfer(
+                Summary { failures, ..Summary::default() },
+                Remainder::default(),
+            );
         }
 
         drop(verified);
@@ -112,22 +118,14 @@ impl Importer<'_> {
     }
 
     /// Adds the catalogs of `source`. An entry that fails does not stop the others.
-    pub(crate) async fn copy(
-        &self,
-        source: &Mirror,
-        filter: &CopyFilter,
-    ) -> Result<Summary, Diagnostic> {
-        let mut ids = source.all_ids().await?;
-        if filter.providers_only {
-            // The others may have numbers to reserve.
-            ids.retain(|id| matches!(id, CatalogId::Provider(_)) || id.may_have_own_releases());
-        }
+    pub(crate) async fn copy(&self, source: &Mirror) -> Result<Update, Diagnostic> {
+        let ids = source.all_ids().await?;
 
         // `mirror copy` finds the other archives of a directory itself.
         let is_directory = source.backend().local_dir().is_some();
         let read = |id| async move {
             let catalog = source.read_for_transfer(&id, is_directory).await?;
-            Ok(filter.select(&catalog))
+            Ok(Arc::unwrap_or_clone(catalog))
         };
         Ok(self.run(Pass::Copy(source), ids.into_iter().map(read)).await)
     }
@@ -136,15 +134,17 @@ impl Importer<'_> {
         &self,
         pass: Pass<'_>,
         catalogs: impl Iterator<Item = impl Future<Output = Result<Catalog, Diagnostic>>>,
-    ) -> Summary {
+    ) -> Update {
         let permits = &Semaphore::new(self.jobs);
         let add = |catalog| async move { self.add_catalog(pass, catalog.await?, permits).await };
         let mut results = stream::iter(catalogs.map(add)).buffered(self.jobs);
 
         let mut summary = Summary::default();
+        let mut remainder = Remainder::default();
         while let Some(result) = results.next().await {
             match result {
-                Ok(Summary { packages, modules, policy, failures, .. }) => {
+                Ok((Summary { packages, modules, policy, failures, .. }, left_out)) => {
+                    remainder.merge(left_out);
                     summary.packages.extend(packages);
                     summary.modules.extend(modules);
                     summary.policy.extend(policy);
@@ -155,7 +155,7 @@ impl Importer<'_> {
         }
 
         summary.sort();
-        summary
+        Update::from_transfer(summary, remainder)
     }
 
     async fn add_catalog(
@@ -163,16 +163,20 @@ impl Importer<'_> {
         pass: Pass<'_>,
         incoming: Catalog,
         permits: &Semaphore,
-    ) -> Result<Summary, Diagnostic> {
+    ) -> Result<(Summary, Remainder), Diagnostic> {
+        if self.filter.excludes_catalog(&incoming.id) && !incoming.id.may_have_own_releases() {
+            return Ok((Summary::default(), Subtraction::filtered(&incoming)));
+        }
         incoming.check_understood()?;
 
         let mut addition = self.plan(pass, incoming).await?;
 
+        self.reject_unsigned(pass, &mut addition);
         if !matches!(pass, Pass::Store(_)) {
             self.verify_signatures(&mut addition).await;
         }
         if self.mode == WriteMode::DryRun {
-            return Ok(addition.into_summary(Action::WouldFetch));
+            return Ok(self.finish(pass, addition, Action::WouldFetch));
         }
 
         // Until its catalog has it, a bundle looks like a leftover to `verify --fix`.
@@ -182,14 +186,79 @@ impl Importer<'_> {
             _lock = self.mirror.backend().lock_for_writing().await?;
         }
         self.add_packages(pass, &mut addition, permits).await;
-        if matches!(pass, Pass::Verify(..)) {
-            return Ok(addition.summary);
+        if !matches!(pass, Pass::Verify(..)) {
+            self.publish(&mut addition).await?;
         }
 
-        self.publish(pass, &mut addition).await?;
-        let summary = addition.into_summary(Action::Mirrored);
+        let (summary, remainder) = self.finish(pass, addition, Action::Mirrored);
         summary.packages.iter().for_each(|outcome| self.reporter.on_finish(outcome));
-        Ok(summary)
+        Ok((summary, remainder))
+    }
+
+    /// Reports what has changed, and what the mirror does not serve although the source does.
+    fn finish(&self, pass: Pass<'_>, addition: Addition, action: Action) -> (Summary, Remainder) {
+        if matches!(pass, Pass::Verify(..)) {
+            return (addition.summary, Remainder::default());
+        }
+
+        self.warn_about_new_keys(&addition);
+        self.warn_about_lifted_denials(&addition);
+
+        let Addition { original, merged, inventory, failed, .. } = &addition;
+        let omission = |file: &PackageFile| {
+            if self.filter.excludes(file) && !inventory.covers(file) {
+                return Some(Excuse::Filtered);
+            }
+            (pass.omits(file) && !inventory.has(file)).then_some(Excuse::NotExported)
+        };
+        let subtraction =
+            Subtraction { source: original, destination: merged, failed, omission: &omission };
+
+        let remainder = subtraction.remainder();
+        (addition.into_summary(pass, action), remainder)
+    }
+
+    /// Names the accepted keys of a provider that the mirror or this machine knew without them
+    /// (promise 7).
+    fn warn_about_new_keys(&self, addition: &Addition) {
+        let stored = &addition.snapshot.catalog;
+        let CatalogId::Provider(addr) = &stored.id else { return };
+
+        let mut known = self.trust.for_adding_to(stored).allowed_signers(addr);
+        let is_first_contact = known.is_empty() && stored.is_empty();
+        if is_first_contact || self.trust.new_keys == NewKeyPolicy::Refuse {
+            return;
+        }
+
+        for (digest, key) in &addition.merged.keys {
+            if !stored.keys.contains_key(digest) && known.insert(key.fingerprint.clone()) {
+                tracing::warn!("accepting the new key `{}` for `{addr}`", key.fingerprint);
+            }
+        }
+    }
+
+    fn warn_about_lifted_denials(&self, addition: &Addition) {
+        let Addition { original, merged, .. } = addition;
+
+        for entry in original.entries().filter(|entry| entry.status.is_denied()) {
+            let id = entry.id();
+            if merged.has_lifted_denial(original, &id)
+                && find_rule(merged, &id, self.rules).is_none()
+            {
+                let name = original.entry_name(entry);
+                tracing::warn!("the source denies {name}, but this mirror has a later `allow`");
+            }
+        }
+    }
+
+    /// Lists the stored versions that may return, before the entries of `incoming` are added.
+    fn prepare(&self, catalog: &mut Catalog, incoming: &Catalog, now: Timestamp) {
+        apply_rules(catalog, self.rules);
+        catalog.lift_denials(incoming);
+
+        if self.pruned == PrunedVersions::Restore {
+            restore_pruned(catalog, incoming, now);
+        }
     }
 
     async fn plan(&self, pass: Pass<'_>, original: Catalog) -> Result<Addition, Diagnostic> {
@@ -201,24 +270,32 @@ impl Importer<'_> {
             self.mirror.adopt(&mut snapshot).await?;
         }
         let inventory = CatalogReceipt::observe(self.mirror, &snapshot.catalog).await?;
+        let incoming =
+            &self.filter.select(incoming, |file| !pass.omits(file) || inventory.has(file));
 
         let now = Timestamp::now();
         let mut summary = Summary::default();
+        let mut failed = BTreeSet::new();
         let mut merged = Catalog::clone(&snapshot.catalog);
 
         // Apply the rules twice: `allow` blocks must act before the entries are added, and `deny` blocks
         // afterwards.
-        apply_rules(&mut merged, self.rules);
-        lift_denials(&mut merged, incoming, pass.receipt_time());
+        self.prepare(&mut merged, incoming, now);
         let incoming = outgoing(incoming, now, |entry| {
             let added = add_entry(&mut merged, incoming, entry, self.overwrite, now);
-            added.map_err(|error| summary.failures.push(error)).is_ok()
+            let Err(error) = added else { return true };
+
+            summary.failures.push(error);
+            failed.insert(entry.id());
+            false
         });
         apply_rules(&mut merged, self.rules);
 
         // A version that the rules deny is recorded without its packages, unless it is an own release.
         let incoming = outgoing(&incoming, now, |entry| {
-            if let Some(planned) = merged.get(&entry.id()).filter(|planned| is_denied(planned)) {
+            if let Some(planned) =
+                merged.get(&entry.id()).filter(|planned| planned.status.is_denied())
+            {
                 entry.status = planned.status.clone();
             }
             true
@@ -237,11 +314,13 @@ impl Importer<'_> {
                 .get(&entry.id())
                 .is_some_and(|planned| planned.status.is_listed() || planned.is_published())
         };
-        let files =
-            incoming.entries().filter(is_stored).flat_map(|entry| entry.files(&incoming.id));
+        let files = incoming
+            .entries()
+            .filter(is_stored)
+            .flat_map(|entry| transferred_files(&incoming.id, entry));
         let needed = files.filter(|file| !inventory.has(file)).collect();
 
-        Ok(Addition { snapshot, incoming, original, merged, needed, summary })
+        Ok(Addition { snapshot, incoming, original, merged, needed, inventory, failed, summary })
     }
 
     /// Finds the versions that the source has deleted and this mirror still has, even if only as
@@ -292,6 +371,27 @@ impl Importer<'_> {
         Ok(false)
     }
 
+    /// Leaves out the unsigned versions of a provider whose key the mirror had pinned (promise 3).
+    /// An import reports them while it stores the rest.
+    fn reject_unsigned(&self, pass: Pass<'_>, addition: &mut Addition) {
+        let Addition { snapshot, incoming, merged, .. } = &*addition;
+        if self.unsigned == NewKeyPolicy::Accept || snapshot.catalog.keys.is_empty() {
+            return;
+        }
+
+        let is_rejected =
+            |entry: &&Entry| is_unsigned(entry) && !is_unchanged(entry, &snapshot.catalog, merged);
+        let rejected: Vec<_> = incoming.entries().filter(is_rejected).map(Entry::id).collect();
+
+        if matches!(pass, Pass::Verify(..)) {
+            return rejected.iter().for_each(|id| addition.leave_out(id));
+        }
+
+        let error =
+            ExitCode::Verification.error(TrustError::Unsigned.to_string()).hint(UNSIGNED_HINT);
+        addition.fail(rejected.into_iter().map(|id| (id, error.clone())).collect());
+    }
+
     /// Verifies the releases that change the mirror, or all if signatures are required (promise 3).
     async fn verify_signatures(&self, addition: &mut Addition) {
         let stored = Arc::clone(&addition.snapshot.catalog);
@@ -303,22 +403,15 @@ impl Importer<'_> {
 
         let verify = move |entry: &Entry, incoming: &Catalog| {
             let Contents::Provider(release) = &entry.contents else { return None };
-            let is_unchanged = stored.keys.keys().eq(merged.keys.keys())
-                && stored.get(&entry.id()).map(|old| &old.contents)
-                    == merged.get(&entry.id()).map(|new| &new.contents);
-            if is_unchanged && signatures == SignaturePolicy::SourceDefault {
+            if signatures == SignaturePolicy::SourceDefault && is_unchanged(entry, &stored, &merged)
+            {
                 return None;
             }
 
-            // An adopted version has no signature. That is no worse than one by any key.
-            let is_adopted = entry.origin == EntryOrigin::Adopted && release.checksums.is_none();
-            let accepts_any_key = trust.new_keys == NewKeyPolicy::Accept;
-            let trust = if is_adopted && accepts_any_key { &unpinned } else { &trust };
+            // `reject_unsigned` has decided about the pinned keys.
+            let trust = if is_unsigned(entry) { &unpinned } else { &trust };
 
-            let mut error = verify_incoming(incoming, release, &stored, trust, signatures).err()?;
-            if is_adopted {
-                error = error.hint_first(ADOPTED_HINT);
-            }
+            let error = verify_incoming(incoming, release, &stored, trust, signatures).err()?;
             Some((entry.id(), error))
         };
 
@@ -378,7 +471,7 @@ impl Importer<'_> {
     }
 
     /// Changes the catalog and the index files, and deletes the packages that were replaced.
-    async fn publish(&self, pass: Pass<'_>, addition: &mut Addition) -> Result<(), Diagnostic> {
+    async fn publish(&self, addition: &mut Addition) -> Result<(), Diagnostic> {
         let Addition { snapshot, incoming, merged, .. } = addition;
         let mut current = snapshot.clone();
         let now = Timestamp::now();
@@ -387,8 +480,7 @@ impl Importer<'_> {
         *merged = Catalog::new(incoming.id.clone());
 
         let change = |catalog: &mut Catalog| {
-            apply_rules(catalog, self.rules);
-            lift_denials(catalog, incoming, pass.receipt_time());
+            self.prepare(catalog, incoming, now);
             for entry in incoming.entries() {
                 add_entry(catalog, incoming, entry, self.overwrite, now)?;
             }
@@ -396,9 +488,10 @@ impl Importer<'_> {
                 catalog.add_reservation(reservation);
             }
             apply_rules(catalog, self.rules);
-            Ok(catalog.clone())
+            Ok(())
         };
-        *merged = self.mirror.update(&mut current, change).await?;
+        self.mirror.update(&mut current, change).await?;
+        merged.clone_from(&current.catalog);
 
         if self.overwrite == Overwrite::Refuse {
             return Ok(());
@@ -413,28 +506,6 @@ impl Importer<'_> {
     }
 }
 
-impl CopyFilter {
-    /// The part of `catalog` to copy. An own release that is left out keeps its number reserved.
-    fn select(&self, catalog: &Catalog) -> Catalog {
-        let mut selected = outgoing(catalog, Timestamp::now(), |entry| self.apply(entry));
-        for entry in catalog.entries().filter(|entry| entry.is_own_release(&catalog.id)) {
-            selected.reserve(entry);
-        }
-
-        selected
-    }
-
-    /// Removes other platforms from an entry. Returns whether anything is left to copy.
-    fn apply(&self, entry: &mut Entry) -> bool {
-        let Contents::Provider(release) = &mut entry.contents else { return !self.providers_only };
-        let Some(platforms) = &self.platforms else { return true };
-
-        let is_placeholder = release.packages.is_empty() && !entry.status.is_listed();
-        release.packages.retain(|platform, _| platforms.contains(platform));
-        is_placeholder || !release.packages.is_empty()
-    }
-}
-
 impl Addition {
     /// Reports the failures, and leaves their entries out.
     fn fail(&mut self, failures: Vec<(EntryId, Diagnostic)>) {
@@ -442,14 +513,18 @@ impl Addition {
             let Some(entry) = self.incoming.get(&id) else { continue };
             let name = self.incoming.entry_name(entry);
             self.summary.failures.push(error.context(format!("cannot mirror {name}")));
-            self.incoming.remove(&id);
+            self.leave_out(&id);
         }
-
-        self.needed.retain(|file| self.incoming.get(&file.entry).is_some());
     }
 
-    /// Reports the needed packages with `action`, the others as kept, and new statuses.
-    fn into_summary(mut self, action: Action) -> Summary {
+    fn leave_out(&mut self, id: &EntryId) {
+        self.incoming.remove(id);
+        self.needed.retain(|file| file.entry != *id);
+        self.failed.insert(id.clone());
+    }
+
+    /// Reports the needed packages with `action`, the others that came as kept, and new statuses.
+    fn into_summary(mut self, pass: Pass<'_>, action: Action) -> Summary {
         let needed: BTreeSet<_> = self.needed.iter().map(|file| &file.path).collect();
         let action =
             |file: &PackageFile| if needed.contains(&file.path) { action } else { Action::Kept };
@@ -467,7 +542,10 @@ impl Addition {
                 self.summary.policy.insert(outcome(&self.merged, merged));
             }
 
-            let files = entry.files(&self.incoming.id);
+            let was_listed = earlier.is_some_and(Status::is_listed);
+            let mut files = transferred_files(&self.incoming.id, entry);
+            files.retain(|file| !(was_listed && pass.omits(file)));
+
             for file in &files {
                 let verdict =
                     provider_package(&self.incoming, file).map(|package| package.verdict.clone());
@@ -507,6 +585,24 @@ fn verify_incoming(
     Ok(trust.check_first_key(stored, signer)?)
 }
 
+fn signing_key(entry: &Entry) -> Option<Sha256Digest> {
+    entry.release()?.checksums.as_ref()?.key
+}
+
+fn is_unsigned(entry: &Entry) -> bool {
+    entry.release().is_some_and(|release| !release.packages.is_empty())
+        && signing_key(entry).is_none()
+}
+
+/// Whether `merged` has neither contents nor a key from `entry` that `stored` lacks.
+fn is_unchanged(entry: &Entry, stored: &Catalog, merged: &Catalog) -> bool {
+    let id = entry.id();
+    let is_new_key = |key| merged.keys.contains_key(&key) && !stored.keys.contains_key(&key);
+
+    !signing_key(entry).is_some_and(is_new_key)
+        && stored.get(&id).map(|old| &old.contents) == merged.get(&id).map(|new| &new.contents)
+}
+
 fn reservation_outcome(catalog: &Catalog, reservation: &Reservation) -> PolicyOutcome {
     let description = match reservation.state {
         ReservationState::Pending => "reserved",
@@ -519,10 +615,6 @@ fn reservation_outcome(catalog: &Catalog, reservation: &Reservation) -> PolicyOu
         description: description.to_owned(),
         version: reservation.entry.id().version().unwrap_or_default(),
     }
-}
-
-fn is_denied(entry: &Entry) -> bool {
-    matches!(entry.status, Status::Denied { .. })
 }
 
 fn provider_package<'c>(catalog: &'c Catalog, file: &PackageFile) -> Option<&'c ProviderPackage> {

@@ -4,15 +4,18 @@
 //! - `receipt` describes what a mirror has.
 //! - `export` writes what a receipt lacks to a file, whose format is in `export_file`.
 //! - `import` verifies such a file, or another mirror, and adds it.
-//! - `rules` decides which entries are transferred, and what they change.
+//! - `filter` and `rules` decide which entries are transferred, and what they change.
+//! - `subtraction` names what the source serves and the destination does not.
 
 mod air_gap;
 mod copy;
 mod export;
 mod export_file;
+mod filter;
 mod import;
 mod receipt;
 mod rules;
+mod subtraction;
 
 pub use air_gap::{
     DigestCheck, ExportReport, ExportRequest, ImportRequest, ReceiptReport, ReceiptRequest, export,
@@ -20,3 +23,4 @@ pub use air_gap::{
 };
 pub use copy::{CopyRequest, copy};
 pub use receipt::Receipt;
+pub use rules::PrunedVersions;

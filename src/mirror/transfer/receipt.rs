@@ -17,8 +17,8 @@ use provender_settings::format_utc_minute;
 
 use crate::catalog::{KEPT_TAG_PREFIX, Reservation, ReservationState};
 use crate::{
-    Catalog, CatalogId, Contents, Entry, EntryId, EntryOrigin, IndexCheck, Mirror, PackageFile,
-    Status,
+    Catalog, CatalogId, Contents, Entry, EntryId, EntryOrigin, Excuse, IndexCheck, Mirror,
+    PackageFile, Status,
 };
 
 const FORMAT: u32 = 1;
@@ -60,6 +60,9 @@ struct StoredEntry {
     adopted: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     deprecated: bool,
+    /// When the version was last denied or allowed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    decided: Option<Timestamp>,
     requested: Option<Date>,
     /// See [`metadata_digest`]. `None` if index files are missing, which any import writes.
     metadata: Option<Sha256Digest>,
@@ -80,11 +83,10 @@ enum StatusKind {
 /// What importing an entry would change in the mirror that wrote a receipt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Difference {
+    /// At most the date of the last request, and only slightly.
     None,
-    /// Nothing would change, because that mirror denies the entry or has deleted it.
-    Denied,
-    /// Only the date of the last request would change, and only slightly.
-    Request,
+    /// Nothing, and that mirror would not serve the entry.
+    LeftOut(Excuse),
     /// Packages, a signature, refs, a status, or a much later request.
     News,
 }
@@ -200,6 +202,7 @@ impl CatalogReceipt {
                 published: *origin == EntryOrigin::Published,
                 adopted: *origin == EntryOrigin::Adopted,
                 deprecated: deprecation.is_some(),
+                decided: catalog.denial_history(&entry.id()).last_time(),
                 requested: *requested,
                 metadata: is_published.then(|| metadata_digest(contents)),
                 packages: files.map(|file| (file.platform, file.sha256)).collect(),
@@ -224,6 +227,14 @@ impl CatalogReceipt {
         entry.is_some_and(|entry| entry.packages.contains(&(file.platform.clone(), file.sha256)))
     }
 
+    /// Whether an export can leave out `file`. A receipt may stand for several mirrors, and the
+    /// others need not have the files of a version that it does not list, unless it is an own release.
+    pub(super) fn covers(&self, file: &PackageFile) -> bool {
+        let is_shared =
+            |stored: &StoredEntry| stored.published || stored.status == Some(StatusKind::Listed);
+        self.has(file) && self.get(&file.entry).is_some_and(is_shared)
+    }
+
     pub(super) fn has_packages(&self, id: &EntryId) -> bool {
         self.get(id).is_some_and(|entry| !entry.packages.is_empty())
     }
@@ -237,33 +248,38 @@ impl CatalogReceipt {
     }
 
     /// Predicts what [`add_entry`](super::rules::add_entry) would do with an outgoing entry.
-    pub(super) fn compare(&self, catalog: &CatalogId, entry: &Entry) -> Difference {
+    pub(super) fn compare(&self, catalog: &Catalog, entry: &Entry) -> Difference {
         use StatusKind::{Denied, HeldBack, ImportedDenial, Listed, Pruned};
 
         let Some(stored) = self.get(&entry.id()) else { return Difference::News };
-        let is_own = entry.is_own_release(catalog);
+        let is_own = entry.is_own_release(&catalog.id);
         if stored.reserved == Some(ReservationState::Deleted) {
             let has_packages = is_own || entry.status.is_listed();
-            return if has_packages { Difference::Denied } else { Difference::None };
+            return if has_packages {
+                Difference::LeftOut(Excuse::Deleted)
+            } else {
+                Difference::None
+            };
         }
 
         let Some(stored_status) = stored.status else { return Difference::News };
-        let has_files = || entry.files(catalog).iter().all(|file| self.has(file));
-        if is_own && !(stored.published && has_files()) {
+        let has_files = || entry.files(&catalog.id).iter().all(|file| self.has(file));
+        if (is_own && !(stored.published && has_files())) || stored.is_overruled(catalog, entry) {
             return Difference::News;
         }
 
         let is_requested = entry.requested > stored.requested;
         let is_adopted_since = entry.origin == EntryOrigin::Adopted && !stored.adopted;
         match (StatusKind::new(entry), stored_status) {
-            (Listed, Denied) if is_own => Difference::None,
-            (Listed, Denied) => Difference::Denied,
+            (Listed, Denied | ImportedDenial) => Difference::LeftOut(Excuse::Denied),
             (Denied, Denied | ImportedDenial) if stored.metadata.is_none() => Difference::News,
             (Denied, Denied | ImportedDenial) | (ImportedDenial | HeldBack | Pruned, _) => {
                 Difference::None
             }
-            (Listed, Pruned) if !is_requested && !is_adopted_since => Difference::None,
-            (Denied, _) | (Listed, Pruned | HeldBack | ImportedDenial) => Difference::News,
+            (Listed, Pruned) if !is_requested && !is_adopted_since => {
+                Difference::LeftOut(Excuse::Pruned)
+            }
+            (Denied, _) | (Listed, Pruned | HeldBack) => Difference::News,
             (Listed, Listed) if entry.deprecation.is_some() && !stored.deprecated => {
                 Difference::News
             }
@@ -273,13 +289,24 @@ impl CatalogReceipt {
                 let is_stored =
                     stored.metadata == Some(metadata_digest(&entry.contents)) && has_files();
 
-                match (is_stored && !is_overdue, is_requested) {
-                    (true, false) => Difference::None,
-                    (true, true) => Difference::Request,
-                    (false, _) => Difference::News,
-                }
+                if is_stored && !is_overdue { Difference::None } else { Difference::News }
             }
         }
+    }
+}
+
+impl StoredEntry {
+    /// Whether it is denied, and `source` has made a later decision that counts there.
+    fn is_overruled(&self, source: &Catalog, entry: &Entry) -> bool {
+        let history = source.denial_history(&entry.id());
+        let follows_source = match self.status {
+            Some(StatusKind::ImportedDenial) => true,
+            // For a one-way link, the source writes the receipt, so its own denials are in it.
+            Some(StatusKind::Denied) => self.decided.is_some_and(|time| history.contains(time)),
+            Some(StatusKind::Listed | StatusKind::HeldBack | StatusKind::Pruned) | None => false,
+        };
+
+        follows_source && history.last_time() > self.decided
     }
 }
 
@@ -287,7 +314,7 @@ impl StatusKind {
     fn new(entry: &Entry) -> Self {
         match entry.status {
             Status::Listed => Self::Listed,
-            Status::Denied { .. } if entry.denial_imported.is_some() => Self::ImportedDenial,
+            Status::Denied { .. } if entry.denial_imported => Self::ImportedDenial,
             Status::Denied { .. } => Self::Denied,
             Status::HeldBack { .. } => Self::HeldBack,
             Status::Pruned { .. } => Self::Pruned,

@@ -4,12 +4,26 @@ use std::collections::BTreeSet;
 
 use jiff::Timestamp;
 use jiff::tz::Offset;
+use serde::{Deserialize, Serialize};
 
 use provender_foundation::diagnostic::{Diagnostic, hint};
 
-use crate::catalog::{ModuleRelease, ProviderRelease};
+use crate::catalog::{ModuleRelease, ProviderRelease, Repository};
 use crate::policy::is_old_enough;
-use crate::{Catalog, CatalogId, Contents, Entry, EntryId, EntryOrigin, Overwrite, Status};
+use crate::{
+    Catalog, CatalogId, Contents, Entry, EntryId, EntryOrigin, Overwrite, PackageFile, Status,
+};
+
+/// What a transfer does with the versions that its source lists and its destination has pruned.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum PrunedVersions {
+    /// They return only with a later request, so that a transfer does not undo `mirror prune`.
+    #[default]
+    Skip,
+    /// `--restore-pruned`: the transfer itself counts as a request.
+    Restore,
+}
 
 /// The part of a catalog that is transferred, with the keys that it needs. `select` may change an
 /// entry, and returns whether to take it.
@@ -47,9 +61,20 @@ pub(super) fn outgoing(
 fn outgoing_entry(catalog: &CatalogId, entry: &Entry, now: Timestamp) -> Option<Entry> {
     if entry.status.is_listed() || entry.is_own_release(catalog) {
         // For the destination, every denial is one of this mirror.
-        return Some(Entry { denial_imported: None, ..entry.clone() });
+        return Some(Entry { denial_imported: false, ..entry.clone() });
     }
 
+    (!entry.status.is_pruned() && !is_old_enough(entry, now)).then(|| without_packages(entry))
+}
+
+/// The packages that a transfer of `entry` includes.
+pub(super) fn transferred_files(catalog: &CatalogId, entry: &Entry) -> Vec<PackageFile> {
+    let has_packages = entry.status.is_listed() || entry.is_own_release(catalog);
+    if has_packages { entry.files(catalog) } else { Vec::new() }
+}
+
+/// Only the name and the status of `entry`. An archive keeps its digest, but has no file.
+pub(super) fn without_packages(entry: &Entry) -> Entry {
     let Entry {
         status,
         contents,
@@ -62,20 +87,20 @@ fn outgoing_entry(catalog: &CatalogId, entry: &Entry, now: Timestamp) -> Option<
         deprecation: _,
         upstream: _,
     } = entry;
-    let contents = match (status, contents) {
-        (Status::Pruned { .. }, _) | (_, Contents::Repository(_) | Contents::Archive(_)) => {
-            return None;
-        }
-        (_, Contents::Provider(release)) => {
+    let contents = match contents {
+        Contents::Provider(release) => {
             Contents::Provider(ProviderRelease::new(release.version.clone()))
         }
-        (_, Contents::Module(release)) => {
+        Contents::Module(release) => {
             Contents::Module(ModuleRelease { version: release.version.clone(), package: None })
         }
+        Contents::Repository(Repository { source, .. }) => {
+            Contents::Repository(Repository { source: source.clone(), ..Repository::default() })
+        }
+        Contents::Archive(_) => contents.clone(),
     };
 
-    let status = status.clone();
-    (!is_old_enough(entry, now)).then(|| Entry { status, ..Entry::new(contents) })
+    Entry { status: status.clone(), ..Entry::new(contents) }
 }
 
 fn copy_key(from: &Catalog, entry: &Entry, to: &mut Catalog) {
@@ -88,8 +113,8 @@ fn copy_key(from: &Catalog, entry: &Entry, to: &mut Catalog) {
 
 /// Adds an `entry` of the [`outgoing`] catalog `from` to `catalog`. Changes nothing if it fails.
 ///
-/// A denied version stays denied, see [`lift_denials`]. A pruned one comes back with a later request,
-/// or if the other mirror has adopted it since. A deleted one never does.
+/// A denied version stays denied, see [`Catalog::lift_denials`]. A pruned one comes back with a later
+/// request, or if the other mirror has adopted it since. A deleted one never does.
 pub(super) fn add_entry(
     catalog: &mut Catalog,
     from: &Catalog,
@@ -118,7 +143,7 @@ pub(super) fn add_entry(
         add_packages(catalog, from, entry, overwrite, now)?;
     }
 
-    add_status(catalog, entry, now);
+    add_status(catalog, from, entry);
     Ok(())
 }
 
@@ -148,10 +173,8 @@ fn add_packages(
     let stored = catalog.get(&id);
     let last_request = stored.and_then(|stored| stored.requested);
     let stored_files = stored.map_or(0, |stored| stored.files(&catalog.id).len());
-    if !stored.is_some_and(|stored| is_earlier_state(entry, stored)) {
-        catalog.merge(contents.clone(), overwrite)?;
-        copy_key(from, entry, catalog);
-    }
+    catalog.merge(contents.clone(), overwrite)?;
+    copy_key(from, entry, catalog);
 
     if entry.is_own_release(&catalog.id) {
         catalog.mark_published(&id, provenance.as_deref());
@@ -184,17 +207,15 @@ fn add_packages(
 }
 
 /// Denies or holds back the version of `entry`, if the other mirror does.
-fn add_status(catalog: &mut Catalog, entry: &Entry, now: Timestamp) {
+fn add_status(catalog: &mut Catalog, from: &Catalog, entry: &Entry) {
     let stored = catalog.get(&entry.id());
     match (&entry.status, stored.map(|stored| &stored.status)) {
-        (_, Some(Status::Denied { .. }))
-        | (Status::Listed | Status::Pruned { .. }, _)
-        | (Status::HeldBack { .. }, Some(Status::Listed | Status::Pruned { .. })) => {}
-        (Status::Denied { .. } | Status::HeldBack { .. }, _) => {
+        (Status::Denied { .. }, _) => catalog.import_denial(from, entry),
+        (Status::HeldBack { .. }, None | Some(Status::HeldBack { .. })) => {
             let status = entry.status.clone();
-            let denial_imported = matches!(status, Status::Denied { .. }).then_some(now);
-            catalog.insert(Entry { status, denial_imported, ..stored.unwrap_or(entry).clone() });
+            catalog.insert(Entry { status, ..stored.unwrap_or(entry).clone() });
         }
+        (Status::Listed | Status::HeldBack { .. } | Status::Pruned { .. }, _) => {}
     }
 }
 
@@ -209,25 +230,15 @@ pub(super) fn deletion_advice(catalog: &Catalog, id: &EntryId, destination: &str
     )
 }
 
-/// Lifts the imported denials of the versions that the export `from` lists. `receipt` is when this
-/// mirror wrote the receipt for that export, so an old export cannot bring a denied version back.
-pub(super) fn lift_denials(catalog: &mut Catalog, from: &Catalog, receipt: Option<Timestamp>) {
-    let is_lifted = |entry: &&Entry| entry.denial_imported.is_some_and(|time| Some(time) < receipt);
+/// Lists the pruned versions that `from` lists, as requested `now`.
+pub(super) fn restore_pruned(catalog: &mut Catalog, from: &Catalog, now: Timestamp) {
+    let requested = Some(Offset::UTC.to_datetime(now).date());
+
     for entry in from.entries().filter(|entry| entry.status.is_listed()) {
-        if let Some(stored) = catalog.get(&entry.id()).filter(is_lifted).cloned() {
-            catalog.insert(Entry { status: Status::Listed, denial_imported: None, ..stored });
+        if let Some(stored) = catalog.get(&entry.id()).filter(|stored| stored.status.is_pruned()) {
+            catalog.insert(Entry { status: Status::Listed, requested, ..stored.clone() });
         }
     }
-}
-
-/// Whether a repository has grown since `entry`, whose branches would then move backwards.
-fn is_earlier_state(entry: &Entry, stored: &Entry) -> bool {
-    let (Contents::Repository(new), Contents::Repository(old)) =
-        (&entry.contents, &stored.contents)
-    else {
-        return false;
-    };
-    old.bundles.len() > new.bundles.len() && old.bundles.starts_with(&new.bundles)
 }
 
 #[cfg(test)]
@@ -237,6 +248,7 @@ mod tests {
     use provender_foundation::hash::Sha256Digest;
 
     use super::*;
+    use crate::Excuse;
     use crate::transfer::receipt::{CatalogReceipt, Difference};
 
     /// A catalog with one module version, requested on a day of January.
@@ -260,15 +272,16 @@ mod tests {
 
     #[test]
     fn receipt_predicts_what_an_entry_changes() {
-        use Difference::{Denied, News, None, Request};
+        use Difference::{LeftOut, News, None};
+
         // The sent status and its day, the stored status (day 1), and the results.
         for (sent, day, stored, result, difference) in [
             ("listed", 1, "listed", "listed", None),
-            ("listed", 2, "listed", "listed", Request),
+            ("listed", 2, "listed", "listed", None),
             ("listed", 31, "listed", "listed", News),
-            ("listed", 2, "denied", "denied", Denied),
+            ("listed", 2, "denied", "denied", LeftOut(Excuse::Denied)),
             ("listed", 1, "held_back", "listed", News),
-            ("listed", 1, "pruned", "pruned", None),
+            ("listed", 1, "pruned", "pruned", LeftOut(Excuse::Pruned)),
             ("listed", 2, "pruned", "listed", News),
             ("denied", 1, "listed", "denied", News),
             ("denied", 1, "pruned", "denied", News),
@@ -283,14 +296,15 @@ mod tests {
 
             let entry = from.entries().next().unwrap();
             let inventory = CatalogReceipt::new(&before, true, |_| true);
-            assert_eq!(inventory.compare(&from.id, entry), difference, "{case}");
+            assert_eq!(inventory.compare(&from, entry), difference, "{case}");
 
             let mut after = before.clone();
             add_entry(&mut after, &from, entry, Overwrite::Refuse, now).unwrap();
 
             let status = |catalog: &Catalog| catalog.get(&entry.id()).unwrap().status.clone();
             assert_eq!(status(&after), status(&catalog(result, 1)), "{case}");
-            assert_eq!(after != before, matches!(difference, News | Request), "{case}");
+            let is_requested = [sent, stored] == ["listed"; 2] && day > 1;
+            assert_eq!(after != before, difference == News || is_requested, "{case}");
         }
     }
 

@@ -8,6 +8,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::{ExportReport, ExportRequest};
 
 use crate::args::MirrorArg;
+use crate::commands::mirror::args::RestoreArg;
 use crate::session::Session;
 
 #[derive(Debug, Args)]
@@ -22,6 +23,9 @@ pub(super) struct ExportArgs {
 
     #[command(flatten)]
     location: MirrorArg,
+
+    #[command(flatten)]
+    restore: RestoreArg,
 }
 
 impl ExportArgs {
@@ -30,6 +34,7 @@ impl ExportArgs {
             mirror: self.location.mirror.as_deref(),
             file: &self.file,
             since: self.since.as_deref(),
+            pruned: self.restore.pruned(),
         };
 
         Box::pin(provender_mirror::export(session, &request)).await

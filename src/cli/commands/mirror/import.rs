@@ -6,10 +6,11 @@ use clap::Args;
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::Sha256Digest;
+use provender_mirror::trust::NewKeyPolicy;
 use provender_mirror::{DigestCheck, ImportRequest, UpdateReport};
 
 use crate::args::{KeyArgs, MirrorArg, PreviewArgs};
-use crate::commands::mirror::args::{overwrite, update_mode};
+use crate::commands::mirror::args::{RestoreArg, overwrite, update_mode};
 use crate::output::{confirm_digest, is_interactive};
 use crate::session::{CommandOptions, Session};
 
@@ -32,6 +33,15 @@ pub(super) struct ImportArgs {
     /// Accept releases and tags that differ from those in the mirror
     #[arg(long)]
     replace: bool,
+
+    /// Accept unsigned versions of a provider whose key the mirror has pinned
+    ///
+    /// A version with a new key needs no option, because the digest covers the keys.
+    #[arg(long, hide_short_help = true)]
+    accept_new_keys: bool,
+
+    #[command(flatten)]
+    restore: RestoreArg,
 
     #[command(flatten)]
     expiry: KeyArgs,
@@ -57,6 +67,12 @@ impl ImportArgs {
             mirror: self.location.mirror.as_deref(),
             file: &self.file,
             digest,
+            unsigned: if self.accept_new_keys {
+                NewKeyPolicy::Accept
+            } else {
+                NewKeyPolicy::Refuse
+            },
+            pruned: self.restore.pruned(),
             overwrite: overwrite(self.replace),
             mode: update_mode(self.preview),
         };

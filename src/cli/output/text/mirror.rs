@@ -114,10 +114,7 @@ impl Report for ExportReport {
     /// Standard output has only the digest, for scripts.
     fn print_text(&self, printer: &Printer) {
         let Self { file, contents } = self;
-        if !contents.denied.is_empty() {
-            let denied = format_list(&contents.denied);
-            printer.note(&format!("left out what the other mirror denies: {denied}"));
-        }
+        printer.note_result(remainder_lines(&contents.remainder));
 
         let Some(digest) = &contents.digest else {
             return printer.note(&format!("nothing new; `{file}` was not written"));

@@ -74,6 +74,8 @@ fn predicate(excuse: Excuse, detail: Option<&str>) -> String {
         Excuse::Unrunnable => "built for a protocol that neither tool can run".to_owned(),
         Excuse::Unpublished => "not published".to_owned(),
         Excuse::External => "external: listed, but stored outside the mirror".to_owned(),
+        Excuse::NotExported => "neither in the export nor in the mirror".to_owned(),
+        Excuse::Superseded => "older in the source, so the newer branches stay".to_owned(),
         Excuse::Local => "local to this machine, and not mirrored".to_owned(),
     }
 }

@@ -1,0 +1,80 @@
+//! Which part of its source a transfer can take.
+
+use std::collections::BTreeSet;
+
+use jiff::Timestamp;
+
+use provender_foundation::address::Platform;
+
+use crate::transfer::rules::{outgoing, without_packages};
+use crate::{Catalog, CatalogId, Entry, PackageFile};
+
+/// Limits what is copied from another mirror.
+#[derive(Debug, Default)]
+pub(crate) struct CopyFilter {
+    /// `None` for all platforms.
+    pub(crate) platforms: Option<BTreeSet<Platform>>,
+    pub(crate) providers_only: bool,
+}
+
+impl CopyFilter {
+    pub(super) fn excludes_catalog(&self, id: &CatalogId) -> bool {
+        self.providers_only && !matches!(id, CatalogId::Provider(_))
+    }
+
+    pub(super) fn excludes(&self, file: &PackageFile) -> bool {
+        match (&file.platform, &self.platforms) {
+            (Some(platform), Some(platforms)) => !platforms.contains(platform),
+            (Some(_), None) => false,
+            (None, _) => self.providers_only,
+        }
+    }
+
+    /// The part of `catalog` that passes the filter, and whose packages are available. An own
+    /// release that is left out keeps its number reserved.
+    pub(super) fn select(
+        &self,
+        catalog: &Catalog,
+        is_available: impl Fn(&PackageFile) -> bool,
+    ) -> Catalog {
+        let is_excluded = self.excludes_catalog(&catalog.id);
+        let is_taken = |file: &PackageFile| !self.excludes(file) && is_available(file);
+
+        let mut selected = outgoing(catalog, Timestamp::now(), |entry| {
+            !is_excluded && retain_packages(&catalog.id, entry, is_taken)
+        });
+        if is_excluded {
+            selected.forget_denial_history();
+        }
+
+        for entry in catalog.entries().filter(|entry| entry.is_own_release(&catalog.id)) {
+            selected.reserve(entry);
+        }
+        selected
+    }
+}
+
+/// Removes the packages that are not taken. Returns whether anything is left to transfer. A
+/// repository needs all its bundles, and a denial needs no package.
+fn retain_packages(
+    catalog: &CatalogId,
+    entry: &mut Entry,
+    is_taken: impl Fn(&PackageFile) -> bool,
+) -> bool {
+    let (taken, left_out): (Vec<_>, Vec<_>) = entry.files(catalog).into_iter().partition(is_taken);
+    if left_out.is_empty() {
+        return true;
+    }
+
+    if !taken.is_empty()
+        && let Some(release) = entry.release_mut()
+    {
+        for platform in left_out.iter().filter_map(|file| file.platform.as_ref()) {
+            release.packages.remove(platform);
+        }
+        return true;
+    }
+
+    *entry = without_packages(entry);
+    entry.status.is_denied()
+}

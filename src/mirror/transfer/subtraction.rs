@@ -1,0 +1,129 @@
+//! The end of a transfer: what the source serves, less what the destination serves now. No I/O.
+
+use std::collections::BTreeSet;
+
+use provender_foundation::diagnostic::{CommandLine, ExitCode, Hint, hint};
+
+use crate::{Catalog, Contents, Entry, EntryId, Excuse, PackageFile, PackageName, Remainder};
+
+const UNLIFTED_HINT: &str =
+    "the source has recorded no later `allow`, so that takes an `allow` block at the destination";
+
+/// One catalog on both sides of a transfer.
+pub(super) struct Subtraction<'a> {
+    pub(super) source: &'a Catalog,
+    /// As the transfer leaves it.
+    pub(super) destination: &'a Catalog,
+    /// The entries whose errors are already reported.
+    pub(super) failed: &'a BTreeSet<EntryId>,
+    /// Says why a package of the source is neither stored nor transferred.
+    pub(super) omission: &'a dyn Fn(&PackageFile) -> Option<Excuse>,
+}
+
+impl Subtraction<'_> {
+    /// The remainder of a catalog that the options exclude as a whole.
+    pub(super) fn filtered(source: &Catalog) -> Remainder {
+        let mut remainder = Remainder::default();
+        for entry in source.entries().filter(|entry| entry.status.is_listed()) {
+            remainder.excuse(PackageName::for_entry(source, &entry.id()), Excuse::Filtered);
+        }
+
+        remainder
+    }
+
+    pub(super) fn remainder(&self) -> Remainder {
+        let mut remainder = Remainder::default();
+        for entry in self.source.entries() {
+            if entry.status.is_listed() && !self.failed.contains(&entry.id()) {
+                self.subtract(entry, &mut remainder);
+            }
+        }
+
+        remainder
+    }
+
+    fn subtract(&self, entry: &Entry, remainder: &mut Remainder) {
+        let id = entry.id();
+        let name = PackageName::for_entry(self.source, &id);
+        if self.destination.is_deleted(&id) {
+            return remainder.excuse(name, Excuse::Deleted);
+        }
+
+        let stored = self.destination.get(&id);
+        if let Some(stored) = stored.filter(|stored| stored.status.is_denied()) {
+            if stored.denial_imported {
+                remainder.hint(Excuse::Denied, UNLIFTED_HINT);
+            }
+            return remainder.excuse_status(name, &stored.status);
+        }
+
+        for platform in entry.release().into_iter().flat_map(|release| release.external.keys()) {
+            let platform = Some(platform.clone());
+            remainder.excuse(PackageName { platform, ..name.clone() }, Excuse::External);
+        }
+
+        for file in entry.files(&self.source.id) {
+            if let Some(excuse) = (self.omission)(&file) {
+                remainder.excuse(self.package_name(&file), excuse);
+            } else if let Some(stored) = stored {
+                remainder.excuse_status(name.clone(), &stored.status);
+            }
+        }
+
+        self.fail_unexplained(entry, remainder);
+        if stored.is_some_and(|stored| has_other_refs(entry, stored)) {
+            remainder.excuse(name, Excuse::Superseded);
+        }
+    }
+
+    fn fail_unexplained(&self, entry: &Entry, remainder: &mut Remainder) {
+        let stored = self.destination.get(&entry.id()).map(|stored| stored.files(&self.source.id));
+        let stored: BTreeSet<_> =
+            stored.iter().flatten().map(|file| (file.platform.clone(), file.sha256)).collect();
+
+        for file in entry.files(&self.source.id) {
+            let name = self.package_name(&file);
+            if !stored.contains(&(file.platform, file.sha256)) && !remainder.contains(&name) {
+                let error = ExitCode::NotFound
+                    .error(format!("the mirror still lacks {}", self.source.entry_name(entry)))
+                    .hint("another process may have changed the mirror; run the command again");
+                remainder.fail(name, error);
+            }
+        }
+    }
+
+    fn package_name(&self, file: &PackageFile) -> PackageName {
+        let platform = file.platform.clone();
+        PackageName { platform, ..PackageName::for_entry(self.source, &file.entry) }
+    }
+}
+
+fn has_other_refs(entry: &Entry, stored: &Entry) -> bool {
+    let (Contents::Repository(source), Contents::Repository(stored)) =
+        (&entry.contents, &stored.contents)
+    else {
+        return false;
+    };
+
+    (source.head.is_some() && source.head != stored.head)
+        || source.refs.iter().any(|(name, object)| stored.refs.get(name) != Some(object))
+}
+
+/// Says how to bring pruned versions back, by repeating `mirror` with these arguments.
+pub(super) fn restore_hint(arguments: &[&str]) -> Hint {
+    let words = arguments.iter().map(|word| quote(word));
+    let command = words.fold(CommandLine::new("mirror"), |command, word| command.arg(&word));
+
+    hint!("to undo that, run ").command(command.arg("--restore-pruned"))
+}
+
+fn quote(word: &str) -> String {
+    let is_plain =
+        |character: char| character.is_alphanumeric() || "-_./\\:,=@+~".contains(character);
+
+    if word.chars().all(is_plain) {
+        word.to_owned()
+    } else {
+        format!("'{}'", word.replace('\'', r"'\''"))
+    }
+}
