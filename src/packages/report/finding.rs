@@ -57,6 +57,7 @@ pub enum FindingKind {
     ChangedKey,
     ExpiredKey,
     UnpublishedHash,
+    UncheckedHash,
     WrongIndex,
     NotPublished,
     Missing,
@@ -80,7 +81,7 @@ pub enum Fixability {
 }
 
 impl FindingKind {
-    pub const ALL: [Self; 18] = [
+    pub const ALL: [Self; 19] = [
         Self::Mismatch,
         Self::Damaged,
         Self::BadSignature,
@@ -88,6 +89,7 @@ impl FindingKind {
         Self::ChangedKey,
         Self::ExpiredKey,
         Self::UnpublishedHash,
+        Self::UncheckedHash,
         Self::WrongIndex,
         Self::NotPublished,
         Self::Missing,
@@ -124,6 +126,8 @@ impl FindingKind {
                 .with_hint(|| hint!("ask the publisher to renew the key, or accept the expired one with `--expired-keys warn`")),
             Self::UnpublishedHash => KindSpec::new("unpublished-hash", ExitCode::Verification, "a lock file has a hash that is malformed, or is not published because the release was replaced")
                 .with_hint(|| hint!("look for the commit that added the hash, and remove it from the lock file if it was forged; otherwise ask the publisher whether the release was replaced")),
+            Self::UncheckedHash => KindSpec::new("unchecked-hash", ExitCode::Verification, "a locked hash cannot be checked, because it may belong to a platform that the server lacks")
+                .with_hint(|| hint!("if the server has a mirror, add the platform with ", ["mirror", "ADDRESS@VERSION", "--platform", "OS_ARCH", "--to", "MIRROR"]).or(hint!("run the check against the origin registry"))),
             Self::WrongIndex => KindSpec::new("wrong-index", ExitCode::Verification, "an index, or another document for clients, is missing or does not match the catalog")
                 .fixable(),
             Self::NotPublished => KindSpec::new("not-published", ExitCode::NotFound, "the registry does not have the version, or not for the platform")

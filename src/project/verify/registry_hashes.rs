@@ -3,7 +3,7 @@
 use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::hash::HashScheme;
+use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_packages::provider::{PackageError, PackageMeta, ProviderFetcher, WorkerSlot};
 use provender_packages::report::{Action, Finding, FindingKind, FindingSubject, PackageOutcome};
 
@@ -95,15 +95,7 @@ impl LockedRelease<'_> {
     fn findings(&self, owners: &HashOwners, id: &PackageId, lock: &ProviderLock) -> Vec<Finding> {
         let unowned = owners.unowned(&lock.hashes);
         if !unowned.is_empty() {
-            let reason = if unowned.iter().any(|hash| owners.owner(hash) == HashOwner::Nobody) {
-                "no package that the registry publishes has such a hash".to_owned()
-            } else {
-                format!("cannot check the hash, because {}", owners.describe_unknown())
-            };
-
-            let subject = FindingSubject::version(&id.addr, &id.version);
-            let finding = Finding::new(FindingKind::UnpublishedHash, subject);
-            return vec![finding.actual(&format_hashes(&unowned)).because(reason)];
+            return unowned_findings(owners, id, &unowned);
         }
 
         let finding = |id: &PackageId| {
@@ -114,6 +106,29 @@ impl LockedRelease<'_> {
         };
         self.unlocked(owners, lock).into_iter().map(finding).collect()
     }
+}
+
+/// One finding for the hashes that no published package has, and one for those that may belong to a
+/// package that the source lacks.
+fn unowned_findings(owners: &HashOwners, id: &PackageId, unowned: &[&PackageHash]) -> Vec<Finding> {
+    let (unpublished, unchecked): (Vec<&PackageHash>, Vec<&PackageHash>) =
+        unowned.iter().copied().partition(|hash| owners.owner(hash) == HashOwner::Nobody);
+    let finding = |kind, hashes: &[&PackageHash]| {
+        let subject = FindingSubject::version(&id.addr, &id.version);
+        Finding::new(kind, subject).actual(&format_hashes(hashes))
+    };
+
+    let mut findings = Vec::new();
+    if !unpublished.is_empty() {
+        let reason = "no package that the registry publishes has such a hash";
+        findings.push(finding(FindingKind::UnpublishedHash, &unpublished).because(reason));
+    }
+    if !unchecked.is_empty() {
+        let reason = format!("cannot check the hash, because {}", owners.describe_unknown());
+        findings.push(finding(FindingKind::UncheckedHash, &unchecked).because(reason));
+    }
+
+    findings
 }
 
 /// Hashes a published package, and ends its progress bar.

@@ -348,6 +348,40 @@ fn unpublished_hash_is_found() {
     verify(&fixture, &["--registry"]).expect_code(0);
 }
 
+#[cfg(unix)]
+#[test]
+fn hash_of_a_platform_that_the_server_lacks_is_unchecked() {
+    use crate::support::TestContext;
+    use crate::support::serve::MirrorServer;
+
+    let fixture = Fixture::with_providers([net().platforms([LINUX, "darwin_arm64"])]);
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.run(["lock", "--platform", LINUX, "--platform", "darwin_arm64"]).expect_code(0);
+    fixture.mirror([NET]).expect_code(0);
+
+    let check = |lock: &str| {
+        let server = MirrorServer::start(&fixture.cx, "mirror");
+        let mut client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+        server.configure(&mut client);
+        client.write("main.tf", fixture.cx.read("main.tf"));
+        client.write(LOCK, lock);
+        client.run(["verify", "--registry", "--json", "--platform", LINUX])
+    };
+
+    let honest = fixture.cx.read(LOCK);
+    let outcome = check(&honest).expect_code(10);
+    assert_eq!(problems(&outcome), ["unchecked-hash 1.0.0 -"]);
+    assert!(outcome.stdout.contains("the source lacks `darwin_arm64`"), "{outcome}");
+    assert!(!outcome.to_string().contains("forged"), "{outcome}");
+
+    // The publisher's checksums show that no platform has this one.
+    let forged = honest.replacen("  ]", &format!("    \"zh:{}\",\n  ]", "f".repeat(64)), 1);
+    assert_eq!(problems(&check(&forged)), ["unpublished-hash 1.0.0 -", "unchecked-hash 1.0.0 -"]);
+
+    fixture.mirror([NET, "--platform", "darwin_arm64"]).expect_code(0);
+    check(&honest).expect_code(0);
+}
+
 #[test]
 fn hashes_that_no_tool_would_write_are_found() {
     let fixture = locked_and_mirrored(net());
