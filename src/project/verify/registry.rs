@@ -22,6 +22,7 @@ use provender_packages::report::{
     package_span, release_span,
 };
 use provender_protocols::http::AccessRules;
+use provender_protocols::registry::{DiscoveryClient, ServiceId};
 
 use crate::hash_owners::check_metadata;
 use crate::lock::PackageHasher;
@@ -46,6 +47,8 @@ pub(crate) struct VerifyPublishedRequest<'s> {
 /// The lock files of one tool, and the registries as that tool sees them.
 pub(crate) struct PublishedProviders<'s> {
     pub(crate) source: &'s dyn PackageSource,
+    /// `None` under `--offline`.
+    pub(crate) discovery: Option<&'s DiscoveryClient>,
     pub(crate) fetcher: ProviderFetcher<'s>,
     pub(crate) request: VerifyLocksRequest,
 }
@@ -56,10 +59,10 @@ pub(crate) async fn verify_published(request: VerifyPublishedRequest<'_>) -> Ver
     let VerifyPublishedRequest { providers, modules, jobs, temp_dir } = request;
 
     let mut results = VerifyResults::default();
-    for PublishedProviders { source, fetcher, request } in &providers {
+    for PublishedProviders { source, discovery, fetcher, request } in &providers {
         let hasher = PackageHasher::new(*source, fetcher, &temp_dir);
 
-        let verified = verify_providers(hasher, request).await;
+        let verified = verify_providers(hasher, *discovery, request).await;
         results.checked.extend(verified.checked);
         results.findings.extend(verified.findings);
         results.failures.extend(verified.failures);
@@ -79,6 +82,7 @@ pub(crate) async fn verify_published(request: VerifyPublishedRequest<'_>) -> Ver
 
 async fn verify_providers(
     hasher: PackageHasher<'_>,
+    discovery: Option<&DiscoveryClient>,
     request: &VerifyLocksRequest,
 ) -> VerifyResults {
     let mut lock_files = LockFileSet::read(request);
@@ -89,7 +93,8 @@ async fn verify_providers(
     };
 
     let releases =
-        fetch_locked_releases(hasher.cached_fetcher, &lock_files, request, &mut results).await;
+        fetch_locked_releases(hasher.cached_fetcher, discovery, &lock_files, request, &mut results)
+            .await;
 
     let prepare = async |work| Prepared::Work { work, size: 0 };
     let verify =
@@ -115,6 +120,7 @@ async fn verify_providers(
 /// The locked versions with valid metadata. Adds the problems of the others to `results`.
 async fn fetch_locked_releases<'l>(
     CachedFetcher { source, fetcher }: CachedFetcher<'_>,
+    discovery: Option<&DiscoveryClient>,
     lock_files: &'l LockFileSet,
     request: &VerifyLocksRequest,
     results: &mut VerifyResults,
@@ -128,7 +134,7 @@ async fn fetch_locked_releases<'l>(
 
     let responses = stream::iter(packages)
         .map(|(id, locks)| async move {
-            (fetch_metadata(source, &id).instrument(package_span(&id)).await, id, locks)
+            (fetch_metadata(source, discovery, &id).instrument(package_span(&id)).await, id, locks)
         })
         .buffered(request.jobs)
         .collect::<Vec<_>>()
@@ -172,10 +178,21 @@ fn register_hosts(lock: &ParsedLockFile, rules: &AccessRules) {
 /// the documents of versions that they no longer list, but the tools reject such versions.
 async fn fetch_metadata(
     source: &dyn PackageSource,
+    discovery: Option<&DiscoveryClient>,
     id: &PackageId,
 ) -> Result<Option<PackageMeta>, SourceError> {
-    let available = source.available_versions(&id.addr).await?;
-    if available.versions.iter().any(|entry| entry.version == id.version) {
+    let available = source.available_versions(&id.addr).await;
+
+    // Without a `host` block, discovery has already shown that the registry is available.
+    let host = id.addr.hostname();
+    if matches!(available, Err(SourceError::NotFound(_)))
+        && let Some(discovery) = discovery
+        && discovery.has_override(host)
+    {
+        Box::pin(discovery.check_available(host, ServiceId::PROVIDERS_V1)).await?;
+    }
+
+    if available?.versions.iter().any(|entry| entry.version == id.version) {
         source.package_meta(id).await.map(Some)
     } else {
         Ok(None)

@@ -10,6 +10,7 @@ use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport};
+use provender_protocols::registry::ModuleRegistryClient;
 
 use crate::exec::verify_unit_source;
 use crate::roots::RootSources;
@@ -145,6 +146,7 @@ async fn check_published(
     for (locks, clients) in &clients {
         providers.push(PublishedProviders {
             source: &*clients.source,
+            discovery: clients.modules.registry.as_ref().map(ModuleRegistryClient::discovery),
             fetcher: clients.fetcher(&*reporter, cache.as_ref()),
             request: locks_request(context, locks, context.settings.jobs)?,
         });

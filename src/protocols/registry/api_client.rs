@@ -17,6 +17,7 @@ use crate::http::{
     Client, DocumentRequest, Resource, Response, RetryPolicy, SpecifiedBy, allow_host_hint,
     host_and_port, is_permanent_status, is_same_origin, may_be_expired,
 };
+use crate::registry::blocked::reject_firewall_response;
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
 use crate::registry::providers::{ProviderRegistryError, protocol_violation};
 
@@ -100,6 +101,7 @@ impl ApiClient {
             ..DocumentRequest::new(request_url.clone(), api_request.max_size)
         };
         let response = self.get(request, specified_by, &api_request.description).await?;
+        reject_firewall_response(api_request.host, &response)?;
 
         Ok(ApiResponse {
             request_url,

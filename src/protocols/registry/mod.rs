@@ -9,6 +9,7 @@
 //! OCI registries are in the `oci` module.
 
 mod api_client;
+mod blocked;
 mod deprecation;
 mod discovery;
 mod modules;

@@ -232,7 +232,7 @@ fn change_notice(catalog: &Catalog, entry: &Entry) -> Option<Notice> {
             replace_remedy(&format!("{name}@{version}")),
         ),
         (None, Some(_)) => (
-            "the repository was withdrawn or is private, and the mirror still serves it".to_owned(),
+            "the repository was withdrawn, or is private or blocked, and the mirror still serves it".to_owned(),
             "change the sources that name it; if it is private, name it in `--allow-host`"
                 .to_owned(),
         ),

@@ -62,7 +62,7 @@ fn build_factory(
 
         let providers = ProviderRegistryClient::new(http.clone(), Arc::clone(&discovery), retry);
         let modules = ModuleResolver {
-            registry: Some(ModuleRegistryClient::new(http.clone(), discovery, retry)),
+            registry: Some(ModuleRegistryClient::new(http.clone(), Arc::clone(&discovery), retry)),
             getter: ModuleFetcher { oci: Some(remote.registry(&http)), ..getter.clone() },
             mirror: None,
             policy: Arc::default(),
@@ -73,6 +73,7 @@ fn build_factory(
         Origins {
             source: Box::new(OriginSource::new(providers, policy.clone())),
             modules,
+            discovery,
             tool,
             http: http.clone(),
             package_retry: getter.retry,

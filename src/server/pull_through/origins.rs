@@ -11,6 +11,7 @@ use provender_packages::provider::{
 };
 use provender_packages::report::Reporter;
 use provender_protocols::http::{Client, RetryPolicy};
+use provender_protocols::registry::DiscoveryClient;
 use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
 
 /// Clients for origins. They apply no release rules, and use a login only on a host that
@@ -19,6 +20,7 @@ use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
 pub(crate) struct Origins {
     pub(crate) source: Box<dyn PackageSource>,
     pub(crate) modules: ModuleResolver,
+    pub(crate) discovery: Arc<DiscoveryClient>,
     pub(crate) tool: Tool,
     pub(crate) http: Client,
     pub(crate) package_retry: RetryPolicy,

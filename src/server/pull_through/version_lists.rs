@@ -16,7 +16,7 @@ use provender_foundation::version::ModuleVersion;
 use provender_mirror::catalog::ModuleRelease;
 use provender_mirror::modules::release_identity;
 use provender_mirror::{Catalog, CatalogId, Contents, Entry, EntryId};
-use provender_protocols::registry::AvailableVersions;
+use provender_protocols::registry::{AvailableVersions, ServiceId};
 
 use crate::error::RequestError;
 use crate::pull_through::cache::ResponseCache;
@@ -36,16 +36,22 @@ type Request<V> = BoxFuture<'static, Result<V, Diagnostic>>;
 
 /// A registry's list. The default is empty.
 pub(super) trait VersionList: Default + Send + Sync + 'static {
+    const SERVICE: ServiceId;
+
     fn offers(&self, entry: &EntryId) -> bool;
 }
 
 impl VersionList for AvailableVersions {
+    const SERVICE: ServiceId = ServiceId::PROVIDERS_V1;
+
     fn offers(&self, entry: &EntryId) -> bool {
         matches!(entry, EntryId::Provider(version) if self.get(version).is_some())
     }
 }
 
 impl VersionList for BTreeSet<ModuleVersion> {
+    const SERVICE: ServiceId = ServiceId::MODULES_V1;
+
     fn offers(&self, entry: &EntryId) -> bool {
         matches!(entry, EntryId::Module(version) if self.contains(version))
     }
@@ -111,12 +117,7 @@ fn is_stored(catalog: &Catalog, entry: &Entry) -> bool {
 async fn fetch<V: VersionList>(monitor: Monitor, request: Request<V>) -> Result<V, RequestError> {
     let catalog = &monitor.catalog;
     let checked = async {
-        let list = match monitor.watch_host(request).await {
-            Err(error) if error.exit_code() == ExitCode::NotFound && has_packages(catalog) => {
-                V::default()
-            }
-            result => result?,
-        };
+        let list = monitor.watch_host(list_or_empty(&monitor, request)).await?;
 
         if monitor.health().has_failed(&catalog.id, RequestKind::Download) {
             check_downloads(&monitor, &list).await?;
@@ -130,6 +131,23 @@ async fn fetch<V: VersionList>(monitor: Monitor, request: Request<V>) -> Result<
 
     monitor.record_withdrawn(|entry| list.offers(entry) || is_unpublished(catalog, entry)).await;
     Ok(list)
+}
+
+/// The list is empty if the registry has withdrawn all versions of a stored package. A registry
+/// that responds to everything with 404 has withdrawn nothing, so that is an error.
+async fn list_or_empty<V: VersionList>(
+    monitor: &Monitor,
+    request: Request<V>,
+) -> Result<V, Diagnostic> {
+    match request.await {
+        Err(error) if error.exit_code() == ExitCode::NotFound && has_packages(&monitor.catalog) => {
+        }
+        result => return result,
+    }
+
+    let discovery = monitor.pull().origins(&monitor.host).discovery;
+    Box::pin(discovery.check_available(&monitor.host, V::SERVICE)).await?;
+    Ok(V::default())
 }
 
 /// Whether a provider came without a registry's SHA256SUMS, as a private build does.

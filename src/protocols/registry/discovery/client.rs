@@ -17,13 +17,16 @@ use provender_foundation::task::SingleFlightCache;
 use provender_settings::{HostServices, ServiceValue};
 
 use crate::credentials::Credentials;
-use crate::http::{Client, DocumentRequest, Resource, Response, RetryPolicy};
+use crate::http::{Client, DocumentRequest, Resource, Response, RetryPolicy, SpecifiedBy};
+use crate::registry::blocked::{blocked_error, reject_firewall_response};
 use crate::registry::discovery::host_block_json::service_to_json;
 use crate::registry::discovery::media_type::parse_media_type;
-use crate::registry::discovery::services::{LOGIN_SERVICE, Services, bad_discovery};
+use crate::registry::discovery::services::{LOGIN_SERVICE, ServiceId, Services, bad_discovery};
 
 /// `terraform` and `tofu` refuse longer documents (facts/providers 1.9).
 const MAX_DOCUMENT_SIZE: u64 = 1 << 20;
+
+const DOCUMENT_PATH: &str = "/.well-known/terraform.json";
 
 /// Fetches `/.well-known/terraform.json` from hosts, and caches the results.
 #[derive(Debug)]
@@ -71,14 +74,15 @@ impl DiscoveryClient {
     }
 
     /// Whether a `host` block of the user configures the services of `host`.
-    pub(crate) fn has_override(&self, host: &Hostname) -> bool {
+    pub fn has_override(&self, host: &Hostname) -> bool {
         self.overrides.contains_key(host)
     }
 
     /// The services of `host`. It is asked only once, even if it does not respond, since each
     /// attempt may take as long as the timeout.
     ///
-    /// Status 404 is not an error: such a host offers no services.
+    /// Status 404 is not an error: such a host offers no services. The public registries are known
+    /// to offer some, so for them it is one.
     ///
     /// Fails if the request fails or the response is not a discovery document. Later calls return
     /// the same error.
@@ -86,6 +90,35 @@ impl DiscoveryClient {
         let fetch = || async { self.discover(host).await.map(Arc::new) };
         let cached = self.cache.get_or_init(host.clone(), fetch).await;
         cached.as_ref().clone()
+    }
+
+    /// Checks that a registry does not respond to every request with 404. Only then does that
+    /// status show that a package was withdrawn.
+    ///
+    /// Fails with exit code `Remote` if its server has no discovery document, and like
+    /// [`Self::services`].
+    pub async fn check_available(
+        &self,
+        host: &Hostname,
+        service: ServiceId,
+    ) -> Result<(), Diagnostic> {
+        let services = self.services(host).await?;
+        let base = services.url(service).map_err(|error| blocked_error(host).caused_by(&error))?;
+        if !self.has_override(host) {
+            return Ok(());
+        }
+
+        // A `host` block replaces discovery. Its server may have the document below a prefix.
+        for path in [DOCUMENT_PATH, DOCUMENT_PATH.trim_start_matches('/')] {
+            let Ok(url) = base.join(path) else { continue };
+            let request = DocumentRequest::new(url, MAX_DOCUMENT_SIZE);
+            let response = self.http.with_specified_by(SpecifiedBy::User).get(&request).await?;
+            if !matches!(response.status, 404 | 500..) {
+                return Ok(());
+            }
+        }
+
+        Err(blocked_error(host))
     }
 
     /// The hosts that have responded so far, and that are more than a registry.
@@ -104,7 +137,7 @@ impl DiscoveryClient {
     }
 
     async fn discover(&self, host: &Hostname) -> Result<Services, Diagnostic> {
-        let url = host.url("/.well-known/terraform.json");
+        let url = host.url(DOCUMENT_PATH);
         if let Some(services) = self.overrides.get(host) {
             tracing::info!(
                 "services of `{host}` come from its `host` block in the CLI configuration"
@@ -154,8 +187,12 @@ fn parse_response(
     let base = response.final_url.clone();
     let url = RedactedUrl::new(&response.final_url);
 
+    reject_firewall_response(host, response)?;
+    let is_public = Tool::ALL.iter().any(|tool| tool.default_host() == host.for_comparison());
+
     match response.status {
         200 => {}
+        404 if is_public => return Err(blocked_error(host)),
         404 => return Ok(Services::new(host.clone(), base, BTreeMap::new())),
         status => {
             let message = format!(
@@ -239,6 +276,15 @@ mod tests {
             let response = response(status, None, "");
             let error = parse_response(&host, &response, &Credentials::default()).unwrap_err();
             assert_eq!(error.hints()[0].to_string().contains("later"), is_temporary, "{status}");
+        }
+    }
+
+    #[test]
+    fn public_registry_without_a_document_is_blocked_or_down() {
+        for tool in Tool::ALL {
+            let host = tool.default_host().parse().unwrap();
+            let parsed = parse_response(&host, &response(404, None, ""), &Credentials::default());
+            assert_eq!(parsed.unwrap_err().exit_code(), ExitCode::Remote, "{host}");
         }
     }
 

@@ -200,9 +200,13 @@ impl Services {
             format!("host `{host}` does not offer `{id}` in a usable form, only `{other_versions}`")
         };
 
+        let outage = self
+            .values
+            .is_empty()
+            .then_some("if it has worked before, the registry is blocked or down");
         ExitCode::NotFound.error(message).hint(format!(
             "check the hostname in the address, or set the registry's URL in a `host \"{host}\"` block of the CLI configuration"
-        ))
+        )).with_hints(outage)
     }
 }
 

@@ -147,6 +147,43 @@ fn deleted_module_is_logged_and_still_served() {
 }
 
 #[test]
+fn registry_that_responds_only_with_404_has_withdrawn_nothing() {
+    for reply in [Reply::status(404), Reply::status(404).header("x-amzn-waf-reason", "geo")] {
+        let mut fixture = Fixture::with_providers([net(&["1.0.0"])]);
+        mirror_module(&mut fixture, &["1.0.0"]);
+        mirror_to(&fixture, "mirror", NET);
+        fixture.root([("acme/net", "")]);
+        fixture.install([]).expect_code(0);
+
+        fixture.registry.intercept(move |_| Some(reply.clone()));
+        let mut server = start(&fixture, &NO_CACHE);
+        assert!(warnings(&server).contains("only its stored versions"));
+        assert_eq!(versions(&server, SERVED), ["1.0.0"]);
+
+        let log = server.kill();
+        assert!(log.contains("block") && !log.contains("withdrawn"), "{log}");
+
+        let outcome = fixture.run(["verify", "--registry"]).expect_code(13);
+        assert!(outcome.stderr.contains("block"), "{outcome}");
+    }
+}
+
+#[test]
+fn private_registry_that_loses_its_discovery_document_has_withdrawn_nothing() {
+    let fixture = Fixture::with_providers([net(&["1.0.0"])]);
+    let host = fixture.registry.host();
+    let address = format!("{host}/acme/net");
+    mirror_to(&fixture, "mirror", &address);
+
+    fixture.registry.intercept(|_| Some(Reply::status(404)));
+    let mut server = start(&fixture, &["--upstream", &host]);
+    assert_eq!(versions(&server, &address), ["1.0.0"]);
+
+    let log = server.kill();
+    assert!(log.contains("blocked or down") && !log.contains("withdrawn"), "{log}");
+}
+
+#[test]
 fn moved_tag_and_deleted_repository_are_logged_and_still_served() {
     let origins = origins();
     let repository = origins.repository("net");
