@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use jiff::Timestamp;
 use serde_json::json;
 use url::Url;
 
@@ -137,7 +138,12 @@ pub fn version_list(catalog: &Catalog) -> Option<Vec<u8>> {
                 |entry: &&Entry| entry.status.is_listed() && !entry.files(&catalog.id).is_empty();
             let versions = catalog.entries().filter(is_offered);
             let listed = |entry: &Entry| {
-                Some(listed_module_version(&entry.id().version()?, entry.deprecation.as_deref()))
+                let version = entry.id().version()?;
+                Some(listed_module_version(
+                    &version,
+                    entry.released(),
+                    entry.deprecation.as_deref(),
+                ))
             };
             let versions: Vec<_> = versions.filter_map(listed).collect();
             if versions.is_empty() {
@@ -151,11 +157,20 @@ pub fn version_list(catalog: &Catalog) -> Option<Vec<u8>> {
 }
 
 /// A version in a module's `versions`.
-pub fn listed_module_version(version: &str, deprecation: Option<&str>) -> serde_json::Value {
-    match deprecation {
-        Some(reason) => json!({ "version": version, "deprecation": Deprecation::new(reason) }),
-        None => json!({ "version": version }),
+pub fn listed_module_version(
+    version: &str,
+    released: Option<Timestamp>,
+    deprecation: Option<&str>,
+) -> serde_json::Value {
+    let mut listed = json!({ "version": version });
+    if let Some(time) = released {
+        listed["discovered"] = json!(time);
     }
+    if let Some(reason) = deprecation {
+        listed["deprecation"] = json!(Deprecation::new(reason));
+    }
+
+    listed
 }
 
 fn to_json(response: &impl serde::Serialize) -> Vec<u8> {
@@ -170,12 +185,16 @@ pub fn listed_version(catalog: &Catalog, release: &ProviderRelease) -> Option<Li
         return None;
     }
 
+    // Clients read the date of the signature themselves.
+    let signed = release.checksums.as_ref().and_then(|checksums| checksums.signed_at);
+    let discovered = release.released.filter(|time| Some(*time) > signed);
+
     let entry = catalog.get(&EntryId::Provider(release.version.clone()));
     Some(ListedVersion {
         version: release.version.to_string(),
         protocols: release.protocols.clone(),
         platforms,
-        discovered: None,
+        discovered,
         deprecation: entry.and_then(|entry| entry.deprecation.as_deref()).map(Deprecation::new),
     })
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use futures_util::TryStreamExt;
 use jiff::Timestamp;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
 use provender_packages::provider::{ReleasePolicy, RetainedVersions};
 use provender_packages::report::{
     Action, PackageOutcome, PolicyDecision, PolicyOutcome, Summary, WriteMode,
@@ -282,6 +282,23 @@ pub fn find_deprecation<'r>(
     }
 }
 
+/// The date to store for a release of `addr`. No registry protocol has dates, so a failed request
+/// does not keep the package out of the mirror.
+pub(crate) fn date_or_warn(
+    addr: &dyn std::fmt::Display,
+    date: Result<Option<Timestamp>, Diagnostic>,
+) -> Option<Timestamp> {
+    date.unwrap_or_else(|error| {
+        tracing::info!("{}", with_causes(&error));
+        if !error.is_permanent() {
+            tracing::warn!(
+                "cannot get a release date of `{addr}`; clients may accept that version at any age"
+            );
+        }
+        None
+    })
+}
+
 /// How old an entry has to be; `None` if it may have any age.
 pub fn age_limit(catalog: &CatalogId, id: &EntryId, rules: &ReleaseRules) -> Option<AgeLimit> {
     if let (CatalogId::Provider(addr), EntryId::Provider(version)) = (catalog, id) {
@@ -391,7 +408,7 @@ fn skipped_entry(release: &BlockedRelease) -> (CatalogId, Entry) {
             (CatalogId::Provider(addr), Contents::Provider(ProviderRelease::new(version)))
         }
         ReleaseName::Module(addr, version) => {
-            (CatalogId::Module(addr), Contents::Module(ModuleRelease { version, package: None }))
+            (CatalogId::Module(addr), Contents::Module(ModuleRelease::new(version)))
         }
     };
 
@@ -451,7 +468,7 @@ mod tests {
         let package = serde_json::json!({ "sha256": "0".repeat(64), "size": 1 });
         let package: ModulePackage = serde_json::from_value(package).unwrap();
         let package = (!matches!(status, Status::HeldBack { .. })).then_some(package);
-        let release = ModuleRelease { version: "1.0.0".parse().unwrap(), package };
+        let release = ModuleRelease { version: "1.0.0".parse().unwrap(), released: None, package };
         Entry { status, ..Entry::new(Contents::Module(release)) }
     }
 

@@ -2,12 +2,15 @@
 
 use std::fmt::Display;
 
+use jiff::Timestamp;
+
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::secret::excerpt;
 use provender_protocols::http::Response;
+use provender_protocols::registry::ReleaseResponse;
 
 use crate::backend::{HttpBackend, MirrorRead, PULL_PATH, PullTarget};
-use crate::catalog::CatalogId;
+use crate::catalog::{CatalogId, EntryId};
 use crate::index;
 use crate::layout::MirrorPath;
 
@@ -40,6 +43,22 @@ impl<'a> PullClient<'a> {
             200 => Ok(Some(response.body)),
             404 => Ok(None),
             _ => Err(self.refusal_error("a list of versions", &response)),
+        }
+    }
+
+    /// When the upstream released a version; `None` if it does not report that.
+    pub(crate) async fn release_date(
+        &self,
+        entry: &EntryId,
+    ) -> Result<Option<Timestamp>, Diagnostic> {
+        let Some(version) = entry.version() else { return Ok(None) };
+        let path = self.catalog.index_dir().join(version);
+        let response = self.server.get(self.server.url(&path)).await?;
+
+        match (response.status, serde_json::from_slice(&response.body)) {
+            (200, Ok(ReleaseResponse { published_at })) => Ok(published_at),
+            (404, _) => Ok(None),
+            _ => Err(self.refusal_error("a release date", &response)),
         }
     }
 

@@ -100,6 +100,7 @@ impl Contents {
         match (self, new) {
             (Self::Provider(old), Self::Provider(new)) => add_release(old, new),
             (Self::Module(old), Self::Module(new)) => {
+                old.released = old.released.max(new.released);
                 let new = new.package?;
                 replace_package(old.package.get_or_insert_with(|| new.clone()), new)
             }
@@ -137,6 +138,7 @@ fn add_release(old: &mut ProviderRelease, mut new: ProviderRelease) -> Option<St
 
     let conflict = conflict.or(replace_external(old, &new));
 
+    old.released = old.released.max(new.released);
     if !new.protocols.is_empty() {
         old.protocols = mem::take(&mut new.protocols);
     }

@@ -468,6 +468,15 @@ impl Entry {
         Self::new(contents.clone())
     }
 
+    /// When its source released the version, if the source has said so.
+    pub fn released(&self) -> Option<Timestamp> {
+        match &self.contents {
+            Contents::Provider(release) => release.released,
+            Contents::Module(release) => release.released,
+            Contents::Repository(_) | Contents::Archive(_) => None,
+        }
+    }
+
     /// The reason of its deprecation, safe to print.
     pub fn deprecation_reason(&self) -> Option<String> {
         self.deprecation.as_deref().map(sanitize_server_text)

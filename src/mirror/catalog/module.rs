@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
+use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::hash::{CommitId, PackageIdentity, Sha256Digest};
@@ -20,9 +21,20 @@ pub const KEPT_TAG_PREFIX: &str = "refs/tags/provender-kept-";
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ModuleRelease {
     pub version: ModuleVersion,
+    /// The date that counts for the minimum age. `None` if the source had none, and for an own
+    /// release.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub released: Option<Timestamp>,
     /// `None` for a version that was denied or held back before it was mirrored.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub package: Option<ModulePackage>,
+}
+
+impl ModuleRelease {
+    /// A version without a package.
+    pub fn new(version: ModuleVersion) -> Self {
+        Self { version, released: None, package: None }
+    }
 }
 
 /// A module package as one archive.

@@ -18,6 +18,10 @@ use crate::catalog::{ExternalArchive, ForeignName};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProviderRelease {
     pub version: Version,
+    /// The date that counts for the minimum age. `None` if the source had none, and for an own
+    /// release.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub released: Option<Timestamp>,
     /// The plugin protocols that the registry lists.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub protocols: Vec<String>,
@@ -87,6 +91,7 @@ impl ProviderRelease {
     pub fn new(version: Version) -> Self {
         Self {
             version,
+            released: None,
             protocols: Vec::new(),
             checksums: None,
             packages: BTreeMap::new(),

@@ -25,6 +25,7 @@ use provender_protocols::registry::SpecifiedModule;
 use crate::catalog::{Archive, ModulePackage, ModuleRelease};
 use crate::git::repair_repository;
 use crate::modules::reader::stored_package;
+use crate::policy::date_or_warn;
 use crate::{CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, PackageFile, StagedFile};
 
 /// A package that is ready to be stored.
@@ -53,13 +54,17 @@ impl Downloader<'_> {
         version: &ModuleVersion,
     ) -> Result<Download, ModuleInstallError> {
         let locked = self.locked.as_ref();
-        let (files, prefix) =
-            fetch_release(self.origins, (addr, version), locked, self.dir).await?;
+        let (fetched, date) = tokio::join!(
+            Box::pin(fetch_release(self.origins, (addr, version), locked, self.dir)),
+            Box::pin(self.origins.release_date(addr, version)),
+        );
+        let (files, prefix) = fetched?;
 
         let (file, mut package) = self.pack(&files, &format!("module `{addr}` {version}")).await?;
         package.subdir = (!prefix.is_root()).then(|| prefix.to_string());
         let contents = Contents::Module(ModuleRelease {
             version: version.normalized(),
+            released: date_or_warn(addr, date),
             package: Some(package),
         });
 

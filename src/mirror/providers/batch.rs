@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 use std::sync::Arc;
 
+use jiff::Timestamp;
+
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::Sha256Digest;
@@ -34,6 +36,7 @@ pub(super) type Requests = BTreeMap<EntryId, BTreeSet<String>>;
 pub(super) struct Addition {
     pub(crate) id: PackageId,
     pub(crate) package: ProviderPackage,
+    pub(crate) released: Option<Timestamp>,
     pub(crate) protocols: Vec<String>,
     pub(crate) checksums: Option<Arc<Checksums>>,
     pub(crate) signer: Option<Signer>,
@@ -82,6 +85,7 @@ impl Addition {
     ) -> Result<(), Diagnostic> {
         let release = ProviderRelease {
             version: self.id.version.clone(),
+            released: self.released,
             protocols: self.protocols.clone(),
             checksums: self.checksums.as_deref().cloned(),
             packages: [(self.id.platform.clone(), self.package.clone())].into(),

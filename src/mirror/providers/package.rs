@@ -27,6 +27,7 @@ use provender_protocols::signature::{
 use crate::backend::LocalCopy;
 use crate::catalog::{Checksums, ForeignName, PinnedKey, ProviderPackage};
 use crate::layout::{provider_archive, stored_archive};
+use crate::policy::date_or_warn;
 use crate::providers::batch::{Addition, find_package};
 use crate::providers::run::{FileState, Job, PresentCheck, ProviderMirror, Run};
 use crate::trust::{TrustError, TrustPolicy, verify_release};
@@ -49,17 +50,28 @@ impl Run<'_> {
             job.provider.trust.check_first_key(&job.provider.catalog, signer)?;
         }
 
-        let mirrored = match self.compare_unauthenticated(job, meta)? {
-            Some(addition) => finished(addition, Action::Kept),
-            None => self.verify_or_download(job, meta, slot).await?,
-        };
+        let store = Box::pin(async {
+            match self.compare_unauthenticated(job, meta)? {
+                Some(addition) => Ok(finished(addition, Action::Kept)),
+                None => self.verify_or_download(job, meta, slot).await,
+            }
+        });
+        let (mirrored, released) = tokio::join!(store, self.release_date(meta));
+        let (outcome, addition) = mirrored?;
 
         // Another mirror cannot confirm a key.
         if let (Some(signer), PackageLocation::Url(_)) = (signer, &meta.location) {
             self.signers.lock().add(&job.id.addr, [signer.fingerprint.clone()], &today());
         }
 
-        Ok(mirrored)
+        Ok((outcome, addition.map(|addition| Addition { released, ..addition })))
+    }
+
+    async fn release_date(&self, meta: &PackageMeta) -> Option<Timestamp> {
+        let PackageId { addr, version, .. } = &meta.id;
+        let date = self.context.source.release_date(addr, version).await;
+
+        date_or_warn(addr, date.map_err(Diagnostic::from)).max(meta.signed_at())
     }
 
     /// Compares the digest of an adopted archive with its registry, so that it is not read again.
@@ -417,6 +429,7 @@ fn addition(
     Addition {
         id,
         package,
+        released: None,
         protocols: meta.protocols.clone(),
         checksums: checksums.map(Arc::new),
         signer: signer.cloned(),

@@ -82,7 +82,11 @@ pub(super) fn check_module(
         commit: None,
         archive: Some(sha256),
     };
-    Ok(Contents::Module(ModuleRelease { version: version.clone(), package: Some(package) }))
+    Ok(Contents::Module(ModuleRelease {
+        version: version.clone(),
+        released: None,
+        package: Some(package),
+    }))
 }
 
 /// The directory becomes a part of a URL in a header, without escaping.

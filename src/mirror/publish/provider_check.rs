@@ -120,6 +120,7 @@ pub(super) fn check_provider(
     };
     let release = ProviderRelease {
         version: version.clone(),
+        released: None,
         protocols: manifest.protocols.clone(),
         checksums: Some(checksums),
         packages,

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
+use jiff::Timestamp;
 use tokio::sync::OnceCell;
 
 use provender_foundation::address::{ModuleAddr, PackageDir};
@@ -134,6 +135,15 @@ impl ModuleMirror for MirrorModules {
             }
             Ok(deprecations)
         })
+    }
+
+    fn release_date<'a>(
+        &'a self,
+        addr: &'a ModuleAddr,
+        version: &'a ModuleVersion,
+    ) -> BoxFuture<'a, Result<Option<Timestamp>, Diagnostic>> {
+        let entry = EntryId::Module(version.normalized());
+        Box::pin(self.reader.release_date(CatalogId::Module(addr.clone()), entry))
     }
 
     fn refs<'a>(

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, FutureExt};
+use jiff::Timestamp;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::Diagnostic;
@@ -231,6 +232,16 @@ impl PackageSource for MirrorSource {
         id: &'a PackageId,
     ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
         self.meta(id).boxed()
+    }
+
+    fn release_date<'a>(
+        &'a self,
+        addr: &'a ProviderAddr,
+        version: &'a Version,
+    ) -> BoxFuture<'a, Result<Option<Timestamp>, SourceError>> {
+        let catalog = CatalogId::Provider(addr.clone());
+        let entry = EntryId::Provider(version.clone());
+        async { Ok(self.reader.release_date(catalog, entry).await?) }.boxed()
     }
 
     fn denial_reason<'a>(

@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, FutureExt, Shared};
+use jiff::Timestamp;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::fs::{TempFile, copy_hashed_to};
@@ -13,7 +14,7 @@ use provender_foundation::task::SingleFlightCache;
 use provender_packages::provider::StoredArchive;
 
 use crate::backend::PullTarget;
-use crate::catalog::{Catalog, CatalogId, Status};
+use crate::catalog::{Catalog, CatalogId, Entry, EntryId, Status};
 use crate::layout::PackageFile;
 use crate::store::read_only::ReadOnlyMirror;
 
@@ -24,6 +25,8 @@ pub(crate) struct MirrorReader {
     pub(super) location: String,
     mirror: Shared<BoxFuture<'static, Result<ReadOnlyMirror, Diagnostic>>>,
     catalogs: SingleFlightCache<CatalogId, Arc<Catalog>>,
+    /// The dates from a pull-through server, for the versions that its catalogs lack.
+    dates: SingleFlightCache<(CatalogId, EntryId), Option<Timestamp>>,
 }
 
 /// The file of a provider package in a mirror.
@@ -39,7 +42,12 @@ impl MirrorReader {
         location: String,
         open: impl Future<Output = Result<ReadOnlyMirror, Diagnostic>> + Send + 'static,
     ) -> Self {
-        Self { location, mirror: open.boxed().shared(), catalogs: SingleFlightCache::default() }
+        Self {
+            location,
+            mirror: open.boxed().shared(),
+            catalogs: SingleFlightCache::default(),
+            dates: SingleFlightCache::default(),
+        }
     }
 
     pub(super) async fn mirror(&self) -> Result<ReadOnlyMirror, Diagnostic> {
@@ -73,6 +81,23 @@ impl MirrorReader {
                 format!("the mirror `{}` sent an invalid list of versions", self.location);
             ExitCode::Remote.error(message).caused_by(&cause).hint("check the mirror's URL")
         })
+    }
+
+    /// When a version was released, according to its catalog or to a pull-through server.
+    pub(super) async fn release_date(
+        &self,
+        id: CatalogId,
+        entry: EntryId,
+    ) -> Result<Option<Timestamp>, Diagnostic> {
+        if let Some(date) = self.catalog(&id).await?.get(&entry).and_then(Entry::released) {
+            return Ok(Some(date));
+        }
+
+        let mirror = self.mirror().await?;
+        let Some(client) = mirror.pull_client(&id).await? else { return Ok(None) };
+
+        let key = (id.clone(), entry.clone());
+        Ok(*self.dates.get_or_try_init(key, || client.release_date(&entry)).await?)
     }
 
     /// Like [`Self::catalog`], but asks a pull-through server to add `target` if `is_listed` does not

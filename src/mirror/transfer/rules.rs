@@ -91,9 +91,7 @@ pub(super) fn without_packages(entry: &Entry) -> Entry {
         Contents::Provider(release) => {
             Contents::Provider(ProviderRelease::new(release.version.clone()))
         }
-        Contents::Module(release) => {
-            Contents::Module(ModuleRelease { version: release.version.clone(), package: None })
-        }
+        Contents::Module(release) => Contents::Module(ModuleRelease::new(release.version.clone())),
         Contents::Repository(Repository { source, .. }) => {
             Contents::Repository(Repository { source: source.clone(), ..Repository::default() })
         }

@@ -23,8 +23,8 @@ use crate::context::purpose::{Purpose, SourceKind};
 use crate::context::run_context::RunContext;
 use crate::module::{ModuleFetcher, ModuleMirror, ModuleResolver, ModuleVersionCache};
 use crate::provider::{
-    PackageSizes, PackageSource, PluginCache, PolicySource, ProviderFetcher, SeenSigners,
-    SignaturePolicy, UnlockedEntryPolicy,
+    PackageSizes, PackageSource, PluginCache, PolicySource, ProviderFetcher, ReleasePolicy,
+    SeenSigners, SignaturePolicy, UnlockedEntryPolicy,
 };
 use crate::report::Reporter;
 
@@ -77,11 +77,17 @@ impl RunContext<'_> {
         let is_installing = sources.kind.uses_installation_methods() && purpose != Purpose::Resolve;
         let uses_netrc = sources.tool == Tool::Terraform || !is_installing;
 
+        // Any stored version meets an open selection, whatever its age.
+        let mut policy = self.policy();
+        if matches!(purpose, Purpose::VerifyMirror(_)) {
+            policy = Arc::new(ReleasePolicy::new(policy.rules.without_age_limits()));
+        }
+
         Ok(Clients {
-            source: Box::new(PolicySource::new(providers, self.policy())),
+            source: Box::new(PolicySource::new(providers, Arc::clone(&policy))),
             dev_overrides: dev_overrides(sources.dev_overrides(), self.environment, sources.tool),
             plugin_cache: self.plugin_cache(&sources.config, sources.tool),
-            modules: self.module_resolver(sources, modules),
+            modules: ModuleResolver { policy, ..self.module_resolver(sources, modules) },
             http: if uses_netrc { sources.http.clone() } else { sources.http.without_netrc() },
             package_retry: RetryPolicy::for_packages(&self.settings.retry),
             expired_keys: self.expired_keys(sources.tool),

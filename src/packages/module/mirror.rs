@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use futures_util::future::BoxFuture;
+use jiff::Timestamp;
 
 use provender_foundation::address::{ModuleAddr, PackageDir};
 use provender_foundation::diagnostic::Diagnostic;
@@ -44,6 +45,15 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
         &'a self,
         addr: &'a ModuleAddr,
     ) -> BoxFuture<'a, Result<BTreeMap<ModuleVersion, String>, Diagnostic>>;
+
+    /// When a version was released; `None` if the mirror does not know.
+    ///
+    /// Fails if the mirror cannot be read.
+    fn release_date<'a>(
+        &'a self,
+        addr: &'a ModuleAddr,
+        version: &'a ModuleVersion,
+    ) -> BoxFuture<'a, Result<Option<Timestamp>, Diagnostic>>;
 
     /// The branches and tags of a repository. Annotated tags are peeled only if `source` is pinned
     /// to a commit, because that takes a copy of the repository.

@@ -92,11 +92,8 @@ impl ChangeDetails {
     ) -> Result<(), Diagnostic> {
         let Some(new) = &change.new else { return Ok(()) };
 
-        let resolver = root.module_resolver;
-        if let (Package::Module(addr), Some(registry)) = (&change.package, &resolver.registry)
-            && resolver.mirror.is_none()
-        {
-            self.released = registry.published_at(addr, &new.version).await?;
+        if let Package::Module(addr) = &change.package {
+            self.released = root.module_resolver.release_date(addr, &new.version).await?;
         }
 
         if let (Package::Provider(addr), Some(new)) = (&change.package, new.provider_version()) {

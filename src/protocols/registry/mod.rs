@@ -35,4 +35,5 @@ pub use providers::{
     PackageResponse, ProviderRegistryClient, ProviderRegistryError, RegistryPackageMeta,
     ReportedPackage, SigningKeys, VersionsResponse, is_supported_protocol,
 };
+pub use published_at::ReleaseResponse;
 pub use specified_module::SpecifiedModule;

@@ -3,7 +3,7 @@
 //! Only the registry that has the release is asked, so no other server learns its name.
 
 use jiff::Timestamp;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use provender_foundation::address::{Hostname, Tool};
 use provender_foundation::diagnostic::Diagnostic;
@@ -14,9 +14,11 @@ use crate::registry::api_client::{ApiClient, ApiRequest};
 /// The response contains texts from the documentation of the release.
 const MAX_RESPONSE_SIZE: u64 = 16 << 20;
 
-#[derive(Deserialize)]
-struct ReleaseResponse {
-    published_at: Option<Timestamp>,
+/// The response to `VERSION` below a provider or a module. `provender serve` sends it, too.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub struct ReleaseResponse {
+    /// `None` if the server knows no date.
+    pub published_at: Option<Timestamp>,
 }
 
 /// What it means if the registry has no page about a release that it lists.

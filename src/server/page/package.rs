@@ -68,7 +68,7 @@ fn with_blocked_versions(catalog: &Catalog, policy: &LivePolicy) -> Catalog {
         let contents = match id {
             _ if status.is_listed() || catalog.get(&id).is_some() => continue,
             EntryId::Provider(version) => Contents::Provider(ProviderRelease::new(version)),
-            EntryId::Module(version) => Contents::Module(ModuleRelease { version, package: None }),
+            EntryId::Module(version) => Contents::Module(ModuleRelease::new(version)),
             EntryId::Source => continue,
         };
         all.insert(Entry { status, ..Entry::new(contents) });

@@ -76,10 +76,26 @@ impl LivePolicy {
         date: impl Future<Output = Result<Option<Timestamp>, Diagnostic>>,
     ) -> Result<Result<(), RequestError>, Diagnostic> {
         if self.needs_date(catalog, id) {
-            self.cache_date(catalog, id, date.await?);
+            self.upstream_date(catalog, id, date).await?;
         }
 
         Ok(RequestError::blocked(catalog, id, &self.status(catalog, id, None)))
+    }
+
+    /// The date of an upstream version. `date` requests it, unless it is cached.
+    pub(crate) async fn upstream_date(
+        &self,
+        catalog: &Catalog,
+        id: &EntryId,
+        date: impl Future<Output = Result<Option<Timestamp>, Diagnostic>>,
+    ) -> Result<Option<Timestamp>, Diagnostic> {
+        if let Some(known) = self.known_date(&catalog.id, id) {
+            return Ok(known);
+        }
+
+        let date = date.await?;
+        self.cache_date(catalog, id, date);
+        Ok(date)
     }
 
     /// Goes through a series until a version is old enough, or the origin fails.
@@ -123,7 +139,6 @@ impl LivePolicy {
 
     fn needs_date(&self, catalog: &Catalog, id: &EntryId) -> bool {
         age_limit(&catalog.id, id, &self.current().releases).is_some()
-            && self.known_date(&catalog.id, id).is_none()
             && !matches!(self.status(catalog, id, None), Status::Denied { .. })
     }
 

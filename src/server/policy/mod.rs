@@ -90,12 +90,13 @@ impl LivePolicy {
         self.current().status(catalog, id, released, Timestamp::now()).unwrap_or_default()
     }
 
-    /// The release date of a version: the later of its stored signature's and its origin's date.
+    /// The release date of a version: the latest of its stored dates and its origin's date.
     pub(super) fn released(&self, catalog: &Catalog, id: &EntryId) -> Option<Timestamp> {
         let checksums =
             catalog.get(id).and_then(provider_release).map(|release| &release.checksums);
         let signed = checksums.and_then(|checksums| checksums.as_ref()?.signed_at);
-        signed.max(self.known_date(&catalog.id, id).flatten())
+        let stored = catalog.get(id).and_then(Entry::released);
+        signed.max(stored).max(self.known_date(&catalog.id, id).flatten())
     }
 
     /// Applies the current rules to a stored catalog, and returns the catalog that clients see.

@@ -87,3 +87,9 @@ pub(crate) fn listed_entry<'c>(
 
     Ok(entry)
 }
+
+/// The stored release date of a version of any status.
+pub(crate) fn stored_date(catalog: &Catalog, id: &EntryId) -> Result<Reply, RequestError> {
+    let entry = catalog.get(id).ok_or_else(RequestError::not_found)?;
+    Ok(Reply::ReleaseDate(entry.released()))
+}

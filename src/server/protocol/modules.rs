@@ -6,6 +6,7 @@ use std::sync::Arc;
 use axum::http::request::Parts;
 use axum::response::Response;
 use bytes::Bytes;
+use jiff::Timestamp;
 use serde_json::json;
 
 use provender_foundation::address::ModuleAddr;
@@ -13,17 +14,20 @@ use provender_foundation::version::ModuleVersion;
 use provender_mirror::index::listed_module_version;
 use provender_mirror::layout::module_archive;
 use provender_mirror::modules::stored_package;
-use provender_mirror::{Catalog, CatalogId, Contents, EntryId, Status};
+use provender_mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
 
 use crate::catalogs::DocumentKey;
 use crate::error::RequestError;
 use crate::protocol::discovery::find_catalog;
-use crate::protocol::files::{listed_entry, send_listed};
+use crate::protocol::files::{listed_entry, send_listed, stored_date};
 use crate::protocol::reply::Reply;
 use crate::protocol::urls::Urls;
 use crate::pull_through::modules::UpstreamModule;
 use crate::routing::routes::ModuleRoute;
 use crate::state::ServerState;
+
+/// The normalized versions of a module in its registry, with the dates that the list has.
+pub(crate) type UpstreamVersions = BTreeMap<ModuleVersion, Option<Timestamp>>;
 
 /// Responds from the mirror, or from the upstream if the mirror alone cannot serve `route`.
 pub(crate) async fn get(
@@ -52,6 +56,7 @@ pub(crate) async fn get(
             let body = stored.document(Some(DocumentKey::ModuleList), render)?;
             Ok(Reply::List(body))
         }
+        ModuleRoute::Release(version) => stored_date(catalog, &EntryId::Module(version.clone())),
         ModuleRoute::Location(version) => {
             let entry = listed_entry(catalog, &EntryId::Module(version.clone()))?;
             let (package, file) =
@@ -84,7 +89,8 @@ pub(crate) fn stored_versions(
     warning: Option<&str>,
     state: &ServerState,
 ) -> Result<Bytes, RequestError> {
-    module_versions(catalog, BTreeMap::new(), warning, state).ok_or_else(RequestError::not_found)
+    module_versions(catalog, &UpstreamVersions::new(), warning, state)
+        .ok_or_else(RequestError::not_found)
 }
 
 /// Renders a module's `versions` document from its catalog and the `upstream` versions.
@@ -94,7 +100,7 @@ pub(crate) fn stored_versions(
 /// these would otherwise select nothing.
 pub(crate) fn module_versions(
     catalog: &Catalog,
-    upstream: BTreeMap<&ModuleVersion, Status>,
+    upstream: &UpstreamVersions,
     warning: Option<&str>,
     state: &ServerState,
 ) -> Option<Bytes> {
@@ -105,7 +111,13 @@ pub(crate) fn module_versions(
     });
 
     let mut all: BTreeMap<_, _> = stored.collect();
-    all.extend(upstream);
+    for version in upstream.keys() {
+        let status = match state.policy.status(catalog, &EntryId::Module(version.clone()), None) {
+            Status::Pruned { .. } => Status::Listed,
+            status @ (Status::Listed | Status::Denied { .. } | Status::HeldBack { .. }) => status,
+        };
+        all.insert(version, status);
+    }
 
     let blocked = all.iter().rev().filter(|(_, status)| !status.is_listed());
     let blocked = blocked.map(|(version, status)| (version.to_string(), status));
@@ -124,8 +136,11 @@ pub(crate) fn module_versions(
 
     let rules = state.policy.current();
     let describe = |version: &ModuleVersion| {
-        let deprecation = rules.deprecation(catalog, &EntryId::Module(version.clone()));
-        listed_module_version(&version.to_string(), deprecation.as_deref())
+        let id = EntryId::Module(version.clone());
+        let discovered = upstream.get(version).copied().flatten();
+        let released = catalog.get(&id).and_then(Entry::released).max(discovered);
+        let deprecation = rules.deprecation(catalog, &id);
+        listed_module_version(&version.to_string(), released, deprecation.as_deref())
     };
     let versions: Vec<_> = offered.map(|(version, _)| describe(version)).collect();
     if versions.is_empty() {

@@ -14,7 +14,7 @@ use provender_protocols::registry::PackageResponse;
 
 use crate::catalogs::{CachedCatalog, DocumentKey};
 use crate::error::RequestError;
-use crate::protocol::files::{listed_entry, send_listed};
+use crate::protocol::files::{listed_entry, send_listed, stored_date};
 use crate::protocol::reply::{Reply, to_json};
 use crate::protocol::urls::Urls;
 use crate::pull_through::providers::Provider;
@@ -49,6 +49,9 @@ pub(crate) async fn get(
 
     match route {
         ProviderRoute::List(format) => list(&stored, *format).map(Reply::List),
+        ProviderRoute::Release(version) => {
+            stored_date(&stored.catalog, &EntryId::Provider(version.clone()))
+        }
         ProviderRoute::Archives(version) => {
             archives(&stored, addr, version, urls).map(Reply::Metadata)
         }

@@ -4,8 +4,11 @@ use axum::http::HeaderValue;
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
+use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::json;
+
+use provender_protocols::registry::ReleaseResponse;
 
 /// The header with the source address of a module.
 pub(crate) const MODULE_LOCATION: &str = "x-terraform-get";
@@ -18,6 +21,8 @@ pub(crate) enum Reply {
     List(Bytes),
     /// JSON with URLs, which depend on the client's token and on its address for the server.
     Metadata(Bytes),
+    /// The release date of a version, if it is known.
+    ReleaseDate(Option<Timestamp>),
     /// SHA256SUMS or its signature.
     Checksums(Bytes),
     /// The source address of a module's package.
@@ -31,6 +36,9 @@ impl IntoResponse for Reply {
         match self {
             Self::List(body) => document(JSON, "no-cache", body),
             Self::Metadata(body) => document(JSON, "no-store", body),
+            Self::ReleaseDate(published_at) => {
+                document(JSON, "no-cache", to_json(&ReleaseResponse { published_at }))
+            }
             Self::Checksums(body) => document("application/octet-stream", "no-cache", body),
             Self::ModuleLocation(location) => {
                 let body = Self::Metadata(to_json(&json!({ "location": location })));

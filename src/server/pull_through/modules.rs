@@ -3,7 +3,6 @@
 //! The tools give `download` ten seconds, but wait for an archive as long as it takes. So only the
 //! request for the archive fetches the module.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,20 +18,20 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::ModuleVersion;
 use provender_mirror::layout::module_archive;
 use provender_mirror::modules::{mirror_release, release_subdir, stored_package};
-use provender_mirror::{Catalog, CatalogId, EntryId, Status};
+use provender_mirror::{Catalog, CatalogId, Entry, EntryId};
 use provender_packages::module::{ModuleFetchError, ModuleResolver};
 
 use crate::capacity::Pull;
 use crate::error::RequestError;
 use crate::monitoring::metrics::mark_miss;
-use crate::protocol::modules::{module_versions, send_version, stored_versions};
+use crate::protocol::modules::{UpstreamVersions, module_versions, send_version, stored_versions};
 use crate::protocol::reply::Reply;
 use crate::protocol::urls::Urls;
 use crate::pull_through::cache::ResponseCache;
 use crate::pull_through::monitor::Monitor;
 use crate::pull_through::tasks::SharedTasks;
 use crate::pull_through::version_lists::{OUTAGE_WARNING, VersionLists};
-use crate::pull_through::{PullThrough, packages};
+use crate::pull_through::{PullThrough, packages, upstream_error, upstream_timeout};
 use crate::routing::routes::ModuleRoute;
 use crate::state::ServerState;
 
@@ -40,13 +39,10 @@ const MAX_DOWNLOADS: usize = 8;
 /// How long a list may take, with the dates of its versions.
 const LIST_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// Normalized module versions.
-type Versions = BTreeSet<ModuleVersion>;
-
 /// The responses of module registries, and the running downloads.
 #[derive(Debug)]
 pub(super) struct ModuleUpstream {
-    pub(super) lists: VersionLists<Versions>,
+    pub(super) lists: VersionLists<UpstreamVersions>,
     subdirs: ResponseCache<(ModuleAddr, ModuleVersion), Option<String>>,
     downloads: SharedTasks<(ModuleAddr, ModuleVersion), Result<(), RequestError>>,
 }
@@ -112,6 +108,10 @@ impl<'m> UpstreamModule<'m> {
     pub(crate) fn is_stored(&self, route: &ModuleRoute) -> bool {
         match route {
             ModuleRoute::Versions => false,
+            ModuleRoute::Release(version) => {
+                let entry = self.catalog.get(&EntryId::Module(version.clone()));
+                entry.and_then(Entry::released).is_some()
+            }
             ModuleRoute::Location(version) | ModuleRoute::Package(version) => {
                 self.has_package(version)
             }
@@ -134,6 +134,14 @@ impl<'m> UpstreamModule<'m> {
     ) -> Result<Reply, RequestError> {
         match route {
             ModuleRoute::Versions => self.list().await.map(Reply::List),
+            ModuleRoute::Release(version) => {
+                let date = tokio::time::timeout(LIST_TIMEOUT, self.date(version)).await;
+                match date.unwrap_or_else(|_| Err(upstream_timeout())) {
+                    // An outage must not block a stored version. The client says that it has no date.
+                    Err(_) if self.has_package(version) => Ok(Reply::ReleaseDate(None)),
+                    date => date.map(Reply::ReleaseDate),
+                }
+            }
             ModuleRoute::Location(version) => {
                 self.check_version(version).await?;
 
@@ -180,37 +188,29 @@ impl<'m> UpstreamModule<'m> {
         let catalog = &*self.catalog;
         let origins = self.origins();
         let date = |id: EntryId| release_date(&origins, self.addr, id);
-        let ids: Vec<_> = versions.iter().cloned().map(EntryId::Module).collect();
+        let ids: Vec<_> = versions.keys().cloned().map(EntryId::Module).collect();
         policy.fetch_release_dates(catalog, ids, deadline, date).await;
 
-        let status = |version: &ModuleVersion| {
-            policy.status(catalog, &EntryId::Module(version.clone()), None)
-        };
-        let offered = versions.iter().map(|version| match status(version) {
-            Status::Pruned { .. } => (version, Status::Listed),
-            status @ (Status::Listed | Status::Denied { .. } | Status::HeldBack { .. }) => {
-                (version, status)
-            }
-        });
-
-        module_versions(catalog, offered.collect(), None, self.state)
-            .ok_or_else(RequestError::not_found)
+        module_versions(catalog, &versions, None, self.state).ok_or_else(RequestError::not_found)
     }
 
     /// The registry's list. It is requested again if it lacks the `required` version.
     pub(super) async fn versions(
         &self,
         required: Option<&ModuleVersion>,
-    ) -> Result<Arc<Versions>, RequestError> {
+    ) -> Result<Arc<UpstreamVersions>, RequestError> {
         let request = || {
             let origins = self.origins();
             let addr = self.addr.clone();
             let request = async move {
                 let registry = origins.registry.ok_or(ModuleFetchError::Offline)?;
                 let listed = registry.available_versions(&addr).await?;
-                Ok::<Versions, Diagnostic>(
-                    listed.versions.iter().map(ModuleVersion::normalized).collect(),
-                )
+                let versions = listed.versions.iter().map(|version| {
+                    let version = version.normalized();
+                    let date = listed.discovered.get(&version).copied();
+                    (version, date)
+                });
+                Ok::<UpstreamVersions, Diagnostic>(versions.collect())
             };
             request.boxed()
         };
@@ -219,13 +219,28 @@ impl<'m> UpstreamModule<'m> {
         self.upstream.modules.lists.get(self.monitor(), required, request).await
     }
 
+    /// When the registry released one of its versions.
+    async fn date(&self, version: &ModuleVersion) -> Result<Option<Timestamp>, RequestError> {
+        let required = (!self.has_package(version)).then_some(version);
+        if !self.versions(required).await?.contains_key(version) {
+            return Err(RequestError::not_found());
+        }
+
+        let origins = self.origins();
+        let id = EntryId::Module(version.clone());
+        let request = release_date(&origins, self.addr, id.clone());
+
+        let date = self.state.policy.upstream_date(&self.catalog, &id, request).await;
+        date.map_err(|error| upstream_error(&self.state.metrics, &self.catalog.name(), &error))
+    }
+
     /// Fails if a version is denied, too new or unknown. `version` has its normal form.
     async fn check_version(&self, version: &ModuleVersion) -> Result<(), RequestError> {
         let policy = &self.state.policy;
         let id = EntryId::Module(version.clone());
         RequestError::blocked(&self.catalog, &id, &policy.status(&self.catalog, &id, None))?;
 
-        if !self.versions(Some(version)).await?.contains(version) {
+        if !self.versions(Some(version)).await?.contains_key(version) {
             return Err(RequestError::not_found());
         }
 
@@ -275,9 +290,6 @@ async fn release_date(
     addr: &ModuleAddr,
     id: EntryId,
 ) -> Result<Option<Timestamp>, Diagnostic> {
-    let (Some(registry), EntryId::Module(version)) = (&origins.registry, id) else {
-        return Ok(None);
-    };
-
-    registry.published_at(addr, &version).await
+    let EntryId::Module(version) = id else { return Ok(None) };
+    origins.release_date(addr, &version).await
 }

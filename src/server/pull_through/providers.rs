@@ -16,7 +16,7 @@ use provender_mirror::index::FileUrls as _;
 use provender_mirror::layout::provider_archive;
 use provender_mirror::providers::{find_package, preview_package};
 use provender_mirror::trust::TrustError;
-use provender_mirror::{Catalog, CatalogId, Contents, EntryId, index};
+use provender_mirror::{Catalog, CatalogId, Contents, Entry, EntryId, index};
 use provender_packages::provider::{ExpectedChecksums, PackageMeta};
 use provender_protocols::registry::{
     ArchiveEntry, AvailableVersions, PackageResponse, VersionDocument,
@@ -114,6 +114,10 @@ impl<'a> Provider<'a> {
     pub(crate) fn is_needed(&self, route: &ProviderRoute) -> bool {
         match route {
             ProviderRoute::List(_) | ProviderRoute::Archives(_) => true,
+            ProviderRoute::Release(version) => {
+                let entry = self.catalog.get(&EntryId::Provider(version.clone()));
+                entry.and_then(Entry::released).is_none()
+            }
             ProviderRoute::Metadata(id) => !self.is_stored(route) || self.lacks_reported(id),
             ProviderRoute::Checksums(_) | ProviderRoute::Package(_) => !self.is_stored(route),
         }
@@ -123,7 +127,9 @@ impl<'a> Provider<'a> {
     pub(crate) fn is_stored(&self, route: &ProviderRoute) -> bool {
         match route {
             ProviderRoute::List(_) => !self.catalog.is_empty(),
-            ProviderRoute::Archives(version) => self.is_listed(version),
+            ProviderRoute::Release(version) | ProviderRoute::Archives(version) => {
+                self.is_listed(version)
+            }
             ProviderRoute::Metadata(id) => self.has_checksums(id),
             ProviderRoute::Checksums(route) => route.package(self.addr).is_none_or(|id| {
                 self.has_checksums(&id) && has_digest(&self.catalog, &id, route.digest)
@@ -212,6 +218,9 @@ impl<'a> Provider<'a> {
             ProviderRoute::List(format) => {
                 self.pull.providers.lists.get(self, *format).await.map(Reply::List)
             }
+            ProviderRoute::Release(version) => {
+                self.release_date(version).await.map(Reply::ReleaseDate)
+            }
             ProviderRoute::Archives(version) => {
                 Ok(Reply::Metadata(to_json(&self.archives(version, urls).await?)))
             }
@@ -276,13 +285,23 @@ impl<'a> Provider<'a> {
         checksums(&preview, route)
     }
 
+    async fn release_date(&self, version: &Version) -> Result<Option<Timestamp>, RequestError> {
+        let entry = EntryId::Provider(version.clone());
+        let request = self.request_date(version);
+
+        let date = self.state.policy.upstream_date(&self.catalog, &entry, request).await;
+        date.map_err(|error| upstream_error(&self.state.metrics, &self.catalog.name(), &error))
+    }
+
+    async fn request_date(&self, version: &Version) -> Result<Option<Timestamp>, Diagnostic> {
+        let origins = self.pull.origins(self.addr.hostname());
+        Ok(origins.source.release_date(self.addr, version).await?)
+    }
+
     /// Fails if a version is denied or too new.
     pub(super) async fn check_version(&self, version: &Version) -> Result<(), RequestError> {
         let entry = EntryId::Provider(version.clone());
-        let date = async {
-            let origins = self.pull.origins(self.addr.hostname());
-            origins.source.release_date(self.addr, version).await.map_err(Diagnostic::from)
-        };
+        let date = self.request_date(version);
 
         let checked = self.state.policy.check_upstream(&self.catalog, &entry, date).await;
         checked.map_err(|error| {

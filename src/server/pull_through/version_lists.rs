@@ -3,7 +3,6 @@
 //! An old list is never used in place of a failed one: clients would select a version that the
 //! server cannot download.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,13 +11,13 @@ use futures_util::future::BoxFuture;
 
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::version::ModuleVersion;
 use provender_mirror::catalog::ModuleRelease;
 use provender_mirror::modules::release_identity;
 use provender_mirror::{Catalog, CatalogId, Contents, Entry, EntryId};
 use provender_protocols::registry::{AvailableVersions, ServiceId};
 
 use crate::error::RequestError;
+use crate::protocol::modules::UpstreamVersions;
 use crate::pull_through::cache::ResponseCache;
 use crate::pull_through::health::RequestKind;
 use crate::pull_through::monitor::Monitor;
@@ -49,11 +48,11 @@ impl VersionList for AvailableVersions {
     }
 }
 
-impl VersionList for BTreeSet<ModuleVersion> {
+impl VersionList for UpstreamVersions {
     const SERVICE: ServiceId = ServiceId::MODULES_V1;
 
     fn offers(&self, entry: &EntryId) -> bool {
-        matches!(entry, EntryId::Module(version) if self.contains(version))
+        matches!(entry, EntryId::Module(version) if self.contains_key(version))
     }
 }
 
@@ -186,7 +185,7 @@ async fn request_files(monitor: &Monitor, entry: &Entry) -> Result<(), Diagnosti
     }
 
     if let (CatalogId::Module(addr), Contents::Module(release)) = source
-        && let ModuleRelease { version, package: Some(package) } = release
+        && let ModuleRelease { version, package: Some(package), .. } = release
     {
         let origins = monitor.pull().module_origins(addr);
         if release_identity(&origins, addr, version).await? != package.identity() {

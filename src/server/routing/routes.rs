@@ -60,6 +60,8 @@ pub(crate) enum Route {
 #[derive(Debug)]
 pub(crate) enum ProviderRoute {
     List(ProviderList),
+    /// `VERSION`, with the release date.
+    Release(Version),
     /// `VERSION.json` of a network mirror.
     Archives(Version),
     /// `VERSION/download/OS/ARCH` of a registry.
@@ -95,6 +97,8 @@ pub(crate) struct ChecksumsRoute {
 pub(crate) enum ModuleRoute {
     /// `versions`
     Versions,
+    /// `VERSION`, with the release date.
+    Release(ModuleVersion),
     /// `VERSION/download`
     Location(ModuleVersion),
     /// `VERSION/module.zip`
@@ -302,7 +306,8 @@ impl ProviderRoute {
             }
             [name] => match name.strip_suffix(".json") {
                 Some(version) => version.parse().ok().map(Self::Archives),
-                None => Self::from_file_name(addr, name, query),
+                None => Self::from_file_name(addr, name, query)
+                    .or_else(|| name.parse().ok().map(Self::Release)),
             },
             [version, name] if name.split('_').nth(1) == Some(*version) => {
                 Self::from_file_name(addr, name, query)
@@ -354,6 +359,7 @@ impl ModuleRoute {
 
         match segments {
             ["versions"] => Some(Self::Versions),
+            [version] => normalize(version).map(Self::Release),
             [version, "download"] => normalize(version).map(Self::Location),
             [version, MODULE_ARCHIVE] => normalize(version).map(Self::Package),
             _ => None,
@@ -472,6 +478,8 @@ mod tests {
         for (path, expected) in [
             ("/a.test/acme/net/versions", plain),
             ("/a.test/acme/net/1.0.0.json", plain),
+            ("/a.test/acme/net/1.0.0", plain),
+            ("/modules/a.test/acme/vpc/aws/1.2.0", plain),
             ("/a.test/acme/net/1.0.0-RC1/download/linux/arm", plain),
             ("/a.test/acme/net/1.0.0-RC1/terraform-provider-net_1.0.0-RC1_linux_arm.zip", plain),
             ("/a.test/acme/net/terraform-provider-net_1.0.0_SHA256SUMS.sig", plain),

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use jiff::Timestamp;
 use url::Url;
 
 use provender_configuration::UnresolvedCall;
@@ -366,16 +367,27 @@ impl ModuleResolver {
             return Ok(None);
         }
 
-        let released = match &self.registry {
-            Some(registry) if self.mirror.is_none() => registry.published_at(addr, version).await,
-            Some(_) | None => Ok(None),
-        };
-        let released = released.map_err(|error| {
+        let released = self.release_date(addr, version).await.map_err(|error| {
             let message = format!("cannot find out when version {version} was released");
             ModuleInstallError::Call(with_min_age_hint(error).context(message))
         })?;
 
         Ok(self.policy.check_age(ReleaseName::module(addr, version), limit, released))
+    }
+
+    /// When a version was released; `None` if the mirror or the registry does not report it.
+    ///
+    /// Fails if the mirror or the registry cannot be queried, or its response is invalid.
+    pub async fn release_date(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Result<Option<Timestamp>, Diagnostic> {
+        match (&self.mirror, &self.registry) {
+            (Some(mirror), _) => mirror.release_date(addr, version).await,
+            (None, Some(registry)) => registry.published_at(addr, version).await,
+            (None, None) => Ok(None),
+        }
     }
 
     /// The location of a version's package, and the module's directory in it.

@@ -86,13 +86,19 @@ impl OriginSource {
         Ok(meta.signed_at().max(published))
     }
 
-    /// A package of a version: the one for this machine if there is one, because it may be needed
-    /// next.
+    /// A package of a version: one whose metadata is known, or else the one for this machine,
+    /// because it may be needed next.
     async fn any_package(
         &self,
         addr: &ProviderAddr,
         version: &Version,
     ) -> Result<PackageId, SourceError> {
+        let known =
+            self.metas.keys_where(|meta| meta.id.version == *version && meta.id.addr == *addr);
+        if let Some(id) = known.into_iter().min() {
+            return Ok(id);
+        }
+
         let versions = self.registry.available_versions(addr).await?;
         let listed = versions.get(version).map(|entry| &entry.platforms[..]).unwrap_or_default();
 

@@ -226,8 +226,7 @@ impl ModuleRegistryClient {
             self.api.published_at(addr.hostname(), path, &release, MissingDate::Error).await?;
 
         let versions = self.available_versions(addr).await?;
-        let matching = versions.discovered.iter().filter(|(discovered, _)| discovered == version);
-        Ok(published.max(matching.map(|(_, time)| *time).max()))
+        Ok(published.max(versions.discovered.get(&version.normalized()).copied()))
     }
 
     async fn fetch_location(

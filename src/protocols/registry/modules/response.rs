@@ -60,8 +60,8 @@ pub struct AvailableModuleVersions {
     /// In the order of the response, because the first of several versions with equal precedence is
     /// selected.
     pub versions: Vec<ModuleVersion>,
-    /// When OpenTofu's registry found the releases (facts/serving 5.2).
-    pub(crate) discovered: Vec<(ModuleVersion, Timestamp)>,
+    /// When OpenTofu's registry found the releases (facts/serving 5.2), by their normal form.
+    pub discovered: BTreeMap<ModuleVersion, Timestamp>,
     /// Why the registry advises against a version, by its normal form. Safe to print.
     pub deprecations: BTreeMap<ModuleVersion, String>,
     /// The first few versions that cannot be parsed, as received.
@@ -85,7 +85,11 @@ impl AvailableModuleVersions {
         for ListedModuleVersion { version: text, discovered, deprecation } in module.versions {
             match text.parse::<ModuleVersion>() {
                 Ok(version) => {
-                    available.discovered.extend(discovered.map(|time| (version.clone(), time)));
+                    if let Some(time) = discovered {
+                        let latest =
+                            available.discovered.entry(version.normalized()).or_insert(time);
+                        *latest = time.max(*latest);
+                    }
                     if let Some(reason) = deprecation.and_then(Deprecation::into_reason) {
                         available.deprecations.insert(version.normalized(), reason);
                     }

@@ -133,7 +133,10 @@ fn new_module_versions_are_held_back() {
     let get = |name: &str| server.get(&format!("{SERVED}/{name}"));
 
     assert_eq!(["1.1.0/module.zip", "1.0.0/download"].map(|name| get(name).status()), [410, 200]);
-    assert_snapshot!(get("versions").text(), @r#"{"modules":[{"versions":[{"version":"1.0.0"}]}]}"#);
+
+    let list: serde_json::Value = serde_json::from_slice(&get("versions").body).unwrap();
+    let expected = json!([{ "version": "1.0.0", "discovered": "2020-01-01T00:00:00Z" }]);
+    assert_eq!(list["modules"][0]["versions"], expected);
 }
 
 #[test]

@@ -322,7 +322,8 @@ fn packages_that_were_signed_later_than_others_of_their_version_are_held_back() 
 #[test]
 fn releases_without_a_date_pass_with_one_note() {
     let fixture = fixture("min_age = \"7d\"\n");
-    fixture.mirror(["--min-age", "0d", NET]).expect_code(0);
+    let archive = format!("mirror/{NET}/{}", paths::filename("acme/net", "2.0.0", LINUX));
+    fixture.cx.write(&archive, fixture.registry.archive_bytes("acme/net", "2.0.0", LINUX));
 
     let arguments = ["mirror", "--from", "mirror", "--to", "other", NET, "--platform", LINUX];
     let outcome = fixture.run(arguments).expect_code(0);
