@@ -576,7 +576,7 @@ const JSON_RESULTS: &[(&str, &str)] = &[
         "As for `mirror list`, for the unused versions with their status before the run. Also \
          `dry_run`, and `empties_mirror` (whether nothing remains).",
     ),
-    ("mirror delete", "`address`, `version` and `dry_run`."),
+    ("mirror delete", "`address`, `version` (null for a source), `denied` and `dry_run`."),
     (
         "publish",
         "`address`, `version`, `files`, `left_out` (the reason by name), `size` (bytes) and \

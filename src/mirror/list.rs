@@ -41,7 +41,7 @@ pub struct ListedEntry {
     pub deprecation: Option<String>,
     /// Whether it came from `publish`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) published: bool,
+    pub published: bool,
     /// Who has published it, and from what.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub provenance: Option<Provenance>,

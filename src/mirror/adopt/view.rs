@@ -116,7 +116,7 @@ impl Mirror {
 }
 
 impl Survey {
-    fn preview(&self) -> Catalog {
+    pub(crate) fn preview(&self) -> Catalog {
         let mut catalog = Catalog::clone(&self.snapshot.catalog);
         let unknown = Sha256Digest::compute(&[]);
 

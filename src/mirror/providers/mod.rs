@@ -19,5 +19,6 @@ pub(crate) use requirements::{
     LockedHosts, requirements_from_lock_file, requirements_from_requests,
     requirements_without_catalog,
 };
+pub(crate) use run::archive_at;
 pub(crate) use run::mirrored_platforms;
 pub use run::{PresentCheck, ProviderMirror, ProviderOptions};

@@ -1,19 +1,32 @@
-//! `mirror delete`: removes the files of one published version, and keeps its number reserved.
+//! `mirror delete`: removes the files of a published version, which keeps its number reserved, or
+//! of a denied package, which stays denied.
+
+use std::collections::BTreeSet;
 
 use serde::Serialize;
 
+use provender_foundation::address::{ModuleAddr, ModuleRequest, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::version::ModuleVersion;
 use provender_packages::context::{MirrorAccess, MirrorLocation};
 use provender_packages::report::WriteMode;
+use provender_settings::ReleaseRules;
 
+use crate::catalog::ProviderRelease;
+use crate::git::repository_id;
 use crate::layout::unpacked_provider;
 use crate::list::ListedEntry;
-use crate::publish::ReleaseId;
-use crate::{Catalog, CatalogId, Confirmation, Entry, Mirror, MirrorContext, existing_mirror};
+use crate::policy::apply_rules;
+use crate::providers::archive_at;
+use crate::publish::id::ADDRESS_HINT;
+use crate::{
+    Catalog, CatalogId, CatalogSnapshot, Confirmation, Contents, Entry, EntryId, EntryOrigin,
+    IndexCheck, Mirror, MirrorContext, Status, existing_mirror,
+};
 
-/// Which published version `mirror delete` removes, and from which mirror.
+/// Which package `mirror delete` removes, and from which mirror.
 pub struct DeleteRequest<'a> {
-    /// `ADDRESS@VERSION`.
+    /// `ADDRESS@VERSION`, or a repository or an archive as `mirror list` names it.
     pub release: &'a str,
     /// `None` for the configured mirror.
     pub mirror: Option<&'a str>,
@@ -26,19 +39,21 @@ pub struct DeleteRequest<'a> {
 pub struct DeleteReport {
     pub dry_run: bool,
     pub address: String,
-    pub version: String,
+    /// `None` for a repository or an archive.
+    pub version: Option<String>,
+    /// Whether it stays in the catalog as denied.
+    pub denied: bool,
 }
 
-/// Deletes a published version and its files. A second run finishes an interrupted one (promise
-/// 10).
+/// Deletes the files of a published version or a denied package. A second run finishes an
+/// interrupted one (promise 10).
 ///
-/// Fails if the address is invalid, the version was not published, the user does not confirm, or
-/// the mirror is a web server or cannot be updated.
+/// Fails if the address is invalid, the package is neither published nor denied, the user does not
+/// confirm, or the mirror is a web server or cannot be updated.
 pub async fn delete(
     context: &MirrorContext<'_>,
     request: &DeleteRequest<'_>,
 ) -> Result<DeleteReport, Diagnostic> {
-    let id: ReleaseId = request.release.parse()?;
     let location = context.required_mirror(request.mirror, MirrorAccess::Write, "--mirror")?;
     if matches!(location, MirrorLocation::Http(_)) {
         return Err(ExitCode::Usage.error("cannot delete a version through a server").hint(
@@ -47,38 +62,188 @@ pub async fn delete(
     }
 
     let mirror = existing_mirror(context, &location).await?;
+    let rules = &context.policy().rules;
 
-    let mut snapshot = mirror.read_for_update(&id.catalog()).await?;
-    let entry = snapshot.catalog.immutable_entry(&id.entry()).cloned().ok_or_else(|| {
-        ExitCode::NotFound
-            .error(format!("{id} is not published in `{location}`"))
-            .hint(hint!("list the versions with ", ["mirror", "list", "--mirror", location]))
-            .hint("to block a mirrored version, add a `deny` block to the project file")
-    })?;
-
-    let dry_run = request.mode == WriteMode::DryRun;
-    if !dry_run {
-        confirm(request.confirmation, ListedEntry::new(&snapshot.catalog, &entry)).await?;
-
-        let remove = |catalog: &mut Catalog| {
-            catalog.delete_published(&id.entry());
-            Ok(())
+    let mut targets = Vec::new();
+    let mut entries = Vec::new();
+    for (catalog, id) in find_candidates(&mirror, request.release).await? {
+        let snapshot = mirror.read_for_update(&catalog).await?;
+        let mut preview = match mirror.survey(snapshot.clone()).await? {
+            Some(survey) => survey.preview(),
+            None => Catalog::clone(&snapshot.catalog),
         };
-        mirror.update(&mut snapshot, remove).await?;
-        delete_files(&mirror, &id.catalog(), &entry).await?;
+
+        if let Some(entry) = begin_deletion(&mut preview, &id, rules) {
+            entries.push(ListedEntry::new(&preview, &entry));
+            targets.push((snapshot, id));
+        }
     }
 
-    Ok(DeleteReport { dry_run, address: id.address(), version: id.version() })
+    let first = entries.first().ok_or_else(|| not_deletable(request.release, &location))?;
+    let dry_run = request.mode == WriteMode::DryRun;
+    if !dry_run {
+        confirm(request.confirmation, &entries).await?;
+        for (snapshot, id) in &mut targets {
+            delete_entry(&mirror, snapshot, id, rules).await?;
+        }
+    }
+
+    Ok(DeleteReport {
+        dry_run,
+        address: first.name.clone(),
+        version: first.version.clone(),
+        denied: matches!(first.status, Status::Denied { .. }),
+    })
 }
 
-async fn confirm(confirmation: Confirmation<'_>, entry: ListedEntry) -> Result<(), Diagnostic> {
+/// The entries that `text` can mean. As in a `deny` block, an address without a host stands for both
+/// public registries.
+async fn find_candidates(
+    mirror: &Mirror,
+    text: &str,
+) -> Result<BTreeSet<(CatalogId, EntryId)>, Diagnostic> {
+    let mut found: BTreeSet<_> =
+        Tool::ALL.into_iter().filter_map(|tool| parse_release(text, tool)).collect();
+    if !found.is_empty() {
+        return Ok(found);
+    }
+
+    let repository = repository_id(text.trim_start_matches("git::"));
+    for id in mirror.backend().catalog_ids().await? {
+        if matches!(id, CatalogId::Repository(_) | CatalogId::Archive(_))
+            && (repository.as_ref() == Some(&id) || mirror.read(&id).await?.catalog.name() == text)
+        {
+            found.insert((id, EntryId::Source));
+        }
+    }
+
+    if found.is_empty() {
+        return Err(ExitCode::Usage
+            .error(format!("`{text}` is neither one version nor a source in the mirror"))
+            .hint(ADDRESS_HINT));
+    }
+    Ok(found)
+}
+
+/// Parses `ADDRESS@VERSION`. The version may start with `v`, as tags do.
+fn parse_release(text: &str, tool: Tool) -> Option<(CatalogId, EntryId)> {
+    let (address, version) = text.split_once('@')?;
+    let version = version.strip_prefix('v').unwrap_or(version);
+    semver::Version::parse(version).ok()?;
+
+    if ModuleRequest::looks_like_module(text) {
+        let addr = ModuleAddr::parse(address, tool).ok()?;
+        let version: ModuleVersion = version.parse().ok()?;
+        Some((CatalogId::Module(addr), EntryId::Module(version.normalized())))
+    } else {
+        let addr = ProviderAddr::parse(address, tool).ok()?;
+        Some((CatalogId::Provider(addr), EntryId::Provider(version.parse().ok()?)))
+    }
+}
+
+fn not_deletable(release: &str, location: &MirrorLocation) -> Diagnostic {
+    ExitCode::NotFound
+        .error(format!("`{release}` is not published or denied in `{location}`"))
+        .hint(hint!("list the versions with ", ["mirror", "list", "--mirror", location]))
+        .hint("to delete a mirrored package, first add a `deny` block to the project file")
+}
+
+/// The catalog hides the files before they are deleted, and describes them until then (promise 10).
+async fn delete_entry(
+    mirror: &Mirror,
+    snapshot: &mut CatalogSnapshot,
+    id: &EntryId,
+    rules: &ReleaseRules,
+) -> Result<(), Diagnostic> {
+    let begin = |catalog: &mut Catalog| {
+        begin_deletion(catalog, id, rules).ok_or_else(|| {
+            ExitCode::Local.error("another process has allowed the package; nothing was deleted")
+        })
+    };
+    let entry = mirror.update(snapshot, begin).await?;
+
+    delete_files(mirror, &snapshot.catalog.id, &entry).await?;
+    delete_strays(mirror, snapshot, id).await?;
+
+    let finish = |catalog: &mut Catalog| {
+        if let Some(entry) = catalog.get(id).filter(|entry| is_denied(entry)) {
+            catalog.insert(without_packages(entry.clone()));
+        }
+        Ok(())
+    };
+    mirror.update(snapshot, finish).await
+}
+
+/// Records the digests of a package, and its denial. Returns the entry whose files are to be
+/// deleted; `None` if it is neither published nor denied.
+fn begin_deletion(catalog: &mut Catalog, id: &EntryId, rules: &ReleaseRules) -> Option<Entry> {
+    // The denial may be only in the project file, since a server does not store its rules.
+    let mut decided = catalog.only(id);
+    apply_rules(&mut decided, rules);
+    let mut entries = catalog.get(id).into_iter().chain(decided.get(id));
+    let denied = entries.find(|entry| is_denied(entry)).cloned();
+
+    if let Some(mut published) = catalog.immutable_entry(id).cloned() {
+        catalog.delete_published(id);
+        if let Some(denied) = denied {
+            published.status = denied.status.clone();
+            catalog.insert(without_packages(denied));
+        }
+        return Some(published);
+    }
+
+    let denied = denied?;
+    catalog.insert(denied.clone());
+    if !denied.files(&catalog.id).is_empty() {
+        catalog.keep_digests(id);
+    }
+    Some(denied)
+}
+
+fn is_denied(entry: &Entry) -> bool {
+    matches!(entry.status, Status::Denied { .. })
+}
+
+/// The entry as if it had been denied before it was mirrored. Only versions have such entries.
+fn without_packages(mut entry: Entry) -> Entry {
+    match &mut entry.contents {
+        Contents::Provider(release) => *release = ProviderRelease::new(release.version.clone()),
+        Contents::Module(release) => release.package = None,
+        Contents::Repository(_) | Contents::Archive(_) => {}
+    }
+
+    Entry { origin: EntryOrigin::Added, provenance: None, ..entry }
+}
+
+/// Deletes the archives of a provider version that its catalog lacks. The tools would install them
+/// from a filesystem mirror.
+async fn delete_strays(
+    mirror: &Mirror,
+    snapshot: &CatalogSnapshot,
+    id: &EntryId,
+) -> Result<(), Diagnostic> {
+    let catalog = &snapshot.catalog;
+    let (CatalogId::Provider(addr), EntryId::Provider(version)) = (&catalog.id, id) else {
+        return Ok(());
+    };
+
+    let check = IndexCheck::Entries(BTreeSet::new());
+    let mut strays = mirror.backend().plan(catalog, &check).await?.strays;
+    strays.retain(|path| archive_at(addr, path).is_some_and(|stray| stray.version == *version));
+    mirror.backend().delete(&catalog.id, &strays).await
+}
+
+async fn confirm(
+    confirmation: Confirmation<'_>,
+    entries: &[ListedEntry],
+) -> Result<(), Diagnostic> {
     let is_confirmed = match confirmation {
         Confirmation::Given => true,
-        Confirmation::Ask(ask) => ask(&[entry]).await,
+        Confirmation::Ask(ask) => ask(entries).await,
         Confirmation::Unavailable => {
             return Err(ExitCode::Usage
                 .error("`--yes` is required without a terminal")
-                .hint("the version cannot be published again; pass `--yes` to delete it"));
+                .hint("this cannot be undone; pass `--yes` to delete it"));
         }
     };
 

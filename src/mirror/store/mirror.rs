@@ -167,15 +167,23 @@ impl Mirror {
         Err(self.contention_error(&snapshot.catalog))
     }
 
-    /// An interrupted `mirror prune` leaves entries whose files it has deleted. So an entry that is no longer
-    /// pruned keeps only the packages that exist (promise 10).
+    /// `mirror delete` and an interrupted `mirror prune` leave entries whose files are deleted. So an
+    /// entry that is no longer denied or pruned keeps only the packages that exist (promise 10).
     async fn forget_deleted_packages(
         &self,
         catalog: &mut Catalog,
         earlier: &Catalog,
     ) -> Result<(), Diagnostic> {
-        for pruned in earlier.entries().filter(|entry| entry.status.is_pruned()) {
-            let restored = catalog.get(&pruned.id()).filter(|entry| !entry.status.is_pruned());
+        for hidden in earlier.entries().filter(|entry| !entry.status.is_listed()) {
+            let id = hidden.id();
+            let restored = catalog.get(&id).filter(|entry| {
+                if hidden.status.is_pruned() {
+                    !entry.status.is_pruned()
+                } else {
+                    entry.status.is_listed() && earlier.evicted(&id).is_some()
+                }
+            });
+
             for file in restored.map(|entry| entry.files(&earlier.id)).unwrap_or_default() {
                 if self.locate(&file).await?.is_none() {
                     catalog.remove_package(&file);

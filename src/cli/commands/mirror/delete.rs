@@ -14,7 +14,7 @@ use crate::session::Session;
 
 #[derive(Debug, Args)]
 pub(super) struct DeleteArgs {
-    /// Module `HOST/NAMESPACE/NAME/SYSTEM@VERSION` or provider `HOST/NAMESPACE/TYPE@VERSION`
+    /// Provider or module with `@VERSION`, or a source as `mirror list` shows it
     #[arg(value_name = "ADDRESS")]
     release: String,
 
@@ -25,7 +25,7 @@ pub(super) struct DeleteArgs {
     #[arg(short, long)]
     yes: bool,
 
-    /// Check that the version is published, and delete nothing
+    /// Check that the package is published or denied, and delete nothing
     #[arg(long)]
     dry_run: bool,
 }

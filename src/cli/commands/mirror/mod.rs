@@ -68,10 +68,10 @@ enum MirrorCommand {
     #[command(short_help_adds = &["lock", "check", "json"])]
     #[command(example = "mirror prune DIR --unused-for 30d")]
     Prune(prune::PruneArgs),
-    /// Delete a published version, e.g. after a leaked secret
+    /// Delete a published version, or the files of a denied package
     ///
-    /// Its digests stay in the catalog, so its number cannot be used again. Other mirrors keep
-    /// their copies.
+    /// Use it after a leaked secret, or for malware. The number of a published version cannot be
+    /// used again, and a denied package stays denied. Other mirrors keep their copies.
     #[command(args = shared_options(&[Group::Tls]))]
     #[command(short_help_adds = &["mirror", "json"])]
     #[command(example = "mirror delete tf.example.com/acme/vpc/aws@1.4.0 --mirror DIR")]

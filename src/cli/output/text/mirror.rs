@@ -178,7 +178,12 @@ pub(crate) fn confirm_delete(
 ) -> BoxFuture<'static, bool> {
     printer.prompt_details(&mirror_lines(entries));
 
-    confirm(printer, "Delete this version? It cannot be published again. [y/N]".to_owned())
+    let question = if entries.iter().any(|entry| entry.published) {
+        "Delete this version? It cannot be published again. [y/N]"
+    } else {
+        "Delete the files of this package? [y/N]"
+    };
+    confirm(printer, question.to_owned())
 }
 
 /// Asks whether an export has the expected digest.

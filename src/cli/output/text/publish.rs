@@ -79,10 +79,17 @@ fn key_lines(keys: &[FormerKey]) -> Lines {
 impl Report for DeleteReport {
     fn print_text(&self, printer: &Printer) {
         let verb = if self.dry_run { "would delete" } else { "deleted" };
-        printer.summary(format!("{verb} `{}` {}", self.address, self.version));
+        let version =
+            self.version.as_ref().map(|version| format!(" {version}")).unwrap_or_default();
+        let denial = if self.denied { "; it stays denied" } else { "" };
+        printer.summary(format!("{verb} `{}`{version}{denial}", self.address));
 
         if !self.dry_run {
-            printer.note("note: clients' caches keep their copies, so rotate any secret in it");
+            printer.note(if self.denied {
+                "note: clients' caches and other mirrors keep their copies"
+            } else {
+                "note: clients' caches keep their copies, so rotate any secret in it"
+            });
             printer.note("note: users who have locked it must run `provender lock --upgrade`");
         }
     }

@@ -12,6 +12,8 @@ mod bucket_errors;
 mod bucket_modules;
 mod buckets;
 mod content;
+#[cfg(unix)]
+mod delete;
 mod failures;
 pub(super) mod from;
 mod http2;

@@ -292,3 +292,21 @@ fn interrupted_release_is_hidden_until_the_same_content_finishes_it() {
     publish_both(&cx, &mirror, 10);
     run(&cx, &format!("mirror verify --mirror {mirror}")).expect_code(0);
 }
+
+#[test]
+fn deleted_release_stays_denied_and_copies_get_the_denial() {
+    let cx = context();
+    publish_both(&cx, "m", 10);
+    run(&cx, "mirror copy --from m --to copy").expect_code(0);
+
+    cx.write("provender.hcl", format!("deny \"{VPC}\" {{ reason = \"malware\" }}\n"));
+    run(&cx, &format!("mirror delete {VPC}@1.0.0 --mirror m --yes")).expect_code(0);
+    cx.write("provender.hcl", "");
+    run(&cx, "mirror copy --from m --to copy").expect_code(0);
+
+    for mirror in ["m", "copy"] {
+        run(&cx, &format!("mirror verify --mirror {mirror}")).expect_code(0);
+        let listing = run(&cx, &format!("mirror list --mirror {mirror}"));
+        assert!(listing.stdout.contains("malware"), "{listing}");
+    }
+}

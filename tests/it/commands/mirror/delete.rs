@@ -1,0 +1,107 @@
+//! `mirror delete` of denied packages. Published versions are in `publish/lifetime.rs`.
+
+use super::buckets::LARGE;
+use super::modules::{app, registry_with_modules, repository};
+use crate::commands::fixture::{Fixture, LINUX};
+use crate::commands::module_fixture::file;
+use crate::support::archive::zip;
+use crate::support::module::call;
+use crate::support::oci::{OciAuth, TestOciRegistry};
+use crate::support::{Outcome, ProviderSpec, Reply, TestBucket};
+
+const NET: &str = "registry.example.test/acme/net";
+
+fn run(fixture: &Fixture, line: &str) -> Outcome {
+    fixture.cx.run(line.split(' '))
+}
+
+fn package_files(fixture: &Fixture) -> Vec<String> {
+    let mut names = fixture.names("mirror");
+    names.retain(|name| [".zip", ".bin", ".bundle"].iter().any(|end| name.ends_with(end)));
+    names
+}
+
+#[test]
+fn denied_provider_loses_its_files_and_stays_denied_in_every_backend() {
+    let net = ProviderSpec::new("acme/net").platforms([LINUX]).payload_size(LARGE);
+    let mut fixture = Fixture::with_providers([net.version("1.0.0")]);
+    let bucket = TestBucket::start(&mut fixture.cx);
+    let oci = TestOciRegistry::start(OciAuth::None);
+    fixture.root([("acme/net", "")]);
+
+    for mirror in ["mirror".to_owned(), bucket.url("m"), oci.url("m")] {
+        let add = format!("mirror {NET}@1.0.0 --to {mirror} --platform {LINUX}");
+        let delete = format!("mirror delete {NET}@1.0.0 --mirror {mirror} --yes");
+        let list = || run(&fixture, &format!("mirror list --mirror {mirror} --json")).result();
+        run(&fixture, &add).expect_code(0);
+        run(&fixture, &delete).expect_code(12);
+
+        fixture.cx.write("provender.hcl", format!("deny \"{NET}\" {{ reason = \"malware\" }}\n"));
+        run(&fixture, &format!("{delete} --dry-run")).expect_code(0);
+        assert_eq!(list()["entries"][0]["status"]["kind"], "listed");
+        run(&fixture, &delete).expect_code(0);
+
+        // `verify` would report a remaining file, since the catalog no longer has it.
+        fixture.cx.write("provender.hcl", "");
+        run(&fixture, &format!("mirror verify --mirror {mirror}")).expect_code(0);
+        assert_eq!(list()["entries"][0]["size"], 0);
+
+        run(&fixture, &delete).expect_code(0);
+        assert_eq!(list()["entries"][0]["status"]["reason"], "malware");
+
+        fixture.cx.write("provender.hcl", format!("allow \"{NET}\" {{}}\n"));
+        run(&fixture, &add).expect_code(0);
+        run(&fixture, &format!("mirror verify --mirror {mirror} --root . --platform {LINUX}"))
+            .expect_code(0);
+    }
+}
+
+#[test]
+fn short_address_deletes_a_public_provider_and_keeps_its_digests() {
+    let mut fixture = Fixture::standard();
+    fixture.cx.config(&fixture.registry.host_block("registry.opentofu.org"));
+    let add = || fixture.mirror(["acme/net@1.0.0", "--tool", "tofu"]);
+    add().expect_code(0);
+
+    let stray = "registry.opentofu.org/acme/net/terraform-provider-net_1.0.0_darwin_arm64.zip";
+    let archive = fixture.registry.archive_bytes("acme/net", "1.0.0", "darwin_arm64");
+    fixture.cx.write(&format!("mirror/{stray}"), archive);
+
+    fixture.cx.write("provender.hcl", "deny \"acme/net\" {}\n");
+    run(&fixture, "mirror delete acme/net@1.0.0 --mirror mirror --yes").expect_code(0);
+    assert_eq!(package_files(&fixture), [""; 0]);
+
+    fixture.cx.write("provender.hcl", "allow \"acme/net\" {}\n");
+    fixture.registry.publish(&ProviderSpec::new("acme/net").payload_size(77).version("1.0.0"));
+    add().expect_code(10);
+}
+
+#[test]
+fn every_kind_of_module_is_deleted_and_returns_once_it_is_allowed() {
+    let fixture = registry_with_modules();
+    fixture.registry.route("/a.zip", Reply::body(zip(&[file("main.tf", "")])));
+    let calls = [
+        call("app", &app()),
+        call("archive", &fixture.registry.url("/a.zip")),
+        call("git", &repository(&fixture, "lib", &[("main.tf", "")])),
+    ];
+    fixture.cx.write("main.tf", calls.concat());
+    fixture.mirror(["--root", "."]).expect_code(0);
+    let count = package_files(&fixture).len();
+
+    fixture.cx.write("provender.hcl", format!("deny \"**\" {{}}\ndeny \"{NET}\" {{}}\n"));
+    let listing = run(&fixture, "mirror list --mirror mirror --json").result();
+    for entry in listing["entries"].as_array().unwrap() {
+        let parts = [&entry["address"], &entry["version"]].map(serde_json::Value::as_str);
+        let name = parts.into_iter().flatten().collect::<Vec<_>>().join("@");
+        let name = name.replace("[PORT]", &fixture.registry.port().to_string());
+        fixture.run(["mirror", "delete", &name, "--mirror", "mirror", "--yes"]).expect_code(0);
+    }
+    assert_eq!(package_files(&fixture), [""; 0]);
+    run(&fixture, "mirror verify --mirror mirror").expect_code(0);
+
+    fixture.cx.write("provender.hcl", format!("allow \"**\" {{}}\nallow \"{NET}\" {{}}\n"));
+    fixture.mirror(["--root", "."]).expect_code(0);
+    assert_eq!(package_files(&fixture).len(), count);
+    run(&fixture, "mirror verify --mirror mirror").expect_code(0);
+}
