@@ -1,7 +1,7 @@
 //! Real object stores, if installed: MinIO for S3, Microsoft's `azurite-blob` for Azure, and
 //! `docker-registry` for OCI.
 
-use std::io::{self, BufRead, BufReader, Read, Write};
+use std::io::{self, BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::process::{Child, Command, Stdio};
 use std::thread;
@@ -14,6 +14,7 @@ use serde_json::json;
 
 use super::context::TestContext;
 use super::programs;
+use super::serve::RawResponse;
 use super::tls::Authority;
 
 /// The access key id of the store for S3.
@@ -136,18 +137,26 @@ impl ExternalStore {
         self.send(&target, &headers, body);
     }
 
+    /// The status of a request without credentials for the S3 object at `path`.
+    pub fn anonymous_status(&self, method: &str, path: &str) -> u16 {
+        self.request(method, &format!("/mirrors{path}"), "", b"").status()
+    }
+
     fn send(&self, target: &str, headers: &str, body: &[u8]) {
+        let response = self.request("PUT", target, headers, body);
+        assert!(response.status() < 300, "{}\n{}", response.head, response.text());
+    }
+
+    fn request(&self, method: &str, target: &str, headers: &str, body: &[u8]) -> RawResponse {
         let address = &self.address;
         let length = body.len();
         let mut stream = TcpStream::connect(address).expect("the store listens");
         let head = format!(
-            "PUT {target} HTTP/1.1\r\nHost: {address}\r\n{headers}Content-Length: {length}\r\nConnection: close\r\n\r\n"
+            "{method} {target} HTTP/1.1\r\nHost: {address}\r\n{headers}Content-Length: {length}\r\nConnection: close\r\n\r\n"
         );
         stream.write_all(&[head.as_bytes(), body].concat()).expect("the store reads");
 
-        let mut response = String::new();
-        stream.read_to_string(&mut response).expect("the store answers");
-        assert!(response.starts_with("HTTP/1.1 20"), "{response}");
+        RawResponse::read(stream)
     }
 }
 

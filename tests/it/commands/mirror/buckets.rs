@@ -334,3 +334,44 @@ fn unusual_endpoint_urls_do_not_panic() {
     let outcome = fixture.run(["--offline", "mirror", "list", "--mirror", &url]);
     assert!(outcome.code == 12 && !outcome.stderr.contains("bug"), "{outcome}");
 }
+
+#[test]
+fn minio_enforces_the_policy_of_the_guide() {
+    const LOCATION: &str = "s3://mirrors/terraform";
+
+    let mut fixture = Fixture::standard();
+    let Some(store) = ExternalStore::s3(&mut fixture.cx) else { return };
+    mirror(&fixture, LOCATION, &[]).expect_code(0);
+    store.put("/private", b"");
+
+    let guide =
+        fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/buckets.md")).unwrap();
+    let policy = guide.split("```").find_map(|block| block.strip_prefix("json")).unwrap().trim();
+    let dir = format!("/terraform/{HOST}/acme/net");
+    let index = format!("{dir}/index.json");
+
+    // This machine is outside the network of the example.
+    store.put("?policy", policy.as_bytes());
+    assert_eq!(store.anonymous_status("GET", &index), 403);
+
+    // The operator can still read and move the hidden files.
+    store.put("?policy", policy.replace("203.0.113.0/24", "127.0.0.0/8").as_bytes());
+    fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@2.0.0\" {{}}\n"));
+    mirror(&fixture, LOCATION, &[]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", LOCATION]).expect_code(0);
+
+    let archive = |version| paths::filename("acme/net", version, LINUX);
+    for (method, path, status) in [
+        ("GET", index.clone(), 200),
+        ("GET", format!("{dir}/catalog.json"), 200),
+        ("GET", format!("{dir}/{}", archive("1.0.0")), 200),
+        ("GET", format!("{dir}/{}", archive("2.0.0")), 404),
+        ("GET", format!("{dir}/unlisted/{}", archive("2.0.0")), 403),
+        ("GET", format!("/terraform/catalogs/providers/{HOST}/acme/net.json"), 403),
+        ("GET", "/private".to_owned(), 403),
+        ("PUT", index.clone(), 403),
+        ("DELETE", index, 403),
+    ] {
+        assert_eq!(store.anonymous_status(method, &path), status, "{method} {path}");
+    }
+}
