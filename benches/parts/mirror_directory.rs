@@ -42,6 +42,7 @@ async fn fill(dir: &TempDir) -> Result<(Mirror, CatalogSnapshot), Box<dyn Error>
                 size: ARCHIVE.len() as u64,
                 h1: PackageHash::h1(sha256),
                 h1_reported: false,
+                from_directory: false,
                 verdict: Verdict::Checksum,
             };
             release.packages.insert(id.platform, package);

@@ -79,17 +79,6 @@ impl CatalogId {
     /// The directories in the root of a mirror that are not named after the host of a provider.
     pub(crate) const OTHER_DIRS: [&str; 4] = [CATALOGS_DIR, "modules", "git", "archives"];
 
-    /// The provider that has `dir` among its [`Self::dirs`].
-    pub(crate) fn from_dir(dir: &str) -> Option<Self> {
-        let [host, namespace, ty] = dir.split('/').collect::<Vec<_>>()[..] else { return None };
-
-        let id = match ProviderAddr::from_parts(host, namespace, ty) {
-            Ok(addr) => Self::Provider(addr),
-            Err(_) => format!("providers/{dir}").parse().ok()?,
-        };
-        id.dirs().iter().any(|known| known.0 == dir).then_some(id)
-    }
-
     /// The file of the catalog.
     pub(crate) fn path(&self) -> MirrorPath {
         MirrorPath(format!("{CATALOGS_DIR}/{self}.json"))

@@ -1,4 +1,4 @@
-//! `mirror list`: the contents of a mirror, according to its catalogs and the index files of other programs.
+//! `mirror list`: the contents of a mirror, including the packages that no catalog has.
 
 use std::collections::BTreeSet;
 
@@ -8,15 +8,15 @@ use jiff::civil::Date;
 use serde::Serialize;
 
 use provender_foundation::address::{PackageId, Platform};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::MirrorAccess;
 use provender_packages::report::{Action, ModuleOutcome, PackageOutcome, Summary};
 use provender_protocols::signature::Verdict;
 
+use crate::adopt::Preview;
 use crate::catalog::Provenance;
 use crate::{
-    Catalog, CatalogId, Contents, Entry, EntryOrigin, Mirror, MirrorContext, Status,
-    existing_mirror,
+    Catalog, CatalogId, Contents, Entry, EntryOrigin, MirrorContext, Status, existing_mirror,
 };
 
 /// The entries that `mirror list` or `mirror prune` reports.
@@ -69,8 +69,7 @@ pub struct ListRequest<'a> {
 
 /// Lists all entries of a mirror, whatever their status.
 ///
-/// Fails if no mirror is named or configured, it cannot be read, or it has neither a catalog nor an
-/// index.
+/// Fails if no mirror is named or configured, it cannot be read, or it is not a mirror.
 pub async fn list(
     context: &MirrorContext<'_>,
     request: &ListRequest<'_>,
@@ -79,25 +78,12 @@ pub async fn list(
     let mirror = existing_mirror(context, &location).await?;
 
     let mut listing = Listing::default();
-    let mut is_mirror = false;
-    let mut catalogs = mirror.preview_all().await?;
+    let mut catalogs = mirror.preview_all(Preview::All).await?;
     while let Some(catalog) = catalogs.try_next().await? {
-        is_mirror = true;
         catalog.entries().for_each(|entry| listing.add(&catalog, entry, Action::Kept));
     }
 
-    if is_mirror { Ok(listing) } else { Err(no_catalogs(&mirror)) }
-}
-
-/// The error for a location that has neither catalogs nor index files.
-pub(super) fn no_catalogs(mirror: &Mirror) -> Diagnostic {
-    let location = mirror.backend().location();
-    ExitCode::Local
-        .error(format!("`{location}` is not a mirror: it has no catalogs or index files"))
-        .hint(hint!(
-            "if it has only archives, copy it with ",
-            ["mirror", "copy", "--from", &location, "--to", "DEST"]
-        ))
+    Ok(listing)
 }
 
 impl Listing {

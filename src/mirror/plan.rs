@@ -215,6 +215,7 @@ mod tests {
             size: PACKAGE.len() as u64,
             h1: PackageHash::h1(sha256),
             h1_reported: false,
+            from_directory: false,
             verdict: Verdict::Checksum,
         };
         let mut release = ProviderRelease::new("1.0.0".parse().unwrap());

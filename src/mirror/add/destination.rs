@@ -75,7 +75,7 @@ impl Destination<'_> {
             self.open(context).await.inspect_err(|error| tracing::info!("{error}")).ok()?;
         let adoption = mirror.adopt_all(context, self.mode.write_mode()).await;
         if adoption.providers.is_empty() && adoption.failures.is_empty() {
-            if !mirror.has_adopted_entries().await.ok()? {
+            if !adoption.has_foreign_files && !mirror.has_adopted_entries().await.ok()? {
                 return None;
             }
             context

@@ -7,13 +7,16 @@ use futures_util::stream::{self, BoxStream, StreamExt};
 
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::hash::PackageHash;
+use provender_foundation::fs::DiskError;
+use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::task::run_cpu_bound;
 use provender_packages::report::{Action, PackageOutcome, Reporter};
 use provender_protocols::signature::Verdict;
 
-use crate::adopt::Survey;
+use crate::adopt::misplaced_hashes::is_misplaced;
 use crate::adopt::survey::{ListedArchive, unread_file};
+use crate::adopt::{Layout, Survey, UnindexedPackage};
+use crate::backend::LocalCopy;
 use crate::catalog::{ProviderPackage, ProviderRelease, contradicts};
 use crate::providers::find_package;
 use crate::verify::ArchiveHashes;
@@ -25,11 +28,29 @@ use crate::{
 /// The fewest packages for which the catalog is written before the end.
 const MIN_BATCH_LEN: usize = 32;
 
-/// An archive that agrees with its index.
-pub(super) struct ReadArchive {
-    id: PackageId,
-    path: MirrorPath,
-    package: ProviderPackage,
+/// A valid archive that an index lists.
+pub(crate) struct ReadArchive {
+    pub(crate) id: PackageId,
+    pub(crate) path: MirrorPath,
+    pub(crate) package: ProviderPackage,
+    /// The hashes in the index.
+    pub(crate) listed: Vec<PackageHash>,
+}
+
+/// The result of reading a file, or why it is not a valid package.
+type Inspected<T> = Result<T, String>;
+
+impl ReadArchive {
+    pub(super) fn matches_index(&self) -> bool {
+        !contradicts(&self.listed, &self.package.hashes())
+    }
+
+    /// The listed hashes, without those of the other versions in `catalog`.
+    pub(crate) fn own_hashes(&self, catalog: &Catalog) -> Vec<PackageHash> {
+        let mut hashes = self.listed.clone();
+        hashes.retain(|hash| !is_misplaced(catalog, &self.id.platform, &self.package, hash));
+        hashes
+    }
 }
 
 impl Mirror {
@@ -48,10 +69,12 @@ impl Mirror {
         }
 
         let mut pending = Vec::new();
+        let mut mismatched = Vec::new();
         let mut stored = 0;
         let mut results = self.read_archives(survey, reporter, jobs);
         while let Some(result) = results.next().await {
             match result {
+                Ok(Some(archive)) if !archive.matches_index() => mismatched.push(archive),
                 Ok(archive) => pending.extend(archive),
                 Err(error) => failures.push(error),
             }
@@ -66,6 +89,7 @@ impl Mirror {
             }
         }
 
+        pending.append(&mut mismatched);
         match self.commit(survey, snapshot, &pending).await {
             Ok(conflicts) => failures.extend(conflicts),
             Err(error) => failures.push(error),
@@ -86,30 +110,27 @@ impl Mirror {
     }
 
     /// Adds `archives`, and the packages of `survey` that need no reading. Returns the errors.
-    pub(super) fn add(
+    pub(crate) fn add(
         &self,
         survey: &Survey,
         archives: &[ReadArchive],
         catalog: &mut Catalog,
     ) -> Vec<Diagnostic> {
-        let mut failures = Vec::new();
-        for ReadArchive { id, path, package } in archives {
-            let is_new = find_package(catalog, id).is_none();
-            let mut release = ProviderRelease::new(id.version.clone());
-            release.packages.insert(id.platform.clone(), package.clone());
+        // Only an archive that matches its index can explain the hashes of another.
+        let (matching, others): (Vec<_>, Vec<_>) =
+            archives.iter().partition(|archive| archive.matches_index());
 
-            match catalog.merge(Contents::Provider(release), Overwrite::Refuse) {
-                Ok(_) if is_new => mark_adopted(entry_for(catalog, id)),
-                // The other program may have moved it.
-                Ok(_) => {
-                    let release = entry_for(catalog, id).and_then(Entry::release_mut);
-                    if let Some(stored) =
-                        release.and_then(|release| release.packages.get_mut(&id.platform))
-                    {
-                        stored.foreign_name.clone_from(&package.foreign_name);
-                    }
-                }
-                Err(error) => failures.push(self.refusal(path, error.to_string())),
+        let mut failures = Vec::new();
+        for archive in matching.into_iter().chain(others) {
+            let ReadArchive { id, path, package, .. } = archive;
+
+            if contradicts(&archive.own_hashes(catalog), &package.hashes()) {
+                let h1 = &package.h1;
+                let reason =
+                    format!("it has the hash `{h1}`, but `{}.json` lists another", id.version);
+                failures.push(self.refusal(path, reason));
+            } else if let Err(error) = add_package(catalog, id, package) {
+                failures.push(self.refusal(path, error.to_string()));
             }
         }
 
@@ -129,7 +150,8 @@ impl Mirror {
             reporter.on_download_start(&id, Path::new(path.as_str()));
             reporter.on_download_size(&id, size);
 
-            let result = self.read_archive(archive).await;
+            let result = self.inspect_archive(archive).await;
+            let result = result.and_then(|read| read.map_err(|reason| self.refusal(&path, reason)));
             reporter.on_download_progress(&id, size);
 
             let file = unread_file(&id, path, size);
@@ -149,34 +171,32 @@ impl Mirror {
         stream::iter(survey.archives.clone()).map(read).buffer_unordered(jobs).boxed()
     }
 
-    async fn read_archive(&self, archive: ListedArchive) -> Result<ReadArchive, Diagnostic> {
+    pub(crate) async fn inspect_archive(
+        &self,
+        archive: ListedArchive,
+    ) -> Result<Inspected<ReadArchive>, Diagnostic> {
         let ListedArchive { id, path, foreign_name, size, hashes } = archive;
 
         let copy = self.backend().fetch(&unread_file(&id, path.clone(), size)).await?;
-        let ty = id.addr.ty().to_owned();
-        let computed = run_cpu_bound(move || ArchiveHashes::compute(&copy, Some(&ty))).await?;
+        let package = inspect(&id, copy).await?;
 
-        let sha256 = computed.sha256;
-        let h1 = match computed.contents {
-            Some(Ok(contents)) => contents.h1_zip,
-            Some(Err(reason)) => return Err(self.refusal(&path, reason)),
-            None => unreachable!("the contents of a provider are read"),
-        };
-        if contradicts(&hashes, &[h1.clone(), PackageHash::zh(sha256)]) {
-            let reason = format!("it has the hash `{h1}`, but `{}.json` lists another", id.version);
-            return Err(self.refusal(&path, reason));
-        }
+        Ok(package.map(|package| {
+            let package = ProviderPackage { foreign_name, ..package };
+            ReadArchive { id, path, package, listed: hashes }
+        }))
+    }
 
-        let package = ProviderPackage {
-            filename: id.archive_name(),
-            foreign_name,
-            sha256,
-            size,
-            h1,
-            h1_reported: false,
-            verdict: Verdict::Unauthenticated,
-        };
-        Ok(ReadArchive { id, path, package })
+    /// Hashes a package that no index lists. An unpacked one is packed in `temp_dir`.
+    pub(super) async fn read_unindexed(
+        &self,
+        found: &UnindexedPackage,
+        temp_dir: &Path,
+    ) -> Result<ProviderPackage, Diagnostic> {
+        let copy = self.fetch_unindexed(found, temp_dir).await?;
+        let package = inspect(&found.id, copy).await?;
+        let package = package.map_err(|reason| self.invalid_package(found, &reason))?;
+
+        Ok(ProviderPackage { from_directory: found.layout == Layout::Unpacked, ..package })
     }
 
     /// Neither the archive nor the index is known to be right, so both stay (promise 10).
@@ -209,6 +229,64 @@ impl Survey {
             mark_adopted(entry.filter(|entry| entry.status.is_pruned()));
         }
     }
+}
+
+async fn inspect(
+    id: &PackageId,
+    copy: LocalCopy,
+) -> Result<Inspected<ProviderPackage>, Diagnostic> {
+    let id = id.clone();
+
+    run_cpu_bound(move || {
+        let size = copy.metadata().map_err(DiskError::wrap("read", &copy))?.len();
+        let ArchiveHashes { sha256, contents } = ArchiveHashes::compute(&copy, Some(id.addr.ty()))?;
+
+        let contents = contents.expect("the contents of a provider are read");
+        Ok(contents.map(|contents| unauthenticated(&id, sha256, size, contents.h1_zip)))
+    })
+    .await
+}
+
+pub(super) fn unauthenticated(
+    id: &PackageId,
+    sha256: Sha256Digest,
+    size: u64,
+    h1: PackageHash,
+) -> ProviderPackage {
+    ProviderPackage {
+        filename: id.archive_name(),
+        foreign_name: None,
+        sha256,
+        size,
+        h1,
+        h1_reported: false,
+        from_directory: false,
+        verdict: Verdict::Unauthenticated,
+    }
+}
+
+/// Adds a package as adopted. Fails if it contradicts the catalog.
+pub(super) fn add_package(
+    catalog: &mut Catalog,
+    id: &PackageId,
+    package: &ProviderPackage,
+) -> Result<(), Diagnostic> {
+    let is_new = find_package(catalog, id).is_none();
+    let mut release = ProviderRelease::new(id.version.clone());
+    release.packages.insert(id.platform.clone(), package.clone());
+    catalog.merge(Contents::Provider(release), Overwrite::Refuse)?;
+
+    let entry = entry_for(catalog, id);
+    if is_new {
+        mark_adopted(entry);
+    } else if let Some(release) = entry.and_then(Entry::release_mut)
+        && let Some(stored) = release.packages.get_mut(&id.platform)
+    {
+        // The other program may have moved it.
+        stored.foreign_name.clone_from(&package.foreign_name);
+    }
+
+    Ok(())
 }
 
 /// The entry of a package's version, which is created if necessary. `None` if a catalog cannot have

@@ -5,14 +5,28 @@
 //! [`Mirror::update`] adopts a provider's packages first, and fails if it cannot. Adopting changes
 //! only the catalog, so the other program's index stays until the catalog has all of it.
 //!
+//! All commands find such packages with the same survey:
+//!
+//! - `inventory` lists the catalogs and the directories of providers.
 //! - `survey` compares a provider's index files with its catalog, and reads no archive.
 //! - `location` resolves the addresses in these files.
+//! - `unindexed` adds the archives, directories and symlinks that no index lists.
+//!
+//! The other modules use it:
+//!
 //! - `archives` reads the archives, and adds them to the catalog.
-//! - `view` shows such packages to the commands that only read.
+//! - `misplaced_hashes` repairs the index files of `tofu providers mirror`.
+//! - `view` shows the packages to the commands that only read.
+//! - `source` offers them to transfers, for which `pack` makes archives of directories.
 
 mod archives;
+mod inventory;
 mod location;
+mod misplaced_hashes;
+mod pack;
+mod source;
 mod survey;
+mod unindexed;
 mod view;
 
 use std::collections::BTreeSet;
@@ -20,9 +34,13 @@ use std::collections::BTreeSet;
 use futures_util::future::BoxFuture;
 use serde::Serialize;
 
+pub(crate) use archives::ReadArchive;
+pub(crate) use inventory::Inventory;
 pub(crate) use location::archive_path;
-pub(crate) use survey::Survey;
-pub(crate) use view::warn_about_external;
+pub(crate) use source::SourceMirror;
+pub(crate) use survey::{Survey, unread_file};
+pub(crate) use unindexed::{Layout, UnindexedPackage};
+pub(crate) use view::{Preview, warn_about_external};
 
 use provender_foundation::address::{Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
@@ -52,6 +70,8 @@ pub(crate) struct Adoption {
     pub(crate) providers: Vec<AdoptedProvider>,
     /// The platforms of the packages that no catalog had.
     pub(crate) platforms: BTreeSet<Platform>,
+    /// Whether another program has left index files or packages, even if none can be adopted.
+    pub(crate) has_foreign_files: bool,
     /// A provider that has failed keeps its index files as they are.
     pub(crate) failures: Vec<Diagnostic>,
 }
@@ -67,6 +87,8 @@ impl Mirror {
             return adoption;
         }
 
+        adoption.has_foreign_files = true;
+
         let reporter = context.reporter();
         let archives = surveys.iter().map(|survey| survey.archives.len()).sum();
         if mode == WriteMode::Write && archives > 0 {
@@ -75,6 +97,7 @@ impl Mirror {
 
         for survey in surveys {
             survey.warn();
+            self.warn_about_unindexed(&survey);
             adoption.platforms.extend(survey.platforms());
 
             if mode == WriteMode::Write {
@@ -128,6 +151,8 @@ impl Mirror {
                 return Err(error);
             }
 
+            self.repair_hashes(snapshot).await?;
+
             let packages = pluralize(packages, "package");
             tracing::warn!("adopted {packages} of `{address}` that another program has added");
             Ok(true)
@@ -139,6 +164,9 @@ impl Mirror {
         survey: &Survey,
         snapshot: &mut CatalogSnapshot,
     ) -> Result<(), Diagnostic> {
+        if survey.has_packages() || survey.is_stale {
+            self.repair_hashes(snapshot).await?;
+        }
         if survey.has_packages() {
             return self.finish_publishing(snapshot).await.map(drop);
         }

@@ -1,4 +1,4 @@
-//! Finds what the index files of a provider list, and its catalog lacks. Reads no archive.
+//! Finds the packages of a provider that its catalog lacks. Reads none of them.
 //!
 //! If all index files have the sizes that the catalog gives them, one listing is all it takes.
 
@@ -6,17 +6,18 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 
-use provender_foundation::address::{PackageId, Platform, ProviderAddr, parse_packed_name};
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::json::JsonError;
 use provender_foundation::version::Version;
-use provender_packages::report::pluralize;
+use provender_packages::report::{FindingSubject, pluralize};
 use provender_protocols::registry::{ArchiveEntry, MirrorIndex, VersionDocument};
 use provender_protocols::signature::Shasums;
 
-use crate::adopt::AdoptedProvider;
 use crate::adopt::location::{ArchiveName, archive_path};
+use crate::adopt::unindexed::Search;
+use crate::adopt::{AdoptedProvider, Inventory, Layout, UnindexedPackage};
 use crate::backend::{DirListing, MAX_CONCURRENT_REQUESTS};
 use crate::catalog::{ExternalArchive, ForeignName};
 use crate::index::{mirror_index, version_document};
@@ -33,26 +34,42 @@ pub(crate) struct Survey {
     pub(crate) addr: ProviderAddr,
     /// The catalog that the files were compared with.
     pub(crate) snapshot: CatalogSnapshot,
-    pub(super) archives: Vec<ListedArchive>,
-    pub(super) external: Vec<(PackageId, ExternalArchive)>,
+    pub(crate) archives: Vec<ListedArchive>,
+    pub(crate) external: Vec<(PackageId, ExternalArchive)>,
     /// The packages of pruned versions that the other program has stored again.
     pub(super) restored: Vec<PackageId>,
+    /// The archives, directories and symlinks that no index lists. Empty after [`Mirror::survey`].
+    pub(crate) unindexed: Vec<UnindexedPackage>,
     /// The listed files that do not exist, for messages.
-    missing: Vec<String>,
-    /// The names in the provider's directory that may be archives.
-    names: Vec<String>,
+    pub(crate) missing: Vec<(FindingSubject, String)>,
+    pub(crate) invalid: Vec<InvalidIndex>,
+    /// The index files that were read, and the files that they list.
+    pub(crate) indexed_files: Vec<MirrorPath>,
+    /// A warning for each directory that does not count.
+    pub(super) ignored: Vec<String>,
+    /// Kept until the search for unindexed packages.
+    pub(super) listings: BTreeMap<MirrorPath, DirListing>,
     /// Whether a stored index file differs from the one generated from the catalog.
     pub(super) is_stale: bool,
 }
 
+/// An index file that cannot be parsed, and that the catalog cannot replace.
+#[derive(Debug)]
+pub(crate) struct InvalidIndex {
+    pub(crate) subject: FindingSubject,
+    /// For messages.
+    pub(crate) path: String,
+    pub(crate) reason: String,
+}
+
 /// An archive in the provider's directory that only an index file lists.
 #[derive(Debug, Clone)]
-pub(super) struct ListedArchive {
-    pub(super) id: PackageId,
-    pub(super) path: MirrorPath,
+pub(crate) struct ListedArchive {
+    pub(crate) id: PackageId,
+    pub(crate) path: MirrorPath,
     pub(super) foreign_name: Option<ForeignName>,
     /// In bytes.
-    pub(super) size: u64,
+    pub(crate) size: u64,
     /// The hashes that the index file lists for the archive.
     pub(super) hashes: Vec<PackageHash>,
 }
@@ -73,11 +90,30 @@ struct StoredFiles {
 }
 
 impl Mirror {
-    /// Compares the files of a provider with its catalog. `None` for other catalogs.
+    /// Compares the index files of a provider with its catalog. `None` for other catalogs.
     pub(crate) async fn survey(
         &self,
         snapshot: CatalogSnapshot,
     ) -> Result<Option<Survey>, Diagnostic> {
+        let survey = self.survey_index(snapshot).await?;
+        survey.as_ref().map_or(Ok(()), Survey::check_index)?;
+        Ok(survey)
+    }
+
+    /// Like [`Self::survey`], but also finds the unindexed packages, and leaves
+    /// [`Survey::check_index`] to the caller.
+    pub(crate) async fn survey_fully(
+        &self,
+        inventory: &Inventory,
+        snapshot: CatalogSnapshot,
+    ) -> Result<Option<Survey>, Diagnostic> {
+        let Some(mut survey) = self.survey_index(snapshot).await? else { return Ok(None) };
+
+        self.add_unindexed(&mut survey, inventory, Search::AllVersions).await?;
+        Ok(Some(survey))
+    }
+
+    async fn survey_index(&self, snapshot: CatalogSnapshot) -> Result<Option<Survey>, Diagnostic> {
         let id = snapshot.catalog.id.clone();
         let CatalogId::Provider(addr) = &id else { return Ok(None) };
 
@@ -87,7 +123,7 @@ impl Mirror {
         for dir in id.dirs() {
             let listing = self.backend().list_dir(Some(&dir)).await?;
             documents.extend(self.read_documents(&mut survey, &dir, &listing).await?);
-            survey.names.extend(listing.others);
+            survey.listings.insert(dir, listing);
         }
         if documents.is_empty() {
             return Ok(Some(survey));
@@ -105,6 +141,7 @@ impl Mirror {
             for (platform, listed) in archives {
                 let id = PackageId { addr: addr.clone(), version: version.clone(), platform };
                 let path = archive_path(&dir, &listed.url);
+                survey.indexed_files.extend(path.clone());
                 self.classify(&mut survey, &mut files, id, path, listed).await?;
             }
         }
@@ -130,58 +167,91 @@ impl Mirror {
             !versions.is_empty() || (*dir == catalog.id.index_dir() && index_size != own_size);
 
         // An operator withdraws a version by removing it from `index.json`.
-        if !unknown.is_empty() && index_size.is_some() {
-            let index = self.read_index(dir).await?;
+        if index_size.is_some() && (!unknown.is_empty() || survey.snapshot.revision.is_none()) {
+            let index = match self.read_index(survey, dir).await? {
+                Ok(index) => index,
+                Err(invalid) => {
+                    // Without versions beside it, the file may have another purpose.
+                    survey.invalid.extend((!unknown.is_empty()).then_some(invalid));
+                    MirrorIndex::default()
+                }
+            };
+
             for version in &index.versions {
                 let name = format!("{version}.json");
                 if !listing.documents.contains_key(&name) && !is_listed(&catalog, version) {
-                    survey.missing.push(self.backend().display_path(&dir.join(name)));
+                    let subject = FindingSubject::version(&survey.addr, version);
+                    survey.missing.push((subject, self.backend().display_path(&dir.join(name))));
                 }
             }
             versions.extend(unknown.into_iter().filter(|version| index.versions.contains(version)));
         }
 
-        let catalog = &*catalog;
-        let read = |version: Version| self.read_document(catalog, dir, version);
-        let documents = stream::iter(versions).map(read).buffered(MAX_CONCURRENT_REQUESTS).boxed();
-        documents.try_collect().await
+        self.read_versions(survey, dir, versions).await
     }
 
-    async fn read_index(&self, dir: &MirrorPath) -> Result<MirrorIndex, Diagnostic> {
-        let path = dir.join(INDEX_FILE);
-        match self.backend().read_file(&path).await? {
-            Some(bytes) => MirrorIndex::parse(&bytes).map_err(|error| self.invalid(&path, &error)),
-            None => Ok(MirrorIndex::default()),
-        }
-    }
-
-    /// A damaged document counts as empty if the catalog has its version, and so can replace it.
-    async fn read_document(
+    async fn read_index(
         &self,
-        catalog: &Catalog,
+        survey: &mut Survey,
         dir: &MirrorPath,
-        version: Version,
-    ) -> Result<ForeignDocument, Diagnostic> {
-        let path = dir.join(format!("{version}.json"));
-        let bytes = self.backend().read_file(&path).await?;
-
-        let archives = match bytes.map(|bytes| VersionDocument::parse(&bytes)) {
-            Some(Ok(document)) => document.archives,
-            Some(Err(error)) if catalog.get(&EntryId::Provider(version.clone())).is_none() => {
-                return Err(self.invalid(&path, &error));
-            }
-            Some(Err(_)) | None => BTreeMap::new(),
+    ) -> Result<Result<MirrorIndex, InvalidIndex>, Diagnostic> {
+        let path = dir.join(INDEX_FILE);
+        let Some(bytes) = self.backend().read_file(&path).await? else {
+            return Ok(Ok(MirrorIndex::default()));
         };
 
-        Ok(ForeignDocument { dir: dir.clone(), version, archives })
+        let subject = FindingSubject::provider(&survey.addr);
+        let index =
+            MirrorIndex::parse(&bytes).map_err(|error| self.invalid(subject, &path, &error));
+        survey.indexed_files.extend(index.is_ok().then_some(path));
+        Ok(index)
     }
 
-    fn invalid(&self, path: &MirrorPath, error: &JsonError) -> Diagnostic {
-        let path = self.backend().display_path(path);
-        ExitCode::Verification
-            .error(format!("the index file `{path}` is invalid"))
-            .caused_by(error)
-            .hint("correct it, or delete it if clients do not need its versions")
+    /// A damaged document is skipped if the catalog has its version, and so can replace it.
+    async fn read_versions(
+        &self,
+        survey: &mut Survey,
+        dir: &MirrorPath,
+        versions: Vec<Version>,
+    ) -> Result<Vec<ForeignDocument>, Diagnostic> {
+        let read = |version: Version| async move {
+            let path = dir.join(format!("{version}.json"));
+            let bytes = self.backend().read_file(&path).await?;
+            Ok::<_, Diagnostic>((version, path, bytes))
+        };
+
+        let mut documents = Vec::new();
+        let mut files = stream::iter(versions).map(read).buffered(MAX_CONCURRENT_REQUESTS).boxed();
+        while let Some((version, path, bytes)) = files.try_next().await? {
+            let entry = EntryId::Provider(version.clone());
+
+            match bytes.map(|bytes| VersionDocument::parse(&bytes)) {
+                Some(Ok(VersionDocument { archives })) => {
+                    documents.push(ForeignDocument { dir: dir.clone(), version, archives });
+                }
+                Some(Err(error)) if survey.snapshot.catalog.get(&entry).is_none() => {
+                    let subject = FindingSubject::version(&survey.addr, &version);
+                    survey.invalid.push(self.invalid(subject, &path, &error));
+                }
+                Some(Err(_)) | None => {}
+            }
+            survey.indexed_files.push(path);
+        }
+
+        Ok(documents)
+    }
+
+    fn invalid(
+        &self,
+        subject: FindingSubject,
+        path: &MirrorPath,
+        error: &JsonError,
+    ) -> InvalidIndex {
+        InvalidIndex {
+            subject,
+            path: self.backend().display_path(path),
+            reason: with_causes(error),
+        }
     }
 
     /// Adds to `survey` what an index says about the package `id`, whose address leads to `path`.
@@ -215,7 +285,7 @@ impl Mirror {
         match managed {
             Some((name, path)) if !self.is_behind_link(files, &id, &path).await? => {
                 let Some(&size) = files.sizes.get(&path) else {
-                    survey.missing.push(self.backend().display_path(&path));
+                    survey.missing.push(((&id).into(), self.backend().display_path(&path)));
                     return Ok(());
                 };
 
@@ -230,6 +300,15 @@ impl Mirror {
     }
 
     /// A listing shows a symlink as an empty file. It may lead anywhere (promise 2).
+    pub(super) async fn is_link(
+        &self,
+        id: &PackageId,
+        path: &MirrorPath,
+        size: u64,
+    ) -> Result<bool, Diagnostic> {
+        Ok(size == 0 && self.backend().size(&unread_file(id, path.clone(), size)).await?.is_none())
+    }
+
     async fn is_behind_link(
         &self,
         files: &StoredFiles,
@@ -237,8 +316,7 @@ impl Mirror {
         path: &MirrorPath,
     ) -> Result<bool, Diagnostic> {
         if let Some(&size) = files.sizes.get(path) {
-            let file = unread_file(id, path.clone(), size);
-            return Ok(size == 0 && self.backend().size(&file).await?.is_none());
+            return self.is_link(id, path, size).await;
         }
 
         let text = path.as_str();
@@ -247,51 +325,26 @@ impl Mirror {
         Ok(parents.any(|parent| files.sizes.contains_key(&parent)))
     }
 
-    /// The providers that have a directory, with or without a catalog.
-    pub(super) async fn provider_dirs(&self) -> Result<BTreeSet<CatalogId>, Diagnostic> {
-        let mut hosts = self.backend().list_dir(None).await?.dirs;
-        hosts.retain(|name| CatalogId::from_dir(&format!("{name}/namespace/type")).is_some());
-        hosts.retain(|name| !CatalogId::OTHER_DIRS.contains(&name.as_str()));
-
-        let namespaces = self.subdirectories(hosts).await;
-        let providers = self.subdirectories(namespaces).await;
-        Ok(providers.iter().filter_map(|dir| CatalogId::from_dir(dir)).collect())
-    }
-
-    /// A mirror may share its directory, so one that cannot be listed is not an error.
-    async fn subdirectories(&self, dirs: Vec<String>) -> Vec<String> {
-        let list = |dir: String| async move {
-            let Some(path) = MirrorPath::new(&dir) else { return Vec::new() };
-
-            match self.backend().list_dir(Some(&path)).await {
-                Ok(listing) => listing.dirs.iter().map(|name| format!("{dir}/{name}")).collect(),
-                Err(error) => {
-                    tracing::warn!("cannot search the mirror: {}", with_causes(&error));
-                    Vec::new()
-                }
-            }
-        };
-
-        stream::iter(dirs).map(list).buffered(MAX_CONCURRENT_REQUESTS).boxed().concat().await
-    }
-
     /// The providers whose files differ from their catalogs, and the errors for unreadable indexes.
     pub(crate) async fn survey_all(&self) -> (Vec<Survey>, Vec<Diagnostic>) {
         const READ_AHEAD: usize = 8;
 
-        let ids = match self.provider_dirs().await {
-            Ok(ids) => ids,
+        let mut inventory = match self.find_provider_dirs().await {
+            Ok(inventory) => inventory,
             Err(error) => return (Vec::new(), vec![error]),
         };
 
-        let survey = |id: CatalogId| async move {
-            // Whatever needs this provider fails with the same error.
-            let snapshot = self.read(&id).await.inspect_err(|error| tracing::info!("{error}"));
-            match snapshot {
-                Ok(snapshot) => self.survey(snapshot).await,
-                Err(_) => Ok(None),
-            }
-        };
+        // An OCI registry has no directories, and listing its catalogs is expensive.
+        let ids = inventory.ids();
+        if !ids.is_empty()
+            && let Err(error) = self.add_catalogs(&mut inventory).await
+        {
+            return (Vec::new(), vec![error]);
+        }
+        inventory.warn();
+
+        let inventory = &inventory;
+        let survey = |id: CatalogId| self.survey_for_adoption(inventory, id);
 
         let mut surveys = Vec::new();
         let mut failures = Vec::new();
@@ -304,6 +357,24 @@ impl Mirror {
         }
 
         (surveys, failures)
+    }
+
+    async fn survey_for_adoption(
+        &self,
+        inventory: &Inventory,
+        id: CatalogId,
+    ) -> Result<Option<Survey>, Diagnostic> {
+        // Whatever needs this provider fails with the same error.
+        let snapshot = self.read(&id).await.inspect_err(|error| tracing::info!("{error}"));
+        let Ok(snapshot) = snapshot else { return Ok(None) };
+        let Some(mut survey) = self.survey(snapshot).await? else { return Ok(None) };
+
+        self.add_unindexed(&mut survey, inventory, Search::UnsignedVersions).await?;
+        if !survey.is_stale {
+            survey.is_stale = self.has_misplaced_hashes(&survey.snapshot.catalog).await?;
+        }
+
+        Ok(Some(survey))
     }
 }
 
@@ -343,7 +414,11 @@ impl Survey {
             external: Vec::new(),
             restored: Vec::new(),
             missing: Vec::new(),
-            names: Vec::new(),
+            unindexed: Vec::new(),
+            invalid: Vec::new(),
+            indexed_files: Vec::new(),
+            ignored: Vec::new(),
+            listings: BTreeMap::new(),
             is_stale: false,
         }
     }
@@ -367,7 +442,23 @@ impl Survey {
         self.has_packages()
             || self.is_stale
             || !self.missing.is_empty()
-            || self.snapshot.revision.is_none()
+            || !self.unindexed.is_empty()
+            || !self.ignored.is_empty()
+    }
+
+    /// Whether the directory has an index or a package, and not just the path of a provider.
+    pub(super) fn is_provider(&self) -> bool {
+        !self.indexed_files.is_empty() || !self.invalid.is_empty() || !self.unindexed.is_empty()
+    }
+
+    /// Fails if an index file is invalid, since it may list further packages.
+    pub(super) fn check_index(&self) -> Result<(), Diagnostic> {
+        let Some(InvalidIndex { path, reason, .. }) = self.invalid.first() else { return Ok(()) };
+
+        Err(ExitCode::Verification
+            .error(reason.clone())
+            .context(format!("the index file `{path}` is invalid"))
+            .hint("correct it, or delete it if clients do not need its versions"))
     }
 
     /// `None` if there is nothing to adopt.
@@ -381,36 +472,20 @@ impl Survey {
     }
 
     pub(super) fn platforms(&self) -> BTreeSet<Platform> {
-        self.packages().cloned().chain(self.unindexed()).map(|id| id.platform).collect()
+        let archives = self.unindexed.iter().filter(|package| package.layout == Layout::Packed);
+        let ids = self.packages().chain(archives.map(|package| &package.id));
+        ids.map(|id| id.platform.clone()).collect()
     }
 
-    /// The archives that only a filesystem mirror offers. A running writer leaves such files, too, so
-    /// they are not adopted. A run for their provider compares them with the registry instead.
-    pub(super) fn unindexed(&self) -> Vec<PackageId> {
-        let catalog = &self.snapshot.catalog;
-        let listed: BTreeSet<_> = self.packages().collect();
-
-        let package = |name: &String| {
-            let (version, platform) = parse_packed_name(name, self.addr.ty())?;
-            Some(PackageId { addr: self.addr.clone(), version, platform })
-        };
-        let is_unknown = |id: &PackageId| {
-            let entry = EntryId::Provider(id.version.clone());
-            !listed.contains(id)
-                && find_package(catalog, id).is_none()
-                && catalog.external(id).is_none()
-                && catalog.evicted(&entry).is_none()
-                && catalog.immutable_entry(&entry).is_none()
-        };
-
-        self.names.iter().filter_map(package).filter(is_unknown).collect()
-    }
-
-    /// Names the listed files that do not exist.
+    /// Names the listed files that do not exist, and the directories that do not count.
     pub(super) fn warn(&self) {
         const MAX_NAMES: usize = 10;
 
-        for path in self.missing.iter().take(MAX_NAMES) {
+        for warning in &self.ignored {
+            tracing::warn!("{warning}");
+        }
+
+        for (_, path) in self.missing.iter().take(MAX_NAMES) {
             tracing::warn!("leaving out `{path}`, which an index lists, but which does not exist");
         }
 
@@ -422,7 +497,7 @@ impl Survey {
 }
 
 /// The file at `path`, whose digest is not known yet. Backends with index files do not need it.
-pub(super) fn unread_file(id: &PackageId, path: MirrorPath, size: u64) -> PackageFile {
+pub(crate) fn unread_file(id: &PackageId, path: MirrorPath, size: u64) -> PackageFile {
     PackageFile {
         catalog: CatalogId::Provider(id.addr.clone()),
         entry: EntryId::Provider(id.version.clone()),
@@ -474,7 +549,7 @@ fn is_accounted_for(catalog: &Catalog, id: &PackageId, listed: &ArchiveEntry) ->
 }
 
 /// Whether the version's SHA256SUMS lacks the platform, so that somebody else has built the archive.
-fn is_unpublished(catalog: &Catalog, id: &PackageId) -> bool {
+pub(super) fn is_unpublished(catalog: &Catalog, id: &PackageId) -> bool {
     let entry = catalog.get(&EntryId::Provider(id.version.clone()));
     let checksums = entry.and_then(|entry| entry.release()?.checksums.as_ref());
 

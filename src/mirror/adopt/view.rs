@@ -1,5 +1,6 @@
 //! Catalogs as they would be after adopting, for the commands that only read.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures_util::future::ready;
@@ -7,74 +8,63 @@ use futures_util::stream::{self, BoxStream, StreamExt, TryStreamExt};
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::{PackageHash, Sha256Digest};
-use provender_packages::report::{SilentReporter, pluralize};
-use provender_protocols::signature::Verdict;
+use provender_foundation::version::Version;
+use provender_packages::report::pluralize;
 
-use crate::adopt::archives::{entry_for, mark_adopted};
-use crate::adopt::{DEFAULT_JOBS, Survey};
-use crate::catalog::ProviderPackage;
+use crate::adopt::archives::{entry_for, mark_adopted, unauthenticated};
+use crate::adopt::{Inventory, Layout, Survey, UnindexedPackage};
 use crate::{Catalog, CatalogId, Entry, EntryOrigin, Mirror};
 
-impl Mirror {
-    /// The ids of all catalogs, and of the providers that have only a directory. Sorted.
-    pub(crate) async fn all_ids(&self) -> Result<Vec<CatalogId>, Diagnostic> {
-        let mut ids = self.provider_dirs().await?;
-        ids.extend(self.backend().catalog_ids().await?);
-        Ok(ids.into_iter().collect())
-    }
+/// Which packages a preview has besides those of the catalogs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Preview {
+    /// Those that a writer would adopt.
+    Indexed,
+    /// Those that a transfer would take.
+    All,
+}
 
-    /// Reads all catalogs, with the packages that only index files list. Reads no archive, so these
-    /// packages have no valid hashes, and the catalogs must not be stored.
+impl Mirror {
+    /// Reads all catalogs, with the packages that they lack. Reads no archive, so these packages
+    /// have no valid hashes, and the catalogs must not be stored.
+    ///
+    /// Fails if the location cannot be listed, or is not a mirror.
     pub(crate) async fn preview_all(
         &self,
+        preview: Preview,
     ) -> Result<BoxStream<'_, Result<Arc<Catalog>, Diagnostic>>, Diagnostic> {
         const READ_AHEAD: usize = 4;
 
-        let preview = move |id: CatalogId| async move {
-            let snapshot = self.read(&id).await?;
-            let Some(survey) = self.survey(snapshot.clone()).await? else {
-                return Ok(Some(snapshot.catalog));
-            };
+        let inventory = Arc::new(self.existing_inventory().await?);
+        inventory.warn();
 
-            survey.warn();
-            self.warn_about_unindexed(&survey);
-
-            let exists = survey.snapshot.revision.is_some() || survey.has_packages();
-            Ok::<_, Diagnostic>(exists.then(|| Arc::new(survey.preview())))
-        };
-
-        let catalogs = stream::iter(self.all_ids().await?).map(preview).buffered(READ_AHEAD);
+        let ids = inventory.ids();
+        let read = move |id: CatalogId| self.preview(Arc::clone(&inventory), id, preview);
+        let catalogs = stream::iter(ids).map(read).buffered(READ_AHEAD);
         Ok(catalogs.try_filter_map(|catalog| ready(Ok(catalog))).boxed())
     }
 
-    /// Reads a catalog with all the packages that another mirror can get, and warns about the others.
-    /// Hashes the archives that only index files list, and writes nothing.
-    pub(crate) async fn read_for_transfer(
+    /// `None` for a directory without a catalog and without packages.
+    async fn preview(
         &self,
-        id: &CatalogId,
-        takes_unindexed: bool,
-    ) -> Result<Arc<Catalog>, Diagnostic> {
-        let snapshot = self.read(id).await?;
-        let Some(survey) = self.survey(snapshot.clone()).await? else {
-            return Ok(snapshot.catalog);
+        inventory: Arc<Inventory>,
+        id: CatalogId,
+        preview: Preview,
+    ) -> Result<Option<Arc<Catalog>>, Diagnostic> {
+        let snapshot = self.read(&id).await?;
+        let survey = match preview {
+            Preview::Indexed => self.survey(snapshot.clone()).await?,
+            Preview::All => self.survey_fully(&inventory, snapshot.clone()).await?,
         };
+        let Some(survey) = survey else { return Ok(Some(snapshot.catalog)) };
 
+        survey.check_index()?;
         survey.warn();
-        if !takes_unindexed {
-            self.warn_about_unindexed(&survey);
-        }
+        self.warn_about_unindexed(&survey);
 
-        let archives = self.read_archives(&survey, &SilentReporter, DEFAULT_JOBS);
-        let archives: Vec<_> = archives.try_collect().await?;
-        let archives: Vec<_> = archives.into_iter().flatten().collect();
-
-        let mut catalog = Catalog::clone(&survey.snapshot.catalog);
-        if let Some(error) = self.add(&survey, &archives, &mut catalog).into_iter().next() {
-            return Err(error);
-        }
-
-        warn_about_external(&catalog);
-        Ok(Arc::new(catalog.without_external()))
+        let catalog = survey.preview();
+        let exists = survey.snapshot.revision.is_some() || !catalog.is_empty();
+        Ok(exists.then(|| Arc::new(catalog)))
     }
 
     /// Whether a catalog lists a version that it has adopted, and that no run has requested since.
@@ -102,15 +92,29 @@ impl Mirror {
         }
     }
 
-    fn warn_about_unindexed(&self, survey: &Survey) {
-        let count = survey.unindexed().len();
-        if count > 0 {
-            let archives = pluralize(count, "archive");
-            let addr = &survey.addr;
-            let location = self.backend().location();
-            tracing::warn!(
-                "leaving out {archives} of `{addr}` that no index file lists; `provender mirror {addr} --to {location}` adds such archives"
-            );
+    /// Names the packages that clients of a web server do not get.
+    pub(super) fn warn_about_unindexed(&self, survey: &Survey) {
+        let mut packed = BTreeSet::new();
+        let mut unpacked = BTreeSet::new();
+        for UnindexedPackage { id, layout, link, .. } in &survey.unindexed {
+            match (link, layout) {
+                (Some(link), _) => {
+                    let link = self.backend().display_path(link);
+                    tracing::warn!("not following the symlink `{link}`");
+                }
+                (None, Layout::Packed) => _ = packed.insert(id.version.clone()),
+                (None, Layout::Unpacked) => _ = unpacked.insert(id.version.clone()),
+            }
+        }
+
+        for (versions, form) in [(packed, "archives"), (unpacked, "unpacked packages")] {
+            if !versions.is_empty() {
+                tracing::warn!(
+                    "no index lists the {form} of `{}` {}; only a filesystem mirror offers them",
+                    survey.addr,
+                    format_versions(&versions)
+                );
+            }
         }
     }
 }
@@ -120,20 +124,15 @@ impl Survey {
         let mut catalog = Catalog::clone(&self.snapshot.catalog);
         let unknown = Sha256Digest::compute(&[]);
 
-        for archive in &self.archives {
-            let package = ProviderPackage {
-                filename: archive.id.archive_name(),
-                foreign_name: archive.foreign_name.clone(),
-                sha256: unknown,
-                size: archive.size,
-                h1: PackageHash::h1(unknown),
-                h1_reported: false,
-                verdict: Verdict::Unauthenticated,
-            };
+        let indexed = self.archives.iter().map(|archive| (&archive.id, archive.size));
+        let unindexed = self.unindexed.iter().filter(|package| package.link.is_none());
 
-            let mut entry = entry_for(&mut catalog, &archive.id);
+        for (id, size) in indexed.chain(unindexed.map(|package| (&package.id, package.size()))) {
+            let package = unauthenticated(id, unknown, size, PackageHash::h1(unknown));
+
+            let mut entry = entry_for(&mut catalog, id);
             if let Some(release) = entry.as_deref_mut().and_then(Entry::release_mut) {
-                release.packages.insert(archive.id.platform.clone(), package);
+                release.packages.insert(id.platform.clone(), package);
             }
             mark_adopted(entry);
         }
@@ -145,22 +144,27 @@ impl Survey {
 
 /// Names the listed versions with archives that the mirror does not manage, and so cannot read.
 pub(crate) fn warn_about_external(catalog: &Catalog) {
-    const MAX_NAMES: usize = 10;
-
     let entries =
         catalog.entries().filter(|entry| entry.status.is_listed() && entry.has_external());
-    let mut versions: Vec<_> = entries.filter_map(|entry| entry.id().version()).collect();
-    if versions.is_empty() {
-        return;
+    let versions: BTreeSet<_> =
+        entries.filter_map(Entry::release).map(|release| release.version.clone()).collect();
+
+    if !versions.is_empty() {
+        tracing::warn!(
+            "leaving out the external archives of `{}` {}, which the mirror only lists",
+            catalog.name(),
+            format_versions(&versions)
+        );
     }
+}
 
-    let more = versions.len().saturating_sub(MAX_NAMES);
-    let more = if more == 0 { String::new() } else { format!(" and {more} more") };
-    versions.truncate(MAX_NAMES);
+/// The first few versions, and the number of the others.
+pub(super) fn format_versions(versions: &BTreeSet<Version>) -> String {
+    const MAX_NAMES: usize = 10;
 
-    tracing::warn!(
-        "leaving out the external archives of `{}` {}{more}, which the mirror only lists",
-        catalog.name(),
-        versions.join(", ")
-    );
+    let names: Vec<_> = versions.iter().take(MAX_NAMES).map(ToString::to_string).collect();
+    match versions.len() - names.len() {
+        0 => names.join(", "),
+        more => format!("{} and {more} more", names.join(", ")),
+    }
 }

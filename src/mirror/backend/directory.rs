@@ -378,6 +378,10 @@ fn list_dir(dir: &Path) -> Result<DirListing, DiskError> {
         let entry = entry.map_err(read_error())?;
         let Ok(name) = entry.file_name().into_string() else { continue };
 
+        if entry.file_type().is_ok_and(|kind| kind.is_symlink()) && !entry.path().is_file() {
+            listing.linked_dirs.push(name.clone());
+        }
+
         if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
             listing.dirs.push(name);
         } else if !DirListing::is_document(&name) {

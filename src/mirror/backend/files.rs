@@ -238,13 +238,10 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
         self.store.check()
     }
 
-    fn catalog_ids(&self) -> BoxFuture<'_, Result<Vec<CatalogId>, Diagnostic>> {
+    fn catalog_paths(&self) -> BoxFuture<'_, Result<BTreeSet<MirrorPath>, Diagnostic>> {
         Box::pin(async move {
             let dir = MirrorPath::new(CATALOGS_DIR).expect("a plain name");
-            let mut ids: Vec<_> =
-                self.store.list(&dir).await?.keys().filter_map(CatalogId::from_path).collect();
-            ids.sort();
-            Ok(ids)
+            Ok(self.store.list(&dir).await?.into_keys().collect())
         })
     }
 

@@ -18,7 +18,7 @@ mod pull_client;
 mod pull_target;
 mod unpacked;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::ops::Range;
 use std::path::Path;
@@ -45,7 +45,7 @@ use crate::layout::{MirrorPath, PackageFile};
 use crate::plan::{IndexCheck, MirrorPlan};
 
 /// In bytes, as for packages from registries (promise 8).
-const MAX_PACKAGE_LEN: u64 = 8 << 30;
+pub(crate) const MAX_PACKAGE_LEN: u64 = 8 << 30;
 
 /// How many small requests a backend sends at once.
 pub(crate) const MAX_CONCURRENT_REQUESTS: usize = 16;
@@ -64,6 +64,8 @@ pub(crate) type StoredFile = (Vec<u8>, Revision);
 #[derive(Debug, Default)]
 pub struct DirListing {
     pub(crate) dirs: Vec<String>,
+    /// The symlinks that do not lead to a file. They are among the files below, too.
+    pub(crate) linked_dirs: Vec<String>,
     /// The JSON files, with their sizes in bytes.
     pub(crate) documents: BTreeMap<String, u64>,
     /// The other files. Their sizes would cost a system call each.
@@ -123,10 +125,22 @@ pub trait MirrorWrite: MirrorRead {
     /// Fails if the storage is unreachable or refuses access.
     fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>>;
 
+    /// The paths of all files that may be catalogs, also of kinds that this version does not know.
+    ///
+    /// Fails if the storage cannot be listed.
+    fn catalog_paths(&self) -> BoxFuture<'_, Result<BTreeSet<MirrorPath>, Diagnostic>>;
+
     /// The ids of all catalogs, sorted.
     ///
     /// Fails if the storage cannot be listed.
-    fn catalog_ids(&self) -> BoxFuture<'_, Result<Vec<CatalogId>, Diagnostic>>;
+    fn catalog_ids(&self) -> BoxFuture<'_, Result<Vec<CatalogId>, Diagnostic>> {
+        Box::pin(async move {
+            let paths = self.catalog_paths().await?;
+            let mut ids: Vec<_> = paths.iter().filter_map(CatalogId::from_path).collect();
+            ids.sort();
+            Ok(ids)
+        })
+    }
 
     /// The names in `dir`, or in the root. Empty if it does not exist, or the storage has no files.
     ///

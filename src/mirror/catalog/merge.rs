@@ -277,6 +277,7 @@ mod tests {
                 size: 1,
                 h1: from_value(json!("h1:a")).unwrap(),
                 h1_reported: false,
+                from_directory: false,
                 verdict: Verdict::Checksum,
             };
             (format!("linux_{}", &word[..1]).parse().unwrap(), package)

@@ -53,6 +53,9 @@ pub struct ProviderPackage {
     /// Whether `h1` is what the registry reported, and was not computed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub h1_reported: bool,
+    /// Whether a transfer has made the archive from an unpacked provider.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub from_directory: bool,
     /// The result of the verification when the package was added. Readers must not trust it.
     #[serde(with = "StrictVerdict")]
     pub verdict: Verdict,
@@ -124,6 +127,13 @@ impl ProviderRelease {
         self.packages
             .iter()
             .filter(move |(_, package)| document.contains(&package.sha256.to_string()))
+    }
+}
+
+impl ProviderPackage {
+    /// The hashes that an index lists for the archive.
+    pub(crate) fn hashes(&self) -> [PackageHash; 2] {
+        [self.h1.clone(), PackageHash::zh(self.sha256)]
     }
 }
 

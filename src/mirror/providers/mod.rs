@@ -17,7 +17,6 @@ pub(crate) use package::pinned_key;
 pub use package::preview_package;
 pub(crate) use requirements::{
     LockedHosts, requirements_from_lock_file, requirements_from_requests,
-    requirements_without_catalog,
 };
 pub(crate) use run::archive_at;
 pub(crate) use run::mirrored_platforms;

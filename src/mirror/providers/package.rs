@@ -413,6 +413,7 @@ fn addition(
         size,
         h1,
         h1_reported: false,
+        from_directory: false,
         verdict,
     };
 

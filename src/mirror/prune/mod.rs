@@ -18,8 +18,9 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::context::MirrorAccess;
 use provender_packages::report::{Action, WriteMode, pluralize};
 
+use crate::adopt::Preview;
 use crate::index::entry_files;
-use crate::list::{ListedEntry, Listing, no_catalogs};
+use crate::list::{ListedEntry, Listing};
 use crate::policy::is_old_enough;
 use crate::prune::needed::PackagesToKeep;
 use crate::prune::retention::{Retention, Step};
@@ -197,7 +198,7 @@ async fn plan(
     let mut plan = PrunePlan::default();
     let mut is_any_left = false;
 
-    let mut catalogs = mirror.preview_all().await?;
+    let mut catalogs = mirror.preview_all(Preview::Indexed).await?;
     while let Some(catalog) = catalogs.try_next().await? {
         for (entry, step) in retention.steps(&catalog) {
             plan.report.kept_adopted += usize::from(step == Step::KeepAdopted);
@@ -213,10 +214,6 @@ async fn plan(
             }
         }
         plan.catalogs.push(catalog.id.clone());
-    }
-
-    if plan.catalogs.is_empty() {
-        return Err(no_catalogs(mirror));
     }
 
     let hides_any = plan.report.listing.entries.iter().any(|entry| entry.status.is_listed());

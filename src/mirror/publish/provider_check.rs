@@ -197,6 +197,7 @@ fn check_archive(
         size: path.metadata().map_err(DiskError::wrap("read", path))?.len(),
         h1: contents.h1_zip,
         h1_reported: false,
+        from_directory: false,
         verdict: Verdict::Signed {
             key_id: signer.key_id.clone(),
             expired: signer.expired.is_some(),

@@ -1,13 +1,12 @@
 //! Provider packages that no catalog describes, such as the output of `terraform providers mirror`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, FutureExt, Shared};
 
-use provender_foundation::address::{PackageId, Platform, ProviderAddr, parse_packed_name};
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
-use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::Version;
 use provender_packages::provider::verify::TrustSource;
@@ -17,9 +16,9 @@ use provender_packages::provider::{
 use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::Verdict;
 
-use crate::catalog::{Catalog, CatalogId, EntryId, ProviderRelease};
-use crate::layout::{MirrorPath, PackageFile};
-use crate::plan::IndexCheck;
+use crate::adopt::{Layout, unread_file};
+use crate::catalog::{Catalog, CatalogId, ProviderRelease};
+use crate::layout::PackageFile;
 use crate::source::reader::{MirrorReader, MirroredArchive};
 use crate::store::mirror::Mirror;
 
@@ -52,7 +51,7 @@ fn is_adopted(release: &ProviderRelease) -> bool {
         || release.packages.values().any(|package| package.verdict == Verdict::Unauthenticated)
 }
 
-type Archives = BTreeMap<(Version, Platform), MirrorPath>;
+type Archives = BTreeMap<(Version, Platform), PackageFile>;
 
 /// The archives in a listing of a provider's directory, for a filesystem mirror that was copied to
 /// a bucket.
@@ -77,16 +76,18 @@ impl ListedArchives {
     }
 
     async fn list(&self, addr: &ProviderAddr) -> Result<Archives, SourceError> {
-        let catalog = Arc::new(Catalog::new(CatalogId::Provider(addr.clone())));
         let mirror = self.bucket.clone().await?;
-        let check = IndexCheck::Entries(BTreeSet::new());
-        let strays = mirror.backend().plan(&catalog, &check).await?.strays;
+        let dir = CatalogId::Provider(addr.clone()).package_dir();
 
-        let dir = format!("{}/", catalog.id.package_dir());
-        let archive = |path: MirrorPath| {
-            Some((parse_packed_name(path.as_str().strip_prefix(&dir)?, addr.ty())?, path))
-        };
-        Ok(strays.into_iter().filter_map(archive).collect())
+        let mut archives = Archives::new();
+        for package in mirror.find_by_path(addr, &dir).await? {
+            if package.layout == Layout::Packed {
+                let file = unread_file(&package.id, package.path.clone(), package.size());
+                archives.insert((package.id.version, package.id.platform), file);
+            }
+        }
+
+        Ok(archives)
     }
 
     async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
@@ -102,23 +103,12 @@ impl ListedArchives {
 
     async fn meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
         let archives = self.archives(&id.addr).await?;
-        let Some(path) = archives.get(&(id.version.clone(), id.platform.clone())) else {
+        let Some(file) = archives.get(&(id.version.clone(), id.platform.clone())).cloned() else {
             let has_version = archives.keys().any(|(version, _)| *version == id.version);
             return Err(SourceError::not_mirrored(id, &self.reader.location, has_version));
         };
 
         let mirror = self.reader.mirror().await?;
-        let mut file = PackageFile {
-            catalog: CatalogId::Provider(id.addr.clone()),
-            entry: EntryId::Provider(id.version.clone()),
-            platform: Some(id.platform.clone()),
-            path: path.clone(),
-            // Unknown, and not needed to read the file.
-            sha256: Sha256Digest::compute(&[]),
-            size: 0,
-        };
-        file.size = mirror.backend().size(&file).await?.unwrap_or_default();
-
         Ok(PackageMeta {
             id: id.clone(),
             size: Some(file.size),

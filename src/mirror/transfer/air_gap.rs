@@ -15,6 +15,7 @@ use provender_packages::context::{MirrorAccess, RunContext};
 use provender_packages::provider::SignaturePolicy;
 use provender_packages::report::pluralize;
 
+use crate::adopt::SourceMirror;
 use crate::policy::PolicyRun;
 use crate::transfer::export::{Export, write_export};
 use crate::transfer::export_file::ExportFile;
@@ -99,6 +100,7 @@ pub async fn export(
 
     let location = context.required_mirror(request.mirror, MirrorAccess::Read, "--mirror")?;
     let mirror = existing_mirror(context, &location).await?;
+    let mirror = SourceMirror::open(mirror, CopyFilter::default(), context).await?;
 
     let target = RootedPath::from_file(&context.resolve_path(request.file));
     let jobs = context.settings.jobs;

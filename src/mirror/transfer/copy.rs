@@ -1,13 +1,10 @@
 //! `mirror copy`: adds everything that another mirror has.
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint};
-use provender_foundation::version::Prereleases;
 use provender_packages::context::{MirrorLocation, RunContext};
-use provender_packages::provider::{MissingPlatformPolicy, PlatformChoice};
 
-use crate::add::destination::{PackageSelection, ProviderWriter};
+use crate::adopt::SourceMirror;
 use crate::policy::PolicyRun;
-use crate::providers::requirements_without_catalog;
 use crate::transfer::PrunedVersions;
 use crate::transfer::filter::CopyFilter;
 use crate::transfer::import::Importer;
@@ -35,17 +32,18 @@ pub async fn copy(
     let destination = request.destination;
     let mode = destination.mode.write_mode();
 
-    let source = source_location(context)?;
-    let mirror = destination.open(context).await?;
-    let source = existing_mirror(context, source).await?;
-    let uncataloged = requirements_without_catalog(&source).await?;
-
-    let policy = PolicyRun::start(&mirror, context.policy(), mode).await?;
-    let reporter = context.reporter();
     let filter = CopyFilter {
         platforms: (!request.all_platforms).then(|| context.platforms()),
         providers_only: request.providers_only,
     };
+
+    let source = source_location(context)?;
+    let mirror = destination.open(context).await?;
+    let source = existing_mirror(context, source).await?;
+    let source = SourceMirror::open(source, filter.clone(), context).await?;
+
+    let policy = PolicyRun::start(&mirror, context.policy(), mode).await?;
+    let reporter = context.reporter();
     let importer = Importer {
         mirror: &mirror,
         trust: &destination.trust(context)?,
@@ -59,14 +57,8 @@ pub async fn copy(
         mode,
         jobs: context.settings.jobs,
     };
-    let mut update = Box::pin(importer.copy(&source)).await?;
+    let mut update = Box::pin(importer.copy(&source)).await;
     update.remainder.hint(Excuse::Pruned, pruned_hint(source_location(context)?, &mirror, &filter));
-
-    if !uncataloged.is_empty() {
-        let writer = ProviderWriter::new(context, destination, &mirror)?;
-        let selection = select_packages(filter);
-        update.summary.merge(Box::pin(writer.add(&uncataloged, &selection, &*reporter)).await);
-    }
 
     update.changes_status |= policy.changes_status();
     policy.finish(&mut update.summary).await;
@@ -92,18 +84,4 @@ fn source_location<'c>(context: &'c RunContext<'_>) -> Result<&'c MirrorLocation
                 "name the providers instead: `provender mirror hashicorp/aws --from URL --to DEST`",
             )
     })
-}
-
-/// Translates `filter` for the packages that have no catalog.
-fn select_packages(filter: CopyFilter) -> PackageSelection {
-    let missing_platform = match filter.platforms {
-        Some(_) => MissingPlatformPolicy::Skip,
-        None => MissingPlatformPolicy::Error,
-    };
-
-    PackageSelection {
-        platforms: filter.platforms.map_or(PlatformChoice::All, PlatformChoice::Listed),
-        missing_platform,
-        prereleases: Prereleases::Included,
-    }
 }

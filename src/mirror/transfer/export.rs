@@ -10,11 +10,12 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::{DiskError, RootedPath};
 use provender_foundation::task::run_blocking;
 
+use crate::adopt::SourceMirror;
 use crate::catalog::ReservationState;
 use crate::transfer::export_file::ExportWriter;
 use crate::transfer::receipt::{CatalogReceipt, Difference, Receipt};
 use crate::transfer::rules::{PrunedVersions, deletion_advice, outgoing, transferred_files};
-use crate::{Catalog, Excuse, Mirror, PackageFile, PackageName, Remainder};
+use crate::{Catalog, Excuse, PackageFile, PackageName, Remainder};
 
 /// The result of an export.
 #[derive(Debug, Default, Serialize)]
@@ -44,7 +45,7 @@ struct ExportContents {
 ///
 /// Fails with exit code 10, and writes nothing, if one of these packages is missing or damaged.
 pub(super) async fn write_export(
-    mirror: &Mirror,
+    mirror: &SourceMirror,
     since: Option<&Receipt>,
     pruned: PrunedVersions,
     target: RootedPath,
@@ -54,8 +55,8 @@ pub(super) async fn write_export(
 
     let mut selection = ExportContents::default();
     let empty = CatalogReceipt::default();
-    let read = |id| async move { mirror.read_for_transfer(&id, false).await };
-    let mut catalogs = stream::iter(mirror.all_ids().await?).map(read).buffered(jobs);
+    let read = |id| async move { mirror.read_for_transfer(&id).await };
+    let mut catalogs = stream::iter(mirror.ids()).map(read).buffered(jobs);
     while let Some(stored) = catalogs.try_next().await? {
         stored.check_understood()?;
 
@@ -67,6 +68,8 @@ pub(super) async fn write_export(
             writer = write(writer, move |writer| writer.add_catalog(&catalog)).await?;
         }
     }
+
+    selection.remainder.merge(mirror.take_remainder());
 
     let ExportContents { packages, remainder, has_news } = selection;
     if !has_news {

@@ -10,7 +10,7 @@ use crate::transfer::rules::{outgoing, without_packages};
 use crate::{Catalog, CatalogId, Entry, PackageFile};
 
 /// Limits what is copied from another mirror.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct CopyFilter {
     /// `None` for all platforms.
     pub(crate) platforms: Option<BTreeSet<Platform>>,

@@ -20,6 +20,7 @@ use provender_packages::report::{
 use provender_settings::ReleaseRules;
 
 use crate::add::update::Update;
+use crate::adopt::SourceMirror;
 use crate::catalog::{ProviderPackage, ProviderRelease, Reservation, ReservationState};
 use crate::policy::{apply_rules, find_rule, outcome};
 use crate::transfer::export_file::ExportFile;
@@ -29,6 +30,7 @@ use crate::transfer::rules::{
     PrunedVersions, add_entry, deletion_advice, outgoing, restore_pruned, transferred_files,
 };
 use crate::transfer::subtraction::Subtraction;
+use crate::transfer::unpacked::keep_archives;
 use crate::trust::{NewKeyPolicy, TrustError, TrustPolicy, verify_release};
 use crate::{
     Catalog, CatalogId, CatalogSnapshot, Contents, Entry, EntryId, Excuse, Mirror, Overwrite,
@@ -64,7 +66,7 @@ enum Pass<'p> {
     /// Stores an export that was verified.
     Store(&'p Arc<ExportFile>),
     /// Verifies and stores each package of a mirror, so that it is downloaded only once.
-    Copy(&'p Mirror),
+    Copy(&'p SourceMirror),
 }
 
 impl Pass<'_> {
@@ -118,16 +120,13 @@ impl Importer<'_> {
     }
 
     /// Adds the catalogs of `source`. An entry that fails does not stop the others.
-    pub(crate) async fn copy(&self, source: &Mirror) -> Result<Update, Diagnostic> {
-        let ids = source.all_ids().await?;
+    pub(crate) async fn copy(&self, source: &SourceMirror) -> Update {
+        let read =
+            |id| async move { source.read_for_transfer(&id).await.map(Arc::unwrap_or_clone) };
 
-        // `mirror copy` finds the other archives of a directory itself.
-        let is_directory = source.backend().local_dir().is_some();
-        let read = |id| async move {
-            let catalog = source.read_for_transfer(&id, is_directory).await?;
-            Ok(Arc::unwrap_or_clone(catalog))
-        };
-        Ok(self.run(Pass::Copy(source), ids.into_iter().map(read)).await)
+        let mut update = self.run(Pass::Copy(source), source.ids().into_iter().map(read)).await;
+        update.remainder.merge(source.take_remainder());
+        update
     }
 
     async fn run(
@@ -261,20 +260,26 @@ impl Importer<'_> {
         }
     }
 
-    async fn plan(&self, pass: Pass<'_>, original: Catalog) -> Result<Addition, Diagnostic> {
-        // Another mirror does not choose the paths and addresses in this one (promise 2).
-        let incoming = &original.without_external().with_standard_names();
-
-        let mut snapshot = self.mirror.read_for_update(&incoming.id).await?;
+    async fn plan(&self, pass: Pass<'_>, mut original: Catalog) -> Result<Addition, Diagnostic> {
+        let mut snapshot = self.mirror.read_for_update(&original.id).await?;
         if self.mode == WriteMode::Write {
             self.mirror.adopt(&mut snapshot).await?;
         }
         let inventory = CatalogReceipt::observe(self.mirror, &snapshot.catalog).await?;
+
+        // An import reports these while it stores the rest.
+        let mut summary = Summary::default();
+        let conflicts = keep_archives(&mut original, &snapshot.catalog);
+        if !matches!(pass, Pass::Verify(..)) {
+            summary.failures = conflicts;
+        }
+
+        // Another mirror does not choose the paths and addresses in this one (promise 2).
+        let incoming = &original.without_external().with_standard_names();
         let incoming =
             &self.filter.select(incoming, |file| !pass.omits(file) || inventory.has(file));
 
         let now = Timestamp::now();
-        let mut summary = Summary::default();
         let mut failed = BTreeSet::new();
         let mut merged = Catalog::clone(&snapshot.catalog);
 
@@ -640,7 +645,7 @@ async fn extract(
 
 /// Hashes the copy, because somebody else may change the original meanwhile.
 async fn download(
-    source: &Mirror,
+    source: &SourceMirror,
     file: &PackageFile,
     beside: RootedPath,
 ) -> Result<TempFile, Diagnostic> {
@@ -649,8 +654,12 @@ async fn download(
         ExitCode::Verification.error(format!("`{path}` {problem}")).hint(DAMAGED_SOURCE_HINT)
     };
 
-    let found = source.locate(file).await?.ok_or_else(|| error("is missing"))?;
-    let original = source.backend().fetch(&found).await?;
+    let original = if let Some(archive) = source.unindexed_archive(file).await? {
+        archive
+    } else {
+        let found = source.locate(file).await?.ok_or_else(|| error("is missing"))?;
+        source.backend().fetch(&found).await?
+    };
 
     let content = run_blocking(move || TempFile::create_beside(&beside)).await?;
     if copy_hashed_to(&original, &content).await? != (file.sha256, file.size) {

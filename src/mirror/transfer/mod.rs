@@ -4,7 +4,7 @@
 //! - `receipt` describes what a mirror has.
 //! - `export` writes what a receipt lacks to a file, whose format is in `export_file`.
 //! - `import` verifies such a file, or another mirror, and adds it.
-//! - `filter` and `rules` decide which entries are transferred, and what they change.
+//! - `filter`, `rules` and `unpacked` decide which entries are transferred, and what they change.
 //! - `subtraction` names what the source serves and the destination does not.
 
 mod air_gap;
@@ -16,11 +16,13 @@ mod import;
 mod receipt;
 mod rules;
 mod subtraction;
+mod unpacked;
 
 pub use air_gap::{
     DigestCheck, ExportReport, ExportRequest, ImportRequest, ReceiptReport, ReceiptRequest, export,
     import, receipt,
 };
 pub use copy::{CopyRequest, copy};
+pub(crate) use filter::CopyFilter;
 pub use receipt::Receipt;
 pub use rules::PrunedVersions;

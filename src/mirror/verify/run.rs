@@ -1,23 +1,20 @@
 //! `mirror verify`: verifies a few catalogs at a time, so that memory does not grow with the mirror.
 
 use std::collections::BTreeSet;
-use std::path::Path;
 
 use futures_util::{StreamExt, stream};
 use tokio::sync::Semaphore;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::provider::SignaturePolicy;
 use provender_packages::report::{Finding, FindingKind, Reporter, VerifiedAgainst, VerifyReport};
 use provender_project::VerifyResults;
 use provender_protocols::signature::Verdict;
 
-use crate::layout::CATALOGS_DIR;
-use crate::store::mirror::Mirror;
 use crate::verify::catalog::verify_catalog;
 use crate::verify::repairs::Repairs;
 use crate::verify::request::VerifyMirrorRequest;
-use crate::verify::uncataloged::{unverified_providers, verify_uncataloged};
+use crate::verify::uncataloged::UncatalogedCheck;
 
 /// Verifies everything in a mirror, and says what `--fix` would do. Changes nothing, and asks no
 /// origin.
@@ -28,19 +25,15 @@ pub async fn verify_mirror(
     request: &VerifyMirrorRequest,
     reporter: &dyn Reporter,
 ) -> Result<(VerifyReport, Repairs), Diagnostic> {
-    let ids = request.mirror.backend().catalog_ids().await?;
+    let inventory = Box::pin(request.mirror.existing_inventory()).await?;
 
     let mut results = VerifyResults::default();
     let mut repairs = Repairs::default();
-    let has_uncataloged = verify_uncataloged(request, &ids, &mut results, &mut repairs).await;
-    results.failures.extend(unverified_providers(request).await);
-    if ids.is_empty() && !has_uncataloged && results.failures.is_empty() {
-        return Err(not_a_mirror(&request.mirror));
-    }
 
     let permits = Semaphore::new(request.jobs);
     let mut modules = Vec::new();
-    let catalogs = stream::iter(&ids).map(|id| verify_catalog(request, id, &permits));
+    let catalogs =
+        stream::iter(&inventory.catalogs).map(|id| verify_catalog(request, id, &permits));
     let mut catalogs = catalogs.buffered(request.jobs);
     while let Some(checked) = catalogs.next().await {
         match checked {
@@ -55,6 +48,8 @@ pub async fn verify_mirror(
             Err(error) => results.failures.push(error),
         }
     }
+
+    Box::pin(UncatalogedCheck::new(request, &inventory, &mut results, &mut repairs).run()).await;
 
     if request.signatures == SignaturePolicy::Required {
         report_unsigned(&mut results);
@@ -75,16 +70,5 @@ fn report_unsigned(results: &mut VerifyResults) {
             let finding = Finding::new(FindingKind::Unsigned, id).manual();
             results.findings.push(finding.because("`--require-signature` is set"));
         }
-    }
-}
-
-fn not_a_mirror(mirror: &Mirror) -> Diagnostic {
-    let error = ExitCode::Local.error(format!("`{}` is not a mirror", mirror.backend().location()));
-    let mut parents = mirror.backend().local_dir().into_iter().flat_map(Path::ancestors).skip(1);
-    match parents.find(|dir| dir.join(CATALOGS_DIR).is_dir()) {
-        Some(dir) => {
-            error.hint(format!("it seems to be part of the mirror `{}`", dir.user_display()))
-        }
-        None => error.hint("name the location that `provender mirror` has filled"),
     }
 }

@@ -1,45 +1,40 @@
-//! The files of a mirror directory that belong to no catalog.
+//! The files of a mirror that belong to no catalog.
 //!
 //! `terraform providers mirror` writes neither catalogs nor signatures, so its archives can only be
-//! compared with its index (facts/providers 6.1, 8.7). All other files are reported.
+//! compared with its index (facts/providers 6.1, 8.7). An unpacked provider has no hash at all. All
+//! other files are reported.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use futures_util::{StreamExt, stream};
 
-use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint, with_causes};
-use provender_foundation::fs::{WalkLimits, is_temp_file, read_capped, walk};
+use provender_foundation::address::PackageId;
+use provender_foundation::archive::is_plugin_name;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::{DiskError, WalkLimits, is_temp_file, walk};
 use provender_foundation::hash::{HashScheme, PackageHash};
-use provender_foundation::json::JsonError;
-use provender_foundation::task::{run_blocking, run_cpu_bound};
+use provender_foundation::task::run_blocking;
 use provender_packages::report::{CheckedDetails, Finding, FindingKind, FindingSubject};
 use provender_project::VerifyResults;
-use provender_protocols::registry::{MirrorIndex, VersionDocument};
 use provender_protocols::signature::Verdict;
 
-use crate::adopt::archive_path;
-use crate::catalog::{CatalogId, MAX_CATALOG_LEN};
+use crate::adopt::{Inventory, Layout, ReadArchive, Survey, UnindexedPackage};
 use crate::layout::CATALOGS_DIR;
-use crate::verify::hashes::ArchiveHashes;
 use crate::verify::repairs::Repairs;
 use crate::verify::request::VerifyMirrorRequest;
+use crate::{Catalog, CatalogId, MirrorPath};
 
-/// The files without a catalog.
-#[derive(Default)]
-struct Listing {
-    /// The files below each `HOST/NAMESPACE/TYPE` directory, keyed by that directory.
-    providers: BTreeMap<PathBuf, (ProviderAddr, BTreeSet<PathBuf>)>,
-    others: Vec<PathBuf>,
-    failures: Vec<Diagnostic>,
-}
-
-/// An archive that an index lists.
-struct IndexedArchive {
-    id: PackageId,
-    path: PathBuf,
-    hashes: Vec<PackageHash>,
+/// Adds what the survey finds to the results for the catalogs.
+pub(super) struct UncatalogedCheck<'a> {
+    request: &'a VerifyMirrorRequest,
+    inventory: &'a Inventory,
+    results: &'a mut VerifyResults,
+    repairs: &'a mut Repairs,
+    /// The files that the survey has recognized.
+    explained: BTreeSet<PathBuf>,
+    /// One finding for each unindexed package that should not be there.
+    unexpected: Vec<Finding>,
 }
 
 /// Whether a file that is in no catalog was left by a running or interrupted writer.
@@ -49,264 +44,273 @@ pub(super) fn is_leftover(path: &Path) -> bool {
         || path.extension().is_some_and(|extension| extension == "bundle")
 }
 
-/// Returns whether there are providers without a catalog.
-pub(super) async fn verify_uncataloged(
-    request: &VerifyMirrorRequest,
-    ids: &[CatalogId],
-    results: &mut VerifyResults,
-    repairs: &mut Repairs,
-) -> bool {
-    let Some(root) = request.mirror.backend().local_dir() else { return false };
-
-    let known = cataloged_dirs(root, ids);
-    let dir = root.to_owned();
-    let mut listing = run_blocking(move || Listing::read(&dir, &known)).await;
-    if !listing.providers.is_empty() {
-        // A writer may have added a provider meanwhile. Its catalog is older than its index files.
-        match request.mirror.backend().catalog_ids().await {
-            Ok(ids) => {
-                let known = cataloged_dirs(root, &ids);
-                listing.providers.retain(|dir, _| !known.contains(dir));
-            }
-            Err(error) => results.failures.push(error),
-        }
-    }
-
-    let mut strays = listing.others;
-    let mut archives = Vec::new();
-    let has_providers = listing.providers.values().any(|(_, files)| is_provider_dir(files));
-    results.failures.extend(listing.failures);
-    for (dir, (addr, files)) in listing.providers {
-        let mut index = ToolIndex { addr, dir, files, archives: Vec::new(), findings: Vec::new() };
-        let index = run_blocking(move || {
-            index.read();
-            index
-        });
-        let index = index.await;
-        results.findings.extend(index.findings);
-        archives.extend(index.archives);
-        strays.extend(index.files);
-    }
-
-    for path in strays {
-        let is_leftover = is_leftover(&path) && path.parent() != Some(root);
-        let kind = if is_leftover { FindingKind::Leftover } else { FindingKind::UnexpectedFile };
-        results.findings.push(Finding::new(kind, FindingSubject::default()).at(&path));
-        repairs.leftovers.extend(is_leftover.then_some(path));
-    }
-
-    check_archives(request, archives, results).await;
-    has_providers
-}
-
-/// The errors for providers without a catalog in a remote mirror. Only a directory can be verified
-/// against the index files of another program.
-pub(super) async fn unverified_providers(request: &VerifyMirrorRequest) -> Vec<Diagnostic> {
-    let mirror = &request.mirror;
-    if mirror.backend().local_dir().is_some() {
-        return Vec::new();
-    }
-
-    let location = mirror.backend().location();
-    let (surveys, mut failures) = mirror.survey_all().await;
-    for survey in surveys {
-        if survey.snapshot.revision.is_none() && survey.has_packages() {
-            let error = ExitCode::Difference
-                .error(format!("cannot verify `{}`, which has no catalog", survey.addr))
-                .hint(hint!("adopt it with ", ["mirror", "--to", &location]));
-            failures.push(error);
-        }
-    }
-
-    failures
-}
-
 /// The directories below `root` that the catalogs explain.
-pub(super) fn cataloged_dirs(root: &Path, ids: &[CatalogId]) -> BTreeSet<PathBuf> {
-    let dirs = ids.iter().flat_map(CatalogId::dirs).map(|dir| root.join(dir));
+pub(super) fn cataloged_dirs<'i>(
+    root: &Path,
+    ids: impl IntoIterator<Item = &'i CatalogId>,
+) -> BTreeSet<PathBuf> {
+    let dirs = ids.into_iter().flat_map(CatalogId::dirs).map(|dir| root.join(dir));
     dirs.chain([root.join(CATALOGS_DIR)]).collect()
 }
 
-/// Many paths can be read as `HOST/NAMESPACE/TYPE`, such as `1.0.0/download/linux`.
-fn is_provider_dir(files: &BTreeSet<PathBuf>) -> bool {
-    let mut names = files.iter().filter_map(|path| path.file_name()?.to_str());
-    files.is_empty()
-        || names.any(|name| name == "index.json" || name.contains("terraform-provider-"))
-}
+impl<'a> UncatalogedCheck<'a> {
+    pub(super) fn new(
+        request: &'a VerifyMirrorRequest,
+        inventory: &'a Inventory,
+        results: &'a mut VerifyResults,
+        repairs: &'a mut Repairs,
+    ) -> Self {
+        let explained = BTreeSet::new();
+        Self { request, inventory, results, repairs, explained, unexpected: Vec::new() }
+    }
 
-impl Listing {
-    /// Lists the files below `root`, without the `known` directories. Blocks.
-    fn read(root: &Path, known: &BTreeSet<PathBuf>) -> Self {
-        let mut listing = Self::default();
-        let mut entries = walk(root, WalkLimits::default());
-        while let Some(entry) = entries.next() {
-            match entry {
-                Ok(entry) if known.contains(entry.path()) || is_ignored(root, entry.path()) => {
-                    entries.exclude(&entry);
-                }
-                // A provider's directory counts even if `--fix` has deleted its only file.
-                Ok(entry) if entry.file_type().is_dir() => {
-                    listing.provider_files(root, entry.path());
-                }
-                Ok(entry) => listing.add(root, entry.into_path()),
-                Err(error) => listing.failures.push(error.into()),
+    pub(super) async fn run(mut self) {
+        let inventory = self.inventory;
+        self.results.failures.extend(inventory.later_catalogs().map(|(_, error)| error));
+        self.results.failures.extend(inventory.unreadable.values().cloned());
+
+        for (id, dirs) in &inventory.provider_dirs {
+            // The plan of a catalog has already seen all files in its own directories.
+            let is_covered = inventory.catalogs.contains(id)
+                && !self.repairs.catalogs.contains_key(id)
+                && dirs.iter().all(|dir| id.dirs().contains(dir));
+
+            if !is_covered && let Err(error) = self.check_provider(id).await {
+                self.fail(error);
             }
         }
 
-        listing
+        if let Err(error) = self.report_other_files().await {
+            self.fail(error);
+        }
+        self.explain_strays();
     }
 
-    fn add(&mut self, root: &Path, file: PathBuf) {
-        if let Some(files) = file.parent().and_then(|dir| self.provider_files(root, dir)) {
-            files.insert(file);
-        } else {
-            self.others.push(file);
+    async fn check_provider(&mut self, id: &CatalogId) -> Result<(), Diagnostic> {
+        let mirror = &self.request.mirror;
+        let survey = mirror.survey_fully(self.inventory, mirror.read(id).await?).await?;
+        let Some(survey) = survey else { return Ok(()) };
+
+        // With a catalog, the index files of another program are wrong until they are adopted.
+        if survey.snapshot.revision.is_none() {
+            self.check_index(&survey);
+            self.check_archives(&survey).await;
+        }
+
+        for package in &survey.unindexed {
+            self.check_unindexed(&survey, package);
+        }
+        Ok(())
+    }
+
+    fn check_index(&mut self, survey: &Survey) {
+        for path in &survey.indexed_files {
+            self.explained.insert(self.path(path));
+        }
+
+        for (subject, path) in &survey.missing {
+            let finding = Finding::new(FindingKind::Missing, subject.clone()).at(Path::new(path));
+            self.results.findings.push(finding.because("the index lists it").manual());
+        }
+        for invalid in &survey.invalid {
+            let finding = Finding::new(FindingKind::WrongIndex, invalid.subject.clone());
+            let finding = finding.at(Path::new(&invalid.path)).because(&invalid.reason);
+            self.results.findings.push(finding.manual());
+        }
+
+        for (id, _) in &survey.external {
+            tracing::warn!("leaving out {id}, whose archive is external");
         }
     }
 
-    /// The files of the provider whose directory is `dir` or contains it. Adds the provider.
-    fn provider_files(&mut self, root: &Path, dir: &Path) -> Option<&mut BTreeSet<PathBuf>> {
-        let mut parts = dir.strip_prefix(root).ok()?.iter().map_while(|part| part.to_str());
-        let host = parts.next()?;
-        let namespace = parts.next()?;
-        let ty = parts.next()?;
-        let addr = ProviderAddr::from_parts(host, namespace, ty).ok()?;
+    async fn check_archives(&mut self, survey: &Survey) {
+        let mirror = &self.request.mirror;
+        let reads = survey.archives.iter().map(|listed| async move {
+            let result = mirror.inspect_archive(listed.clone()).await;
+            (listed, result)
+        });
 
-        let dir = root.join(host).join(namespace).join(ty);
-        let (_, files) = self.providers.entry(dir).or_insert((addr, BTreeSet::new()));
-        Some(files)
+        let mut archives = Vec::new();
+        let mut reads = stream::iter(reads).buffered(self.request.jobs);
+        while let Some((listed, result)) = reads.next().await {
+            match result {
+                Ok(Ok(archive)) => archives.push(archive),
+                Ok(Err(reason)) => {
+                    let finding = Finding::new(FindingKind::Damaged, &listed.id).because(reason);
+                    self.record(&listed.id, &listed.path, listed.size, Some(finding));
+                }
+                Err(error) => self.fail(error),
+            }
+        }
+
+        // Its errors are among the findings below.
+        let mut catalog = Catalog::clone(&survey.snapshot.catalog);
+        mirror.add(survey, &archives, &mut catalog);
+
+        for archive in &archives {
+            self.check_hashes(archive, &catalog);
+        }
     }
+
+    /// Compares an archive with every hash in its index. `catalog` has the archives beside it.
+    fn check_hashes(&mut self, archive: &ReadArchive, catalog: &Catalog) {
+        let ReadArchive { id, path, package, listed } = archive;
+        let own = archive.own_hashes(catalog);
+
+        if own.len() < listed.len() {
+            let subject = FindingSubject::version(&id.addr, &id.version);
+            let document = catalog.id.package_dir().join(format!("{}.json", id.version));
+            let finding = Finding::new(FindingKind::WrongIndex, subject).at(&self.path(&document));
+
+            self.results.findings.push(finding.because("it lists another version's hashes"));
+            self.repairs.catalogs.entry(catalog.id.clone()).or_default();
+        }
+
+        let mismatch = |got: PackageHash| {
+            let other = own.iter().find(|hash| hash.scheme() == got.scheme() && **hash != got)?;
+            Some(Finding::new(FindingKind::Mismatch, id).actual(&got).expected(other))
+        };
+        let finding = if listed.iter().all(|hash| hash.scheme() == HashScheme::Other) {
+            let why = "the index has no hash for the archive, so clients accept any file";
+            Some(Finding::new(FindingKind::WrongIndex, id).because(why))
+        } else {
+            package.hashes().into_iter().find_map(mismatch)
+        };
+
+        self.record(id, path, package.size, finding);
+    }
+
+    fn check_unindexed(&mut self, survey: &Survey, package: &UnindexedPackage) {
+        let UnindexedPackage { id, layout, path, files, link } = package;
+        let is_signed =
+            !survey.snapshot.catalog.keys.is_empty() || survey.has_checksums(&id.version);
+        let has_plugin = package.names().any(|name| is_plugin_name(name, id.addr.ty()));
+
+        let problem = match (link, layout) {
+            (Some(link), _) => Some((link, "it is a symlink or a special file")),
+            (None, Layout::Packed) => Some((path, "no index lists this archive")),
+            (None, Layout::Unpacked) if is_signed => {
+                Some((path, "it is unpacked, but its provider has signed releases"))
+            }
+            (None, Layout::Unpacked) if !has_plugin => Some((path, "it has no plugin")),
+            (None, Layout::Unpacked) => None,
+        };
+
+        for file in files.keys() {
+            self.explained.insert(self.path(file));
+        }
+
+        if let Some((path, reason)) = problem {
+            let finding =
+                Finding::new(FindingKind::UnexpectedFile, FindingSubject::provider(&id.addr));
+            self.unexpected.push(finding.at(&self.path(path)).because(reason));
+        } else {
+            tracing::warn!("{id} is unpacked, so there is no hash to compare it with");
+            self.record(id, path, package.size(), None);
+        }
+    }
+
+    fn record(&mut self, id: &PackageId, path: &MirrorPath, size: u64, finding: Option<Finding>) {
+        let unsigned = self.request.trust.requires_signature(&id.addr).then(|| {
+            Finding::new(FindingKind::Unsigned, id).because("this provider must be signed")
+        });
+        let finding = finding.or(unsigned).map(|finding| finding.at(&self.path(path)).manual());
+        self.results.findings.extend(finding);
+
+        let details = CheckedDetails { verdict: Some(Verdict::Unauthenticated), size: Some(size) };
+        self.results.checked.insert(id.clone(), details);
+    }
+
+    /// Reports the files of a directory that are outside the directories of catalogs.
+    async fn report_other_files(&mut self) -> Result<(), Diagnostic> {
+        let backend = self.request.mirror.backend();
+        let Some(root) = backend.local_dir() else { return Ok(()) };
+
+        // The packages of a later kind may be anywhere, and must not pass for leftovers.
+        if !self.inventory.later_kinds.is_empty() {
+            return Ok(());
+        }
+
+        let known = cataloged_dirs(root, &self.inventory.catalogs);
+        let dir = root.to_owned();
+        let files = run_blocking(move || files_outside(&dir, &known)).await;
+        if files.is_empty() {
+            return Ok(());
+        }
+
+        // A writer may have added a provider meanwhile. Its catalog is older than its index files.
+        let known = cataloged_dirs(root, &backend.catalog_ids().await?);
+        for file in files {
+            match file {
+                Ok(path) if path.ancestors().any(|dir| known.contains(dir)) => {}
+                Ok(path) => self.report_file(root, path),
+                Err(error) => self.fail(error.into()),
+            }
+        }
+
+        Ok(())
+    }
+
+    fn report_file(&mut self, root: &Path, path: PathBuf) {
+        let location = PathBuf::from(self.request.mirror.backend().location());
+        if path.strip_prefix(root).is_ok_and(|name| self.explained.contains(&location.join(name))) {
+            return;
+        }
+
+        let is_leftover = is_leftover(&path) && path.parent() != Some(root);
+        let kind = if is_leftover { FindingKind::Leftover } else { FindingKind::UnexpectedFile };
+        self.results.findings.push(Finding::new(kind, FindingSubject::default()).at(&path));
+        self.repairs.leftovers.extend(is_leftover.then_some(path));
+    }
+
+    /// The plan of a catalog takes the files of unindexed packages for strays or leftovers.
+    fn explain_strays(self) {
+        let Self { request, results, repairs, explained, unexpected, .. } = self;
+
+        results.findings.retain(|finding| {
+            !matches!(finding.kind, FindingKind::UnexpectedFile | FindingKind::Leftover)
+                || finding.path.as_ref().is_none_or(|path| !explained.contains(path))
+        });
+        results.findings.extend(unexpected);
+
+        let backend = request.mirror.backend();
+        for repair in repairs.catalogs.values_mut() {
+            let leftovers = &mut repair.leftovers;
+            leftovers.retain(|path| !explained.contains(Path::new(&backend.display_path(path))));
+        }
+    }
+
+    fn path(&self, path: &MirrorPath) -> PathBuf {
+        self.request.mirror.backend().display_path(path).into()
+    }
+
+    fn fail(&mut self, error: Diagnostic) {
+        if !self.results.failures.contains(&error) {
+            self.results.failures.push(error);
+        }
+    }
+}
+
+/// Lists the files below `root`, without the `known` directories. Blocks.
+fn files_outside(root: &Path, known: &BTreeSet<PathBuf>) -> Vec<Result<PathBuf, DiskError>> {
+    let mut files = Vec::new();
+    let mut entries = walk(root, WalkLimits::default());
+    while let Some(entry) = entries.next() {
+        match entry {
+            Ok(entry) if known.contains(entry.path()) || is_ignored(root, entry.path()) => {
+                entries.exclude(&entry);
+            }
+            Ok(entry) if entry.file_type().is_dir() => {}
+            Ok(entry) => files.push(Ok(entry.into_path())),
+            Err(error) => files.push(Err(error)),
+        }
+    }
+
+    files
 }
 
 /// Our temporary files, and hidden names in the root, such as `.git` and `.well-known`.
 fn is_ignored(root: &Path, path: &Path) -> bool {
     let is_hidden = path.file_name().is_some_and(|name| name.to_string_lossy().starts_with('.'));
     is_hidden && (path.parent() == Some(root) || is_temp_file(path))
-}
-
-/// The index files that one of the tools wrote for a provider.
-struct ToolIndex {
-    addr: ProviderAddr,
-    dir: PathBuf,
-    /// The files that the index has not explained so far.
-    files: BTreeSet<PathBuf>,
-    archives: Vec<IndexedArchive>,
-    findings: Vec<Finding>,
-}
-
-impl ToolIndex {
-    /// Follows `index.json` to the archives. Blocks.
-    fn read(&mut self) {
-        if !self.files.contains(&self.dir.join("index.json")) {
-            return;
-        }
-
-        let subject = FindingSubject::provider(&self.addr);
-        let index = self.parse("index.json", subject, MirrorIndex::parse);
-        for version in index.unwrap_or_default().versions {
-            let subject = FindingSubject::version(&self.addr, &version);
-            let document = self.parse(&format!("{version}.json"), subject, VersionDocument::parse);
-            for (platform, entry) in document.unwrap_or_default().archives {
-                let id = PackageId { addr: self.addr.clone(), version: version.clone(), platform };
-                let Some(name) = self.archive_name(&entry.url) else {
-                    tracing::warn!("leaving out {id}, whose archive is external");
-                    continue;
-                };
-
-                if let Some(path) = self.take(&name, (&id).into()) {
-                    self.archives.push(IndexedArchive { id, path, hashes: entry.hashes });
-                }
-            }
-        }
-    }
-
-    /// The path below the provider's directory that `url` leads to.
-    fn archive_name(&self, url: &str) -> Option<String> {
-        let dir = CatalogId::Provider(self.addr.clone()).package_dir();
-        let path = archive_path(&dir, url)?;
-
-        Some(path.as_str().strip_prefix(dir.as_str())?.strip_prefix('/')?.to_owned())
-    }
-
-    /// The path of a file that the index needs. Reports it if it is missing.
-    fn take(&mut self, name: &str, subject: FindingSubject) -> Option<PathBuf> {
-        let path = self.dir.join(name);
-        let found = self.files.take(&path);
-        if found.is_none() {
-            let finding = Finding::new(FindingKind::Missing, subject).at(&path).manual();
-            self.findings.push(finding.because("the index lists it"));
-        }
-
-        found
-    }
-
-    fn parse<T>(
-        &mut self,
-        name: &str,
-        subject: FindingSubject,
-        parse: fn(&[u8]) -> Result<T, JsonError>,
-    ) -> Option<T> {
-        let path = self.take(name, subject.clone())?;
-        let reason = match read_capped(&path, MAX_CATALOG_LEN).map(|bytes| parse(&bytes)) {
-            Ok(Ok(document)) => return Some(document),
-            Ok(Err(error)) => with_causes(&error),
-            Err(error) => with_causes(&error),
-        };
-
-        let finding = Finding::new(FindingKind::WrongIndex, subject).at(&path).manual();
-        self.findings.push(finding.because(reason));
-        None
-    }
-}
-
-async fn check_archives(
-    request: &VerifyMirrorRequest,
-    archives: Vec<IndexedArchive>,
-    results: &mut VerifyResults,
-) {
-    let checks =
-        stream::iter(archives).map(|archive| run_cpu_bound(move || (archive.check(), archive)));
-    let mut checks = checks.buffer_unordered(request.jobs);
-    while let Some((finding, IndexedArchive { id, path, .. })) = checks.next().await {
-        let unsigned = request.trust.requires_signature(&id.addr).then(|| {
-            Finding::new(FindingKind::Unsigned, &id).because("this provider must be signed")
-        });
-
-        match finding {
-            Ok(finding) => {
-                results
-                    .findings
-                    .extend(finding.or(unsigned).map(|finding| finding.at(&path).manual()));
-                let size = path.metadata().ok().map(|metadata| metadata.len());
-                let verdict = Some(Verdict::Unauthenticated);
-                results.checked.insert(id, CheckedDetails { verdict, size });
-            }
-            Err(error) => results.failures.push(error),
-        }
-    }
-}
-
-impl IndexedArchive {
-    /// Compares the archive with every hash in the index. Blocks.
-    fn check(&self) -> Result<Option<Finding>, Diagnostic> {
-        let finding = |kind| Finding::new(kind, &self.id);
-        let has = |scheme| self.hashes.iter().any(|hash| hash.scheme() == scheme);
-
-        let computed = ArchiveHashes::compute(&self.path, Some(self.id.addr.ty()))?;
-        let h1 = match computed.contents.transpose() {
-            Ok(contents) => contents.map(|contents| contents.h1_zip),
-            Err(reason) => return Ok(Some(finding(FindingKind::Damaged).because(reason))),
-        };
-        if !has(HashScheme::Zh) && !has(HashScheme::H1) {
-            let why = "the index has no hash for the archive, so clients accept any file";
-            return Ok(Some(finding(FindingKind::WrongIndex).because(why)));
-        }
-
-        let mismatch = |got: PackageHash| {
-            let listed =
-                self.hashes.iter().find(|hash| hash.scheme() == got.scheme() && **hash != got)?;
-            Some(finding(FindingKind::Mismatch).actual(&got).expected(listed))
-        };
-        Ok(h1.into_iter().chain([PackageHash::zh(computed.sha256)]).find_map(mismatch))
-    }
 }

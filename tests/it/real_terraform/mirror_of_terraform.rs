@@ -1,6 +1,8 @@
 //! `provender mirror` and `terraform providers mirror` can add to each other's mirrors.
 
-use crate::support::{TestRegistry, TestServer};
+use provender_foundation::fs::is_executable;
+
+use crate::support::{TestRegistry, TestServer, archive};
 
 use super::fixture::{
     Fixture, HOST, IDN_HOST, current_platform, is_archive, lock_text, package_requests, provider,
@@ -107,4 +109,32 @@ fn mirror_can_be_continued_by_terraform_and_back() {
 
     fixture.root("b", &[(&sources[0], "1.1.0")]);
     fixture.init("b");
+}
+
+#[test]
+fn unpacked_provider_matches_its_lock_file_across_an_air_gap() {
+    let Some(fixture) = Fixture::without_registry() else {
+        return;
+    };
+
+    let source = format!("{HOST}/acme/cmdb");
+    let dir = format!("{source}/1.0.0/{}", current_platform());
+    let entries = archive::release_entries("cmdb", "1.0.0", "5", 13 << 20);
+    for entry in &entries {
+        fixture.context.write(&format!("outside/{dir}/{}", entry.name), &entry.content);
+    }
+
+    fixture.root("a", &[(&source, "1.0.0")]);
+    fixture.terraform("a", &["init", "-plugin-dir=../outside"]).expect_code(0);
+
+    let export = fixture.provender(&["mirror", "export", "a.tar", "--mirror", "outside"]);
+    let digest = export.stdout.trim();
+    fixture.provender(&["mirror", "import", "a.tar", "--mirror", "inside", "--digest", digest]);
+
+    fixture.root("b", &[(&source, "1.0.0")]);
+    fixture.context.write("b/.terraform.lock.hcl", fixture.lock("a"));
+    fixture.terraform("b", &["init", "-plugin-dir=../inside", "-lockfile=readonly"]).expect_code(0);
+
+    let plugin = format!("b/.terraform/providers/{dir}/{}", entries[1].name);
+    assert!(is_executable(&fixture.context.work_dir().join(plugin)).unwrap());
 }

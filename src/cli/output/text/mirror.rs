@@ -132,6 +132,10 @@ impl Report for ExportReport {
         )]);
         printer.output(digest.as_str());
     }
+
+    fn errors(&self) -> Vec<Diagnostic> {
+        self.contents.remainder.errors().cloned().collect()
+    }
 }
 
 impl Report for ReceiptReport {

@@ -139,20 +139,18 @@ impl MirrorWrite for OciBackend {
         })
     }
 
-    fn catalog_ids(&self) -> BoxFuture<'_, Result<Vec<CatalogId>, Diagnostic>> {
+    fn catalog_paths(&self) -> BoxFuture<'_, Result<BTreeSet<MirrorPath>, Diagnostic>> {
         Box::pin(async move {
             let catalogs = &self.catalogs();
             let mut tags = catalogs.tags().await?;
             tags.retain(|tag| tag.starts_with(CATALOG_PREFIX));
 
-            let id = |tag: String| async move {
+            let path = |tag: String| async move {
                 let layer = catalogs.layer(&tag).await?;
-                Ok(layer
-                    .and_then(|(layer, _)| CatalogId::from_path(&MirrorPath::new(layer.name()?)?)))
+                Ok(layer.and_then(|(layer, _)| MirrorPath::new(layer.name()?)))
             };
 
-            let ids: BTreeSet<_> = try_map(tags, id).await?.into_iter().flatten().collect();
-            Ok(ids.into_iter().collect())
+            Ok(try_map(tags, path).await?.into_iter().flatten().collect())
         })
     }
 

@@ -173,7 +173,7 @@ fn run_with_nothing_new_requests_listings_but_no_packages() {
     let kept = mirror(&fixture, &url, &[]).expect_code(0);
     assert!(kept.stdout.contains("kept 30 packages"), "{kept}");
     let (listings, others) = listings_and_others(&bucket);
-    assert!(listings.len() <= 12, "{listings:#?}");
+    assert!(listings.len() <= 13, "{listings:#?}");
     assert!(others.len() <= 8 && others.iter().all(|line| !line.starts_with("PUT")), "{others:#?}");
 }
 

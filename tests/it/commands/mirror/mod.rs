@@ -39,4 +39,5 @@ mod selection;
 #[cfg(unix)]
 mod storage;
 mod subcommands;
+mod unindexed;
 mod without_catalog;

@@ -301,7 +301,7 @@ fn readers_include_unadopted_packages_and_name_external_ones() {
     let copied = fixture.run(["mirror", "copy", "--from", "mirror", "--to", "copy"]).expect_code(0);
 
     for (outcome, dir) in [(&exported, "imported"), (&copied, "copy")] {
-        assert!(outcome.stderr.contains("1.1.0"), "{outcome}");
+        assert!(outcome.to_string().contains("1.1.0"), "{outcome}");
         let names = fixture.names(&format!("{dir}/{NET}"));
         assert_eq!(
             names,
@@ -385,9 +385,49 @@ fn bucket_is_adopted() {
     }
 
     let url = bucket.url("m");
-    fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(11);
+    fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
 
     let outcome = fixture.run(["mirror", "--to", &url]).expect_code(0);
     assert!(outcome.stdout.contains("adopted 2 packages"), "{outcome}");
     fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
+}
+
+/// Lists the hashes of version `from` for version `to`, as `tofu providers mirror` 1.12 does.
+fn misplace_hashes(fixture: &Fixture, from: &str, to: &str) {
+    let hashes = fixture.mirror_json(&format!("{from}.json"))["archives"][LINUX]["hashes"].clone();
+    let mut document = fixture.mirror_json(&format!("{to}.json"));
+    document["archives"][LINUX]["hashes"] = hashes;
+    fixture.cx.write(&format!("mirror/{NET}/{to}.json"), format!("{document:#}"));
+}
+
+#[test]
+fn hashes_of_another_version_are_repaired_before_and_after_adoption() {
+    let fixture = mirrored();
+    let healthy = fixture.mirror_json("1.0.0.json");
+    strip_to_terraform_layout(&fixture);
+
+    // After the first round, the wrong file has the size of the right one.
+    for command in
+        ["mirror verify --mirror mirror --fix", "mirror --to mirror"].map(|line| line.split(' '))
+    {
+        misplace_hashes(&fixture, "1.1.0", "1.0.0");
+        assert_eq!(verify(&fixture).result()["findings"][0]["kind"], "wrong-index");
+        fixture.run(["mirror", "export", "a.tar", "--mirror", "mirror"]).expect_code(0);
+
+        let outcome = fixture.cx.run(command).expect_code(0);
+        assert!(outcome.stderr.contains("another version's hashes"), "{outcome}");
+        assert_eq!(fixture.mirror_json("1.0.0.json"), healthy);
+    }
+}
+
+#[test]
+fn swapped_archives_are_not_taken_for_misplaced_hashes() {
+    let fixture = mirrored();
+    strip_to_terraform_layout(&fixture);
+    for (version, other) in [("1.0.0", "1.1.0"), ("1.1.0", "1.0.0")] {
+        let bytes = fixture.registry.archive_bytes("acme/net", other, LINUX);
+        fixture.cx.write(&format!("mirror/{NET}/{}", standard_name(version, LINUX)), bytes);
+    }
+
+    fixture.run(["mirror", "--to", "mirror"]).expect_code(10);
 }

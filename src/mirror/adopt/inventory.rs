@@ -1,0 +1,191 @@
+//! The first step of a survey: the catalogs and provider directories of a whole mirror.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use futures_util::{StreamExt, stream};
+
+use provender_foundation::address::ProviderAddr;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, with_causes};
+
+use crate::backend::MAX_CONCURRENT_REQUESTS;
+use crate::catalog::UPGRADE_HINT;
+use crate::layout::CATALOGS_DIR;
+use crate::{CatalogId, Mirror, MirrorPath};
+
+/// Where a mirror has packages.
+#[derive(Debug, Default)]
+pub(crate) struct Inventory {
+    pub(crate) catalogs: BTreeSet<CatalogId>,
+    /// With or without a catalog, and in every spelling that the tools accept (facts/providers 6.3).
+    pub(crate) provider_dirs: BTreeMap<CatalogId, Vec<MirrorPath>>,
+    /// One catalog of each kind that only a later version knows, for messages.
+    pub(crate) later_kinds: BTreeMap<String, String>,
+    /// The errors for the directories of hosts and namespaces that cannot be listed.
+    pub(crate) unreadable: BTreeMap<String, Diagnostic>,
+    /// The symlinks in place of such directories, for messages.
+    links: Vec<String>,
+}
+
+impl Mirror {
+    /// The inventory of a location that a command reads.
+    ///
+    /// Fails if it has no catalog, index or package, like a disk that is not mounted.
+    pub(crate) async fn existing_inventory(&self) -> Result<Inventory, Diagnostic> {
+        let mut inventory = self.find_provider_dirs().await?;
+        self.add_catalogs(&mut inventory).await?;
+        if !inventory.catalogs.is_empty() || !inventory.later_kinds.is_empty() {
+            return Ok(inventory);
+        }
+
+        // Many paths can be read as `HOST/NAMESPACE/TYPE`, such as `1.0.0/download/linux`.
+        for id in inventory.ids() {
+            let survey = self.survey_fully(&inventory, self.read(&id).await?).await?;
+            if survey.is_some_and(|survey| survey.is_provider()) {
+                return Ok(inventory);
+            }
+        }
+
+        inventory.warn_about_links();
+        Err(inventory.unreadable.into_values().next().unwrap_or_else(|| self.not_a_mirror()))
+    }
+
+    fn not_a_mirror(&self) -> Diagnostic {
+        let location = self.backend().location();
+        let error = ExitCode::Local.error(format!("`{location}` is not a mirror"));
+
+        let Some(dir) = self.backend().local_dir() else {
+            return error.hint("name the location that `provender mirror` has filled");
+        };
+        match dir.ancestors().skip(1).find(|dir| dir.join(CATALOGS_DIR).is_dir()) {
+            Some(dir) => {
+                error.hint(format!("it seems to be part of the mirror `{}`", dir.user_display()))
+            }
+            None => error.hint("check the path, and that its disk is mounted"),
+        }
+    }
+
+    pub(super) async fn add_catalogs(&self, inventory: &mut Inventory) -> Result<(), Diagnostic> {
+        for path in self.backend().catalog_paths().await? {
+            if let Some(id) = CatalogId::from_path(&path) {
+                inventory.catalogs.insert(id);
+            } else if let Some(kind) = later_kind(&path) {
+                inventory.later_kinds.insert(kind.to_owned(), self.backend().display_path(&path));
+            }
+        }
+
+        Ok(())
+    }
+
+    /// An inventory without catalogs.
+    pub(super) async fn find_provider_dirs(&self) -> Result<Inventory, Diagnostic> {
+        let is_host = |name: &String| {
+            provider_in(&format!("{name}/namespace/type")).is_some()
+                && !CatalogId::OTHER_DIRS.contains(&name.as_str())
+        };
+        let hosts = |names: Vec<String>| -> Vec<MirrorPath> {
+            names.into_iter().filter(is_host).filter_map(|name| MirrorPath::new(&name)).collect()
+        };
+
+        let root = self.backend().list_dir(None).await?;
+        let mut inventory = Inventory::default();
+        for link in hosts(root.linked_dirs) {
+            inventory.links.push(self.backend().display_path(&link));
+        }
+
+        let namespaces = self.subdirectories(hosts(root.dirs), &mut inventory).await;
+        for dir in self.subdirectories(namespaces, &mut inventory).await {
+            if let Some(id) = provider_in(dir.as_str()) {
+                inventory.provider_dirs.entry(id).or_default().push(dir);
+            }
+        }
+
+        Ok(inventory)
+    }
+
+    async fn subdirectories(
+        &self,
+        dirs: Vec<MirrorPath>,
+        inventory: &mut Inventory,
+    ) -> Vec<MirrorPath> {
+        let list = |dir: MirrorPath| async move {
+            let listing = self.backend().list_dir(Some(&dir)).await;
+            (dir, listing)
+        };
+
+        let mut found = Vec::new();
+        let mut listings = stream::iter(dirs).map(list).buffered(MAX_CONCURRENT_REQUESTS).boxed();
+        while let Some((dir, listing)) = listings.next().await {
+            let path = |name: &String| MirrorPath::new(&format!("{dir}/{name}"));
+
+            match listing {
+                Ok(listing) => {
+                    found.extend(listing.dirs.iter().filter_map(path));
+                    let links = listing.linked_dirs.iter().filter_map(path);
+                    inventory.links.extend(links.map(|link| self.backend().display_path(&link)));
+                }
+                // A mirror may share its directory, but others rarely use the name of a host.
+                Err(error) if dir.as_str().contains(['.', ':']) => {
+                    inventory.unreadable.insert(self.backend().display_path(&dir), error);
+                }
+                Err(error) => tracing::warn!("cannot search the mirror: {}", with_causes(&error)),
+            }
+        }
+
+        found
+    }
+}
+
+impl Inventory {
+    /// The ids of all catalogs, and of the providers that have only a directory. Sorted.
+    pub(crate) fn ids(&self) -> Vec<CatalogId> {
+        let ids: BTreeSet<_> = self.catalogs.iter().chain(self.provider_dirs.keys()).collect();
+        ids.into_iter().cloned().collect()
+    }
+
+    /// The path of a catalog of each later kind, with its error.
+    pub(crate) fn later_catalogs(&self) -> impl Iterator<Item = (&String, Diagnostic)> {
+        self.later_kinds.values().map(|path| {
+            let message = format!("catalogs such as `{path}` need a newer version of `provender`");
+            (path, ExitCode::Local.error(message).hint(UPGRADE_HINT))
+        })
+    }
+
+    /// Names all that cannot be searched, for a command that does not fail because of it.
+    pub(super) fn warn(&self) {
+        self.warn_about_links();
+
+        for error in self.unreadable.values() {
+            tracing::warn!("cannot search the mirror: {}", with_causes(error));
+        }
+        for (_, error) in self.later_catalogs() {
+            tracing::warn!("{error}");
+        }
+    }
+
+    /// The tools do not enter these either (facts/providers 6.2).
+    pub(super) fn warn_about_links(&self) {
+        for link in &self.links {
+            tracing::warn!("not following the symlink `{link}`");
+        }
+    }
+}
+
+/// The provider whose directory is `dir`, in any spelling.
+fn provider_in(dir: &str) -> Option<CatalogId> {
+    let [host, namespace, ty] = dir.split('/').collect::<Vec<_>>()[..] else { return None };
+
+    match ProviderAddr::from_parts(host, namespace, ty) {
+        Ok(addr) => Some(CatalogId::Provider(addr)),
+        Err(_) => format!("providers/{dir}").parse().ok(),
+    }
+}
+
+/// `KIND` in `catalogs/KIND/NAME.json`, unless this version has such catalogs.
+fn later_kind(path: &MirrorPath) -> Option<&str> {
+    let name = path.as_str().strip_prefix(CATALOGS_DIR)?.strip_prefix('/')?;
+    let (kind, _) = name.strip_suffix(".json")?.split_once('/')?;
+
+    let is_known = kind == "providers" || CatalogId::OTHER_DIRS.contains(&kind);
+    let is_word = kind.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_'));
+    (is_word && !is_known).then_some(kind)
+}

@@ -1,0 +1,243 @@
+//! [`SourceMirror`]: all that `mirror copy` and `mirror export` can take from a mirror.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::mem;
+use std::ops::Deref;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use futures_util::{StreamExt, TryStreamExt, stream};
+use parking_lot::Mutex;
+
+use provender_foundation::address::PackageId;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::fs::sha256_file;
+use provender_foundation::task::run_cpu_bound;
+use provender_packages::context::RunContext;
+use provender_packages::report::SilentReporter;
+use provender_settings::{ReleaseRules, RuleAction};
+
+use crate::adopt::archives::add_package;
+use crate::adopt::survey::is_unpublished;
+use crate::adopt::{DEFAULT_JOBS, Inventory, Layout, Survey, UnindexedPackage, misplaced_hashes};
+use crate::backend::LocalCopy;
+use crate::catalog::ProviderPackage;
+use crate::policy::find_rule;
+use crate::remainder::{Excuse, PackageName, Remainder};
+use crate::transfer::CopyFilter;
+use crate::{Catalog, CatalogId, Entry, EntryId, Mirror, PackageFile};
+
+/// A mirror whose packages count as adopted if no catalog has them. It is never written.
+pub(crate) struct SourceMirror {
+    mirror: Mirror,
+    inventory: Inventory,
+    filter: CopyFilter,
+    /// No catalog can record the denial of an unindexed package.
+    rules: ReleaseRules,
+    temp_dir: PathBuf,
+    /// The packages of the catalogs read so far that no index lists.
+    unindexed: Mutex<BTreeMap<PackageId, UnindexedPackage>>,
+    remainder: Mutex<Remainder>,
+}
+
+impl Deref for SourceMirror {
+    type Target = Mirror;
+
+    fn deref(&self) -> &Mirror {
+        &self.mirror
+    }
+}
+
+impl SourceMirror {
+    /// Lists `mirror`. What `filter` excludes need not be readable.
+    ///
+    /// Fails if it cannot be listed, or is not a mirror.
+    pub(crate) async fn open(
+        mirror: Mirror,
+        filter: CopyFilter,
+        context: &RunContext<'_>,
+    ) -> Result<Self, Diagnostic> {
+        let inventory = Box::pin(mirror.existing_inventory()).await?;
+        inventory.warn_about_links();
+
+        let mut remainder = Remainder::default();
+        for (path, error) in inventory.later_catalogs() {
+            if filter.providers_only {
+                remainder.excuse(PackageName::new(path), Excuse::Filtered);
+            } else {
+                remainder.fail(PackageName::new(path), error);
+            }
+        }
+        for (path, error) in &inventory.unreadable {
+            remainder.fail(PackageName::new(path), error.clone());
+        }
+
+        Ok(Self {
+            mirror,
+            inventory,
+            filter,
+            rules: ReleaseRules::clone(&context.policy().rules),
+            temp_dir: context.temp_dir(),
+            unindexed: Mutex::default(),
+            remainder: Mutex::new(remainder),
+        })
+    }
+
+    /// The ids for [`Self::read_for_transfer`], sorted.
+    pub(crate) fn ids(&self) -> Vec<CatalogId> {
+        self.inventory.ids()
+    }
+
+    /// What the mirror has, but the catalogs read so far leave out.
+    pub(crate) fn take_remainder(&self) -> Remainder {
+        mem::take(&mut self.remainder.lock())
+    }
+
+    /// Reads a catalog with all the packages that another mirror can get. Hashes those that the
+    /// stored catalog lacks.
+    pub(crate) async fn read_for_transfer(
+        &self,
+        id: &CatalogId,
+    ) -> Result<Arc<Catalog>, Diagnostic> {
+        let snapshot = self.read(id).await?;
+        let Some(survey) = self.survey_fully(&self.inventory, snapshot.clone()).await? else {
+            return Ok(snapshot.catalog);
+        };
+
+        survey.check_index()?;
+        survey.warn();
+
+        let mut catalog = Box::pin(self.with_indexed(&survey)).await?;
+        Box::pin(self.add_unindexed_packages(&survey, &mut catalog)).await;
+
+        self.excuse_external(&survey, &catalog);
+        Ok(Arc::new(catalog.without_external()))
+    }
+
+    /// The verified archive of a package that no index lists; `None` for all other packages.
+    pub(crate) async fn unindexed_archive(
+        &self,
+        file: &PackageFile,
+    ) -> Result<Option<LocalCopy>, Diagnostic> {
+        let package = file.package_id().and_then(|id| self.unindexed.lock().get(&id).cloned());
+        let Some(package) = package else { return Ok(None) };
+
+        let copy = Box::pin(self.fetch_unindexed(&package, &self.temp_dir)).await?;
+        let (digest, copy) = run_cpu_bound(move || (sha256_file(&copy), copy)).await;
+        if digest? == file.sha256 {
+            return Ok(Some(copy));
+        }
+
+        let path = self.backend().display_path(&package.path);
+        Err(ExitCode::Verification
+            .error(format!("`{path}` has changed during the transfer"))
+            .hint("run the command again"))
+    }
+
+    /// Makes any package of the catalogs read so far available on this machine's disk.
+    pub(crate) async fn fetch_verified(&self, file: &PackageFile) -> Result<LocalCopy, Diagnostic> {
+        match self.unindexed_archive(file).await? {
+            Some(copy) => Ok(copy),
+            None => self.mirror.fetch_verified(file).await,
+        }
+    }
+
+    async fn with_indexed(&self, survey: &Survey) -> Result<Catalog, Diagnostic> {
+        let archives = self.read_archives(survey, &SilentReporter, DEFAULT_JOBS);
+        let archives: Vec<_> = archives.try_collect().await?;
+        let archives: Vec<_> = archives.into_iter().flatten().collect();
+
+        let mut catalog = Catalog::clone(&survey.snapshot.catalog);
+        if let Some(error) = self.add(survey, &archives, &mut catalog).into_iter().next() {
+            return Err(error);
+        }
+
+        let misplaced = archives.iter().filter(|archive| !archive.matches_index());
+        let versions: BTreeSet<_> = misplaced.map(|archive| archive.id.version.clone()).collect();
+        if !versions.is_empty() {
+            let command = hint!(["mirror", "--to", self.backend().location()]);
+            let problem = misplaced_hashes::describe(&catalog, &versions);
+            tracing::warn!("{problem}; {command} repairs it");
+        }
+
+        Ok(catalog)
+    }
+
+    async fn add_unindexed_packages(&self, survey: &Survey, catalog: &mut Catalog) {
+        let mut wanted = Vec::new();
+        for package in &survey.unindexed {
+            match self.find_excuse(catalog, &package.id) {
+                Some(excuse) => self.remainder.lock().excuse(&package.id, excuse),
+                None => wanted.push(package.clone()),
+            }
+        }
+
+        let read = |package: UnindexedPackage| async move {
+            let result = self.describe(survey, &package).await;
+            (package, result)
+        };
+
+        let mut results = stream::iter(wanted).map(read).buffered(DEFAULT_JOBS);
+        while let Some((package, described)) = results.next().await {
+            let id = package.id.clone();
+            let added = described.and_then(|described| {
+                add_package(catalog, &id, &described)
+                    .map_err(|error| self.invalid_package(&package, &error.to_string()))
+            });
+
+            if let Err(error) = added {
+                self.remainder.lock().fail(&id, error.context(format!("cannot transfer {id}")));
+            } else {
+                self.unindexed.lock().insert(id, package);
+            }
+        }
+    }
+
+    fn find_excuse(&self, catalog: &Catalog, id: &PackageId) -> Option<Excuse> {
+        let platforms = self.filter.platforms.as_ref();
+        if platforms.is_some_and(|platforms| !platforms.contains(&id.platform)) {
+            return Some(Excuse::Filtered);
+        }
+
+        let rule = find_rule(catalog, &EntryId::Provider(id.version.clone()), &self.rules);
+        if rule.is_some_and(|rule| rule.action == RuleAction::Deny) {
+            return Some(Excuse::Denied);
+        }
+
+        // As for an indexed archive: a signed version cannot have a package that others have built.
+        is_unpublished(catalog, id).then_some(Excuse::External)
+    }
+
+    async fn describe(
+        &self,
+        survey: &Survey,
+        package: &UnindexedPackage,
+    ) -> Result<ProviderPackage, Diagnostic> {
+        let PackageId { addr, version, platform } = &package.id;
+        if package.layout == Layout::Unpacked && survey.has_checksums(version) {
+            let release = format!("{addr}@{version}");
+            let location = self.backend().location();
+
+            return Err(ExitCode::Difference
+                .error("it is only unpacked, but its publisher has released an archive")
+                .hint(hint!(
+                    "add the archive with ",
+                    ["mirror", release, "--platform", platform, "--to", location]
+                )));
+        }
+
+        self.read_unindexed(package, &self.temp_dir).await
+    }
+
+    fn excuse_external(&self, survey: &Survey, catalog: &Catalog) {
+        let listed = catalog.entries().filter(|entry| entry.status.is_listed());
+
+        for release in listed.filter_map(Entry::release) {
+            for platform in release.external.keys().cloned() {
+                let version = release.version.clone();
+                let id = PackageId { addr: survey.addr.clone(), version, platform };
+                self.remainder.lock().excuse(&id, Excuse::External);
+            }
+        }
+    }
+}

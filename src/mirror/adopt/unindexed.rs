@@ -1,0 +1,202 @@
+//! Finds the packages that only a filesystem mirror offers, since no index lists them
+//! (facts/providers 6.1). A running writer leaves such archives, too, so they are not adopted.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use provender_foundation::address::{PackageId, ProviderAddr, parse_packed_name};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::version::Version;
+
+use crate::adopt::{Inventory, Survey};
+use crate::backend::DirListing;
+use crate::layout::archive_name;
+use crate::providers::find_package;
+use crate::{EntryId, Mirror, MirrorPath};
+
+/// A package that is recognized by its path.
+#[derive(Debug, Clone)]
+pub(crate) struct UnindexedPackage {
+    pub(crate) id: PackageId,
+    pub(crate) layout: Layout,
+    /// The archive, or the directory of the platform.
+    pub(crate) path: MirrorPath,
+    /// The archive, or the files in that directory, with their sizes in bytes.
+    pub(crate) files: BTreeMap<MirrorPath, u64>,
+    /// One of the files that is a symlink or a special file. Such a package is never read.
+    pub(crate) link: Option<MirrorPath>,
+}
+
+/// The form of a package, in the order of preference.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Layout {
+    Packed,
+    Unpacked,
+}
+
+/// Which directories of versions are searched for unpacked packages.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Search {
+    AllVersions,
+    /// Saves a listing if every such directory is explained by the registry protocol's files.
+    UnsignedVersions,
+}
+
+impl Mirror {
+    /// Adds the packages that neither the catalog nor an index has to `survey`.
+    pub(super) async fn add_unindexed(
+        &self,
+        survey: &mut Survey,
+        inventory: &Inventory,
+        search: Search,
+    ) -> Result<(), Diagnostic> {
+        let dirs = inventory.provider_dirs.get(&survey.snapshot.catalog.id);
+
+        let mut found = Vec::new();
+        for dir in dirs.map(Vec::as_slice).unwrap_or_default() {
+            let listing = match survey.listings.remove(dir) {
+                Some(listing) => listing,
+                None => self.backend().list_dir(Some(dir)).await?,
+            };
+
+            for name in &listing.linked_dirs {
+                let link = self.backend().display_path(&dir.join(name));
+                survey.ignored.push(format!("not following the symlink `{link}`"));
+            }
+            if survey.may_have_unindexed(&listing, search) {
+                found.extend(self.find_by_path(&survey.addr, dir).await?);
+            }
+        }
+
+        if found.iter().any(|package| !survey.is_cataloged(&package.id)) {
+            self.refresh(&mut survey.snapshot).await?;
+        }
+        self.select_unindexed(survey, found);
+        Ok(())
+    }
+
+    /// Keeps one form of each unknown package. A directory never takes the place of an archive.
+    fn select_unindexed(&self, survey: &mut Survey, mut found: Vec<UnindexedPackage>) {
+        let mut seen: BTreeSet<_> = survey.packages().cloned().collect();
+        found.sort_by_key(|package| (package.layout, package.link.is_some()));
+
+        for package in found {
+            let id = &package.id;
+            // See `backend::unpacked`.
+            let is_own_copy = id.version.to_string().contains(char::is_uppercase);
+
+            if !survey.is_cataloged(id) && seen.insert(id.clone()) {
+                survey.unindexed.push(package);
+            } else if package.layout == Layout::Unpacked && !is_own_copy {
+                let path = self.backend().display_path(&package.path);
+                survey.ignored.push(format!(
+                    "ignoring `{path}`, since the mirror has an archive or a status for this package"
+                ));
+            }
+        }
+    }
+
+    /// All packages in the directory of a provider, whether or not something lists them.
+    pub(crate) async fn find_by_path(
+        &self,
+        addr: &ProviderAddr,
+        dir: &MirrorPath,
+    ) -> Result<Vec<UnindexedPackage>, Diagnostic> {
+        let mut packages = BTreeMap::new();
+        for (file, size) in self.backend().list_files(dir).await? {
+            let Some(package) = UnindexedPackage::containing(addr, dir, &file) else { continue };
+
+            let is_link = self.is_link(&package.id, &file, size).await?;
+            if package.layout == Layout::Unpacked && package.path == file && !is_link {
+                continue;
+            }
+
+            let package = packages.entry(package.path.clone()).or_insert(package);
+            if is_link {
+                package.link = Some(file.clone());
+            }
+            package.files.insert(file, size);
+        }
+
+        Ok(packages.into_values().collect())
+    }
+}
+
+impl UnindexedPackage {
+    /// The package in the provider's directory `dir` to which `file` belongs, without its files.
+    fn containing(addr: &ProviderAddr, dir: &MirrorPath, file: &MirrorPath) -> Option<Self> {
+        let package = |(version, platform), layout, path| Self {
+            id: PackageId { addr: addr.clone(), version, platform },
+            layout,
+            path,
+            files: BTreeMap::new(),
+            link: None,
+        };
+
+        let mut parts = file.as_str().strip_prefix(dir.as_str())?.strip_prefix('/')?.split('/');
+        let first = parts.next()?;
+        let Some(second) = parts.next() else {
+            let name = parse_packed_name(first, addr.ty())?;
+            return Some(package(name, Layout::Packed, file.clone()));
+        };
+
+        // Our own layout for a version with upper-case letters.
+        if let Some((_, platform)) = parse_packed_name(second, addr.ty()) {
+            let found = package((first.parse().ok()?, platform), Layout::Packed, file.clone());
+            return (*file == dir.join(archive_name(&found.id))).then_some(found);
+        }
+
+        let platform = second.parse().ok()?;
+        Some(package(
+            (first.parse().ok()?, platform),
+            Layout::Unpacked,
+            dir.join(first).join(second),
+        ))
+    }
+
+    /// The paths of the files of an unpacked package, relative to its directory.
+    pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
+        let dir = self.path.as_str();
+        self.files.keys().filter_map(move |file| file.as_str().strip_prefix(dir)?.strip_prefix('/'))
+    }
+
+    /// In bytes.
+    pub(crate) fn size(&self) -> u64 {
+        self.files.values().copied().fold(0, u64::saturating_add)
+    }
+}
+
+impl Survey {
+    fn may_have_unindexed(&self, listing: &DirListing, search: Search) -> bool {
+        let is_unknown_archive = |name: &String| {
+            parse_packed_name(name, self.addr.ty()).is_some_and(|(version, platform)| {
+                !self.is_cataloged(&PackageId { addr: self.addr.clone(), version, platform })
+            })
+        };
+        let is_searched =
+            |version: Version| search == Search::AllVersions || !self.has_checksums(&version);
+
+        listing.dirs.iter().filter_map(|name| name.parse().ok()).any(is_searched)
+            || listing.others.iter().any(is_unknown_archive)
+    }
+
+    /// Whether the catalog has the package, or keeps its version from clients.
+    fn is_cataloged(&self, id: &PackageId) -> bool {
+        let catalog = &self.snapshot.catalog;
+        let entry = EntryId::Provider(id.version.clone());
+
+        match catalog.get(&entry) {
+            Some(entry) => {
+                !entry.status.is_listed()
+                    || find_package(catalog, id).is_some()
+                    || catalog.external(id).is_some()
+            }
+            None => catalog.evicted(&entry).is_some() || catalog.immutable_entry(&entry).is_some(),
+        }
+    }
+
+    /// Whether the catalog has the publisher's SHA256SUMS for `version`.
+    pub(crate) fn has_checksums(&self, version: &Version) -> bool {
+        let entry = self.snapshot.catalog.get(&EntryId::Provider(version.clone()));
+        entry.and_then(|entry| entry.release()?.checksums.as_ref()).is_some()
+    }
+}

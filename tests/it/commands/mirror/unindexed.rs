@@ -1,0 +1,200 @@
+//! Packages that no index lists, and other things that all commands have to see alike.
+
+use std::fs;
+
+use serde_json::Value;
+
+use crate::commands::fixture::{Fixture, LINUX};
+use crate::commands::publish_fixture::{expect_error, run};
+use crate::support::{Outcome, TestBucket, archive};
+
+const OWN: &str = "tf.example.test/acme/cmdb";
+const NET: &str = "registry.example.test/acme/net";
+const COPY: &str = "mirror copy --from mirror --to copy";
+const EXPORT: &str = "mirror export a.tar --mirror mirror";
+
+/// Writes an unpacked version below the provider directory `dir`, and returns its `h1:` hash.
+fn add_unpacked(fixture: &Fixture, dir: &str, version: &str, size: usize) -> String {
+    let ty = dir.rsplit('/').next().unwrap();
+    let mut entries = archive::release_entries(ty, version, "5", size);
+    entries[0].name = "docs/.empty".into();
+    entries[0].content.clear();
+
+    for entry in &entries {
+        fixture.cx.write(&format!("mirror/{dir}/{version}/{LINUX}/{}", entry.name), &entry.content);
+    }
+    archive::h1(&archive::zip(&entries)).unwrap()
+}
+
+fn listed_h1(fixture: &Fixture, dir: &str, address: &str, version: &str) -> Value {
+    let text = fixture.cx.read(&format!("{dir}/{address}/{version}.json"));
+    text.parse::<Value>().unwrap()["archives"][LINUX]["hashes"][0].clone()
+}
+
+fn import(fixture: &Fixture, export: &Outcome) {
+    let digest = export.stdout.trim();
+    run(&fixture.cx, &format!("mirror import a.tar --mirror inside --digest {digest}"))
+        .expect_code(0);
+}
+
+#[test]
+fn unpacked_provider_is_seen_by_all_commands_and_transferred_once() {
+    let fixture = Fixture::standard();
+    let succeed = |line: &str| run(&fixture.cx, line).expect_code(0);
+    let h1 = add_unpacked(&fixture, "tf.example.test/Acme/cmdb", "1.0.0", 13 << 20);
+
+    assert!(succeed("mirror --to mirror").stderr.contains(OWN));
+    assert_eq!(succeed("mirror verify --mirror mirror --json").result()["summary"]["verified"], 1);
+    import(&fixture, &succeed(EXPORT));
+    succeed(COPY);
+
+    for dir in ["mirror", "inside", "copy"] {
+        let listed = succeed(&format!("mirror list --mirror {dir} --json")).result();
+        assert_eq!(listed["entries"][0]["adopted"], true, "{dir}");
+        assert_eq!(listed["packages"][0]["verdict"], "unauthenticated", "{dir}");
+    }
+    for dir in ["inside", "copy"] {
+        assert_eq!(listed_h1(&fixture, dir, OWN, "1.0.0"), h1);
+    }
+    succeed(&format!("{COPY} --check"));
+
+    succeed("mirror receipt receipt.json --mirror inside");
+    add_unpacked(&fixture, OWN, "1.1.0", 7);
+    let delta = succeed(&format!("{EXPORT} --since receipt.json --json")).result();
+    assert_eq!(delta["packages"], 1);
+}
+
+#[test]
+fn bucket_offers_unindexed_archives_and_unpacked_providers() {
+    let mut fixture = Fixture::standard();
+    let bucket = TestBucket::start(&mut fixture.cx);
+    let entries = archive::release_entries("cmdb", "1.0.0", "5", 7);
+    let zip = archive::zip(&entries);
+
+    bucket.put(&format!("m/{OWN}/terraform-provider-cmdb_2.0.0_{LINUX}.zip"), zip.to_vec());
+    for entry in entries {
+        bucket.put(&format!("m/{OWN}/1.0.0/{LINUX}/{}", entry.name), entry.content);
+    }
+
+    let export = fixture.run(["mirror", "export", "a.tar", "--mirror", &bucket.url("m")]);
+    import(&fixture, &export.expect_code(0));
+    for version in ["1.0.0", "2.0.0"] {
+        assert_eq!(listed_h1(&fixture, "inside", OWN, version), archive::h1(&zip).unwrap());
+    }
+}
+
+#[test]
+fn unpacked_provider_never_takes_the_place_of_an_archive() {
+    let fixture = Fixture::standard();
+    fixture.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
+    add_unpacked(&fixture, NET, "1.0.0", 7);
+
+    let outcome = run(&fixture.cx, COPY).expect_code(0);
+    assert!(outcome.stderr.contains(&format!("1.0.0/{LINUX}")), "{outcome}");
+
+    fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).unwrap();
+    add_unpacked(&fixture, NET, "1.0.0", 7);
+    expect_error(&fixture.cx, &format!("{COPY} --replace --accept-new-keys"), 10, "unpacked");
+
+    let published = fixture.registry.h1("acme/net", "1.0.0", LINUX);
+    assert_eq!(listed_h1(&fixture, "copy", NET, "1.0.0"), published);
+}
+
+#[test]
+fn rebuilt_unpacked_provider_needs_replace() {
+    let fixture = Fixture::standard();
+    add_unpacked(&fixture, OWN, "1.0.0", 7);
+    run(&fixture.cx, COPY).expect_code(0);
+
+    let h1 = add_unpacked(&fixture, OWN, "1.0.0", 8);
+    expect_error(&fixture.cx, COPY, 10, "--replace");
+    run(&fixture.cx, &format!("{COPY} --replace")).expect_code(0);
+
+    assert_eq!(listed_h1(&fixture, "copy", OWN, "1.0.0"), h1);
+}
+
+#[test]
+fn denied_unpacked_provider_is_not_exported() {
+    let fixture = Fixture::standard();
+    add_unpacked(&fixture, OWN, "1.0.0", 7);
+    fixture.cx.write("provender.hcl", format!("deny \"{OWN}@1.0.0\" {{}}\n"));
+
+    let export = run(&fixture.cx, &format!("{EXPORT} --json")).expect_code(0).result();
+
+    assert_eq!(export["packages"], 0);
+    assert_eq!(export["remainder"][0]["reason"], "denied");
+}
+
+#[cfg(unix)]
+#[test]
+fn symlinks_are_named_and_stop_only_their_packages() {
+    let fixture = Fixture::standard();
+    add_unpacked(&fixture, OWN, "1.0.0", 7);
+    add_unpacked(&fixture, OWN, "2.0.0", 7);
+    fixture.cx.write("private/terraform-provider-cmdb", "secret");
+
+    let file = "private/terraform-provider-cmdb";
+    let links = [
+        ("2.0.0/linux_amd64/key", file),
+        ("2.0.0/darwin_arm64", "private"),
+        ("terraform-provider-cmdb_3.0.0_linux_amd64.zip", file),
+        ("4.0.0", "private"),
+    ];
+    let root = fixture.cx.work_dir();
+    for (name, target) in links {
+        let link = root.join(format!("mirror/{OWN}/{name}"));
+        std::os::unix::fs::symlink(root.join(target), link).unwrap();
+    }
+
+    for (line, code) in [
+        ("mirror --to mirror", 0),
+        ("mirror list --mirror mirror", 0),
+        ("mirror verify --mirror mirror", 11),
+        (COPY, 11),
+        (EXPORT, 11),
+    ] {
+        let outcome = run(&fixture.cx, line).expect_code(code);
+        assert!(links.iter().all(|(name, _)| outcome.to_string().contains(name)), "{outcome}");
+
+        if line == EXPORT {
+            import(&fixture, &outcome);
+        }
+    }
+
+    for dir in ["inside", "copy"] {
+        let listed = run(&fixture.cx, &format!("mirror list --mirror {dir} --json")).result();
+        assert_eq!(listed["packages"].as_array().unwrap().len(), 1, "{dir}");
+    }
+}
+
+#[test]
+fn catalog_of_a_later_kind_is_named_and_its_files_stay() {
+    let fixture = Fixture::standard();
+    fixture.mirror([NET]).expect_code(0);
+    fixture.cx.write("mirror/catalogs/policies/a.json", "{}");
+    fixture.cx.write("mirror/policies/a/1.bundle", "rules");
+
+    for (line, code) in [
+        ("mirror list --mirror mirror", 0),
+        ("mirror verify --mirror mirror --fix", 1),
+        (COPY, 1),
+        (EXPORT, 1),
+    ] {
+        let outcome = run(&fixture.cx, line).expect_code(code);
+        assert!(outcome.stderr.contains("policies/a.json"), "{outcome}");
+    }
+
+    assert_eq!(fixture.cx.read("mirror/policies/a/1.bundle"), "rules");
+    run(&fixture.cx, &format!("{COPY} --providers-only --check")).expect_code(0);
+}
+
+#[test]
+fn source_that_is_no_mirror_is_an_error() {
+    let fixture = Fixture::standard();
+    fixture.cx.write("mirror/some/other/files/notes.txt", "");
+
+    for line in [COPY, EXPORT, "mirror list --mirror mirror"] {
+        expect_error(&fixture.cx, line, 1, "is not a mirror");
+    }
+    run(&fixture.cx, "mirror receipt --mirror mirror").expect_code(0);
+}
