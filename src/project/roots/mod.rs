@@ -55,7 +55,9 @@ pub(crate) use selection::{
 };
 pub(crate) use sources::RootSources;
 pub use units::warn_about_unknown_parts;
-pub(crate) use units::{uncomputed_source_hint, unlocked_unit_error, unverifiable_module_error};
+pub(crate) use units::{
+    uncomputed_source_hint, unknown_source_error, unlocked_unit_error, unverifiable_module_error,
+};
 #[cfg(test)]
 pub(crate) use unread::UnknownSource;
 pub(crate) use unread::{Unread, unlocked_provider_error};

@@ -45,6 +45,20 @@ pub(crate) fn unverifiable_module_error(key: &str, parts: &[UnknownPart]) -> Opt
     Some(error.context(format!("cannot compare the locked module `{key}` with the unit")))
 }
 
+/// The error for a unit whose source is among its unknown `parts`, and is not locked.
+pub(crate) fn unknown_source_error(parts: &[UnknownPart]) -> Diagnostic {
+    let reason = parts.first().map(|part| format!("; cannot compute {part}")).unwrap_or_default();
+    let hint = match sufficient_allow_env(parts) {
+        Some(option) => format!("add `{option}`"),
+        None => uncomputed_source_hint(parts),
+    };
+
+    ExitCode::Difference
+        .error(format!("the unit's source is unknown and not locked{reason}"))
+        .hint(hint)
+        .hint("to go on without modules, add `--providers-only`")
+}
+
 /// How to make the source of a unit with these unknown `parts` computable.
 pub(crate) fn uncomputed_source_hint(parts: &[UnknownPart]) -> String {
     match parts.iter().find_map(UnknownPart::variable) {

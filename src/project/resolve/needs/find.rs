@@ -1,7 +1,7 @@
 //! Reads root modules, and the modules that they need.
 
-use provender_configuration::{ParsedPackages, RootModule, UnresolvedCall};
-use provender_foundation::address::{ModuleSource, Tool};
+use provender_configuration::{ParsedPackages, RootModule, UnitSource, UnresolvedCall};
+use provender_foundation::address::{CallKey, ModuleSource, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Location, UserDisplay, with_causes};
 use provender_packages::module::{ModuleInstallError, ModuleJob, ModuleVisitor, ResolvedModuleJob};
 
@@ -11,7 +11,7 @@ use crate::resolve::needs::rules::{NeedsRules, UnreachedModule};
 use crate::resolve::pins::Pins;
 use crate::resolve::resolved::{CallPackage, ResolvedCall, ResolvedRoot, RootLocks};
 use crate::resolve::root_files::{ReadFor, RootFiles, RootFilesReader};
-use crate::roots::{DependencyScope, Unread, unlocked_unit_error};
+use crate::roots::{DependencyScope, Unread, unknown_source_error, unlocked_unit_error};
 
 const EXCLUDE_HINT: &str = "to leave the root module out, add it to `exclude` in `provender.hcl`, or pass `--exclude GLOB`";
 
@@ -125,7 +125,10 @@ fn derive_needs(root: &RootModule, resolved: ResolvedRoot) -> (Needs, Vec<Unreac
     let may_call_any_module =
         *is_everything && calls.is_empty() && resolved.locks.modules.is_none();
 
-    let unknown_modules = required.unread.unlocked_downloads(resolved.locks.modules.as_ref());
+    let mut unknown_modules = required.unread.unlocked_downloads(resolved.locks.modules.as_ref());
+    if !unit_parts.is_empty() && has_lock_file && has_unknown_source(root, &resolved.locks) {
+        unknown_modules.push(unknown_source_error(unit_parts));
+    }
 
     let NeedsRules { stale_providers, stale_modules, .. } = rules;
     let modules = resolved.calls.into_values().collect();
@@ -140,6 +143,12 @@ fn derive_needs(root: &RootModule, resolved: ResolvedRoot) -> (Needs, Vec<Unreac
         has_lock_file,
     };
     (needs, unreached)
+}
+
+/// Whether `root` is a unit whose source is neither computed nor locked. Blocks.
+fn has_unknown_source(root: &RootModule, locks: &RootLocks) -> bool {
+    locks.module(&CallKey::unit_source()).is_none()
+        && matches!(root.read_unit(), Ok(Some(unit)) if unit.source == UnitSource::Unknown)
 }
 
 /// A job for the package of a lock entry, as if a call had named it.

@@ -38,7 +38,7 @@ pub struct Needs {
     pub stale_modules: Vec<String>,
     /// Why further packages may be needed: the unread parts that no lock file stands in for.
     pub unknown: Vec<Diagnostic>,
-    /// The downloads of code that are not understood. They matter unless only providers do.
+    /// The downloads of code that are neither known nor locked. They matter unless only providers do.
     pub unknown_modules: Vec<Diagnostic>,
     /// Whether a lock file lists the providers, also those of modules that were not available.
     has_lock_file: bool,
