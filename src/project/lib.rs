@@ -36,7 +36,9 @@ pub use install::{
 };
 pub use inventory::{Inventory, InventoryReport, UsedProvider, inventory};
 pub use list::{ListReport, ListedDirectory, ListedPackage, list};
-pub use lock::{LockDifference, LockOptions, LockReport, LockRules, LockSelection, lock};
+pub use lock::{
+    LockDifference, LockOptions, LockReport, LockRules, LockSelection, PackageHasher, lock,
+};
 pub use outdated::{OutdatedOptions, OutdatedReport, outdated};
 pub use resolve::{
     CachedSupplier, CallPackage, ModuleFiles, ModuleReading, ModuleSupplier, NamedRoot, Needs,

@@ -145,7 +145,12 @@ impl<'a> ProviderWriter<'a> {
         let providers =
             ProviderMirror { mirror, source: &*clients.source, fetcher, trust, options };
         let (mut summary, signers) = providers
-            .mirror_requirements(requirements, &selection.platforms, selection.prereleases)
+            .mirror_requirements(
+                requirements,
+                &selection.platforms,
+                selection.prereleases,
+                &context.temp_dir(),
+            )
             .await;
 
         if destination.mode == UpdateMode::Apply {

@@ -1,26 +1,35 @@
 //! Finds mirrored packages that the lock files of their root modules will reject.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use parking_lot::Mutex;
+use tokio::sync::Semaphore;
 
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
-use provender_packages::provider::{CachedFetcher, ProviderRequirement, VersionChoice};
-use provender_project::{HashOwners, LockCoverage, has_checksum_list};
+use provender_packages::provider::{
+    CachedFetcher, PackageMeta, ProviderRequirement, VersionChoice, WorkerSlot,
+};
+use provender_project::{HashOwners, LockCoverage, PackageHasher, has_checksum_list};
 
 /// The hashes in lock files, by version. A package has to match each of these lists.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(super) struct HashesByVersion<'a> {
     locked: BTreeMap<(&'a ProviderAddr, &'a Version), Vec<&'a [PackageHash]>>,
-    /// The packages that a lock file has no hash of, with their hashes.
-    unmatched: Mutex<BTreeMap<PackageId, Vec<PackageHash>>>,
+    /// The hashes of the mirrored packages of these versions.
+    mirrored: Mutex<BTreeMap<PackageId, Vec<PackageHash>>>,
+    /// Finds the owners of `h1:` hashes among other platforms; `None` if nothing may be downloaded.
+    hasher: Option<PackageHasher<'a>>,
 }
 
 impl<'a> HashesByVersion<'a> {
-    pub(super) fn new(requirements: &'a [ProviderRequirement]) -> Self {
+    pub(super) fn new(
+        requirements: &'a [ProviderRequirement],
+        hasher: Option<PackageHasher<'a>>,
+    ) -> Self {
         let mut locked = BTreeMap::<_, Vec<_>>::new();
         for ProviderRequirement { addr, choice, locked: hashes, .. } in requirements {
             if let VersionChoice::Exactly(version) = choice
@@ -30,13 +39,13 @@ impl<'a> HashesByVersion<'a> {
             }
         }
 
-        Self { locked, unmatched: Mutex::default() }
+        Self { locked, mirrored: Mutex::default(), hasher }
     }
 
-    /// Notices if a lock file has none of the `hashes` of a package.
+    /// Records the `hashes` of a mirrored package, if a lock file has its version.
     pub(super) fn compare(&self, id: &PackageId, hashes: &[PackageHash]) {
-        if self.locks(id).iter().any(|locked| !locked.iter().any(|hash| hashes.contains(hash))) {
-            self.unmatched.lock().insert(id.clone(), hashes.to_vec());
+        if !self.locks(id).is_empty() {
+            self.mirrored.lock().insert(id.clone(), hashes.to_vec());
         }
     }
 
@@ -47,12 +56,32 @@ impl<'a> HashesByVersion<'a> {
         source: CachedFetcher<'_>,
         tool: Tool,
     ) -> Vec<Diagnostic> {
-        let unmatched = std::mem::take(&mut *self.unmatched.lock());
+        let mirrored = std::mem::take(&mut *self.mirrored.lock());
+
+        let mut releases = BTreeMap::new();
+        for (id, hashes) in &mirrored {
+            let new = || HashOwners::new(&id.addr, &id.version, [id.platform.clone()]);
+            let owners = releases.entry((&id.addr, &id.version)).or_insert_with(new);
+            owners.add_package(&id.platform, hashes.clone());
+        }
 
         let mut errors = Vec::new();
-        for (id, hashes) in unmatched {
+        for (id, hashes) in &mirrored {
+            let mut locks = self.locks(id).to_vec();
+            locks.retain(|locked| !locked.iter().any(|hash| hashes.contains(hash)));
+            if locks.is_empty() {
+                continue;
+            }
+
+            let owners = releases.get_mut(&(&id.addr, &id.version)).expect("it was added above");
+            let mut is_replaced = false;
+            for locked in locks {
+                is_replaced = is_replaced
+                    || Box::pin(self.is_replaced(source, owners, id, hashes, locked)).await;
+            }
+
             let problem = format!("none of the hashes in the lock file matches {id}");
-            if self.is_replaced(source, &id, &hashes).await {
+            if is_replaced {
                 let message = format!("{problem}, so it cannot be installed");
                 errors.push(ExitCode::Verification.error(message).hint(hint!(
                     "run ",
@@ -70,22 +99,38 @@ impl<'a> HashesByVersion<'a> {
         errors
     }
 
-    /// Goes by the checksums alone, so that no run downloads platforms that are not mirrored.
+    /// Downloads other platforms only if the checksums and the mirrored packages do not tell.
     async fn is_replaced(
         &self,
         source: CachedFetcher<'_>,
+        owners: &mut HashOwners,
         id: &PackageId,
         hashes: &[PackageHash],
+        locked: &[PackageHash],
     ) -> bool {
-        let mut owners = HashOwners::new(&id.addr, &id.version, [id.platform.clone()]);
-        let locks = self.locks(id);
-        owners.read_checksums(source, &locks.concat()).await;
+        owners.read_checksums(source, locked).await;
 
-        locks.iter().any(|locked| match owners.compare(&id.platform, hashes, locked) {
-            LockCoverage::Locked | LockCoverage::PlatformNotLocked => false,
-            LockCoverage::Mismatch => true,
-            LockCoverage::Unknown => has_checksum_list(locked),
-        })
+        let has_checksum = locked.iter().any(|hash| hash.scheme() == HashScheme::Zh);
+        match owners.compare(&id.platform, hashes, locked) {
+            LockCoverage::Locked | LockCoverage::PlatformNotLocked => return false,
+            LockCoverage::Mismatch if has_checksum => return true,
+            LockCoverage::Unknown if has_checksum_list(locked) => return true,
+            LockCoverage::Mismatch | LockCoverage::Unknown => {}
+        }
+
+        let Some(hasher) = self.hasher else { return false };
+        let slot = WorkerSlot::acquire(&Arc::new(Semaphore::new(1))).await;
+        let hash = async |meta: &PackageMeta| hasher.hash_for_comparison(meta, &slot).await;
+
+        owners.search_and_compare(source, &id.platform, hashes, locked, &hash).await;
+        if !owners.has_unpublished(locked) {
+            return false;
+        }
+
+        // A catalog has only one of the two `h1:` hashes of an archive with directory entries.
+        let mut published = HashOwners::new(&id.addr, &id.version, [id.platform.clone()]);
+        published.search(source, &hash, |found| found.unowned(locked).is_empty()).await;
+        published.has_unpublished(locked)
     }
 
     fn locks<'s>(&'s self, id: &'s PackageId) -> &'s [&'s [PackageHash]] {

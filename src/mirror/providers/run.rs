@@ -1,6 +1,7 @@
 //! One run over many providers: read each catalog, keep what is there, and schedule the rest.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -22,6 +23,7 @@ use provender_packages::provider::{
 use provender_packages::report::{
     Action, PackageOutcome, Summary, WriteMode, package_span, provider_span,
 };
+use provender_project::PackageHasher;
 use provender_protocols::signature::{KnownSigners, Verdict};
 
 use crate::layout::provider_archive;
@@ -133,6 +135,7 @@ impl ProviderMirror<'_> {
         requirements: &[ProviderRequirement],
         platforms: &PlatformChoice,
         prereleases: Prereleases,
+        temp_dir: &Path,
     ) -> (Summary, KnownSigners) {
         let jobs = self.options.jobs;
         let mut resolution = resolve(self.source, requirements, platforms, prereleases, jobs).await;
@@ -141,9 +144,13 @@ impl ProviderMirror<'_> {
         let warned = warn_about_typos(self.mirror, rules, &resolution.offered).await;
         resolution.failures.extend(warned.err());
 
+        let hasher = PackageHasher::new(self.source, self.fetcher, temp_dir);
+        let may_download = self.options.mode == WriteMode::Write;
+        let locked = HashesByVersion::new(requirements, may_download.then_some(hasher));
+
         let unsupported = std::mem::take(&mut resolution.unsupported);
         let optional = std::mem::take(&mut resolution.optional);
-        let (summary, signers) = Run::new(self, requirements).run(resolution).await;
+        let (summary, signers) = Run::new(self, locked).run(resolution).await;
 
         let mut summary = Summary { unsupported, optional, ..summary };
         summary.suggest_denials();
@@ -152,7 +159,8 @@ impl ProviderMirror<'_> {
 
     /// Mirrors exactly these packages, unless the mirror has them.
     pub async fn mirror_packages(&self, packages: BTreeSet<PackageId>) -> Summary {
-        Run::new(self, &[]).run(Resolution { packages, ..Resolution::default() }).await.0
+        let resolution = Resolution { packages, ..Resolution::default() };
+        Run::new(self, HashesByVersion::default()).run(resolution).await.0
     }
 
     fn batch_context(&self) -> BatchContext<'_> {
@@ -161,13 +169,8 @@ impl ProviderMirror<'_> {
 }
 
 impl<'a> Run<'a> {
-    fn new(context: &'a ProviderMirror<'a>, requirements: &'a [ProviderRequirement]) -> Self {
-        Self {
-            context,
-            locked: HashesByVersion::new(requirements),
-            signers: Mutex::default(),
-            summary: Mutex::default(),
-        }
+    fn new(context: &'a ProviderMirror<'a>, locked: HashesByVersion<'a>) -> Self {
+        Self { context, locked, signers: Mutex::default(), summary: Mutex::default() }
     }
 
     async fn run(self, mut resolution: Resolution) -> (Summary, KnownSigners) {

@@ -165,6 +165,11 @@ impl HashOwners {
             .collect()
     }
 
+    /// Whether one of the `locked` hashes is known to belong to nothing that is published.
+    pub fn has_unpublished(&self, locked: &[PackageHash]) -> bool {
+        self.unowned(locked).into_iter().any(|hash| self.owner(hash) == HashOwner::Nobody)
+    }
+
     pub(crate) fn owner(&self, hash: &PackageHash) -> HashOwner {
         let is_owner = |package: &Candidate| package.hashes.contains(hash);
         if self.listed.contains(hash) || self.packages.values().any(is_owner) {
@@ -180,7 +185,7 @@ impl HashOwners {
     }
 
     /// The `locked` hashes that are not known to belong to the release, sorted.
-    pub(crate) fn unowned<'l>(&self, locked: &'l [PackageHash]) -> Vec<&'l PackageHash> {
+    pub fn unowned<'l>(&self, locked: &'l [PackageHash]) -> Vec<&'l PackageHash> {
         let comparable: BTreeSet<_> = locked.iter().filter(|hash| is_comparable(hash)).collect();
         comparable.into_iter().filter(|hash| self.owner(hash) != HashOwner::Release).collect()
     }

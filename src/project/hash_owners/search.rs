@@ -44,7 +44,7 @@ impl HashOwners {
     }
 
     /// Hashes packages until `is_done`, or until none is left.
-    pub(crate) async fn search(
+    pub async fn search(
         &mut self,
         source: CachedFetcher<'_>,
         hash: impl AsyncFn(&PackageMeta) -> Result<Vec<PackageHash>, PackageError>,

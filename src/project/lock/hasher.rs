@@ -19,7 +19,7 @@ use provender_protocols::signature::{GpgEnforcement, Verdict};
 
 /// Gets the hashes of packages from the cache, from registry metadata or by download.
 #[derive(Clone, Copy)]
-pub(crate) struct PackageHasher<'a> {
+pub struct PackageHasher<'a> {
     pub(crate) cached_fetcher: CachedFetcher<'a>,
     /// Directory for packages that no cache stores.
     pub(crate) temp_dir: &'a Path,
@@ -54,7 +54,8 @@ pub(crate) enum HashLookup {
 }
 
 impl<'a> PackageHasher<'a> {
-    pub(crate) fn new(
+    /// Creates a hasher whose downloads go to the cache, or else to `temp_dir`.
+    pub fn new(
         source: &'a dyn PackageSource,
         fetcher: &'a ProviderFetcher<'a>,
         temp_dir: &'a Path,
@@ -141,7 +142,9 @@ impl<'a> PackageHasher<'a> {
     }
 
     /// The hashes of a package that is only compared, and so has no outcome.
-    pub(crate) async fn hash_for_comparison(
+    ///
+    /// Fails if it cannot be downloaded or verified.
+    pub async fn hash_for_comparison(
         &self,
         meta: &PackageMeta,
         slot: &WorkerSlot,

@@ -21,7 +21,8 @@ mod run;
 mod write;
 
 pub use command::{LockDifference, LockReport, LockRules, LockSelection, lock};
-pub(crate) use hasher::{HashedPackage, PackageHasher};
+pub(crate) use hasher::HashedPackage;
+pub use hasher::PackageHasher;
 pub(crate) use keep::Keep;
 pub(crate) use plan::{LockPlan, apply_plans};
 pub(crate) use platforms::LockedPlatforms;
