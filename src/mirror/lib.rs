@@ -33,14 +33,13 @@ pub mod publish;
 mod remainder;
 pub(crate) mod source;
 mod store;
-mod targets;
 pub mod transfer;
 pub mod trust;
 pub mod verify;
+mod wanted;
 
 pub use add::command::{AddRequest, add};
 pub use add::destination::Destination;
-pub use add::roots::LockFileRule;
 pub use add::update::{UpdateMode, UpdateReport};
 pub use adopt::AdoptedProvider;
 pub use catalog::{Catalog, CatalogId, Contents, Entry, EntryId, EntryOrigin, Status};
@@ -57,9 +56,10 @@ pub use store::overwrite::Overwrite;
 pub use store::pulled::Quota;
 pub use store::read_only::{CatalogSnapshot, ReadOnlyMirror};
 pub(crate) use store::staged_file::StagedFile;
-pub use targets::Targets;
 pub use transfer::{
     CopyRequest, DigestCheck, ExportReport, ExportRequest, ImportRequest, PrunedVersions,
     ReceiptReport, ReceiptRequest, copy, export, import, receipt,
 };
 pub use verify::command::{VerifyRequest, VerifyScope, verify};
+pub use wanted::roots::LockFileRule;
+pub use wanted::targets::Targets;

@@ -15,12 +15,12 @@ use provender_protocols::http::SpecifiedBy;
 use provender_settings::PROJECT_FILE_NAME;
 
 use crate::add::destination::{PackageSelection, ProviderWriter, reads_registries};
-use crate::add::roots::{LockFileRule, NeedsAdjustments, VERB};
 use crate::add::update::Update;
 use crate::modules::{MirroredModules, ModuleOptions, ModuleRun, OfferedVersions};
 use crate::policy::PolicyRun;
 use crate::providers::mirrored_platforms;
-use crate::targets::{Requirements, TargetGroup, TargetGroups};
+use crate::wanted::roots::{LockFileRule, NeedsAdjustments, VERB};
+use crate::wanted::targets::{Requirements, TargetGroup, TargetGroups};
 use crate::{
     CatalogId, Destination, EntryId, Mirror, MirrorContext, Targets, UpdateMode, UpdateReport,
 };

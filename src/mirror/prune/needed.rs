@@ -12,9 +12,9 @@ use provender_packages::provider::{ProviderRequirement, ReleasePolicy, VersionLi
 use provender_packages::report::{SilentReporter, WriteMode};
 use provender_settings::display_path_in_repository;
 
-use crate::add::roots::unknown_provider_errors;
 use crate::modules::{ModuleMirrorRequirement, ModuleOptions, ModuleRun, OfferedVersions};
-use crate::targets::{TargetGroup, TargetGroups};
+use crate::wanted::roots::unknown_provider_errors;
+use crate::wanted::targets::{TargetGroup, TargetGroups};
 use crate::{CatalogId, EntryId, Mirror, Targets};
 
 const VERB: &str = "read";

@@ -13,7 +13,6 @@ use provender_project::{
 
 use crate::modules::{ModuleOptions, ModuleRun, OfferedVersions};
 use crate::providers::{PresentCheck, ProviderMirror, ProviderOptions};
-use crate::targets::{TargetGroup, TargetGroups};
 use crate::trust::TrustPolicy;
 use crate::verify::fix::MirrorRepairer;
 use crate::verify::lock_files::{LockCheck, verify_mirrored};
@@ -21,6 +20,7 @@ use crate::verify::repairs::Repairs;
 use crate::verify::request::VerifyMirrorRequest;
 use crate::verify::roots::CheckedNeeds;
 use crate::verify::run::verify_mirror;
+use crate::wanted::targets::{TargetGroup, TargetGroups};
 use crate::{Mirror, MirrorContext, Targets, existing_mirror};
 
 /// Which mirror `mirror verify` checks, against what, and whether it repairs it.

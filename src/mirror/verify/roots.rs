@@ -20,9 +20,9 @@ use provender_project::{
 };
 
 use crate::MirrorContext;
-use crate::add::roots::{unknown_provider_errors, warn_if_stale};
 use crate::modules::warn_of_local_disk;
-use crate::targets::{TargetGroup, TargetGroups};
+use crate::wanted::roots::{unknown_provider_errors, warn_if_stale};
+use crate::wanted::targets::{TargetGroup, TargetGroups};
 
 const VERB: &str = "verify";
 

@@ -31,7 +31,7 @@ pub struct Targets<'a> {
 }
 
 /// The targets with one tool, release policy and set of platforms.
-pub(super) struct TargetGroup<'a> {
+pub(crate) struct TargetGroup<'a> {
     pub(crate) context: RunContext<'a>,
     addresses: &'a [String],
     /// The project files that say what to mirror.
@@ -41,7 +41,7 @@ pub(super) struct TargetGroup<'a> {
 }
 
 /// The targets of a run.
-pub(super) struct TargetGroups<'a> {
+pub(crate) struct TargetGroups<'a> {
     pub(crate) groups: Vec<TargetGroup<'a>>,
     /// The error for directories that cannot be read, and may hold further root modules.
     pub(crate) unreadable: Option<Diagnostic>,
@@ -49,7 +49,7 @@ pub(super) struct TargetGroups<'a> {
 
 /// The addresses, project files and lock files of a [`TargetGroup`], parsed.
 #[derive(Default)]
-pub(super) struct Requirements {
+pub(crate) struct Requirements {
     /// The providers that are named directly, not through `modules`.
     pub(crate) providers: Vec<ProviderRequirement>,
     pub(crate) modules: Vec<ModuleMirrorRequirement>,
@@ -69,7 +69,7 @@ impl<'a> Targets<'a> {
     /// Finds the root modules, and splits the work.
     ///
     /// Fails if a search finds none, unless the project file names packages.
-    pub(super) async fn groups(
+    pub(crate) async fn groups(
         self,
         context: &'a RunContext<'_>,
     ) -> Result<TargetGroups<'a>, Diagnostic> {
@@ -97,7 +97,7 @@ impl<'a> Targets<'a> {
 
     /// What the project in `--chdir` and below describes: its root modules, and the packages in all
     /// of their project files. Leaves out the root modules in `except` and below.
-    pub(super) async fn project_groups(
+    pub(crate) async fn project_groups(
         context: &'a RunContext<'_>,
         except: Option<&Path>,
     ) -> Result<TargetGroups<'a>, Diagnostic> {
@@ -174,7 +174,7 @@ impl<'a> Targets<'a> {
 
     /// Tells the user that `--lock` covers no modules, if a lock file's directory uses any. `verb`
     /// is what the command does, such as `mirrors`.
-    pub(super) fn note_omitted_modules(&self, context: &RunContext<'_>, verb: &str) {
+    pub(crate) fn note_omitted_modules(&self, context: &RunContext<'_>, verb: &str) {
         let has_modules = |dir: &Path| {
             let markers = [MODULE_LOCK_NAME, ".terraform/modules/modules.json"];
             markers.iter().any(|marker| context.resolve_path(dir).join(marker).exists())
@@ -197,7 +197,7 @@ impl TargetGroup<'_> {
     }
 
     /// Whether it has a root module, or a project file that names packages.
-    pub(super) fn describes_mirror(&self) -> bool {
+    pub(crate) fn describes_mirror(&self) -> bool {
         !self.roots.is_empty()
             || self.projects.iter().any(|loaded| loaded.file.has_mirror_entries())
     }
@@ -218,7 +218,7 @@ impl TargetGroup<'_> {
     }
 
     /// Parses the addresses and reads the lock files.
-    pub(super) fn requirements(&self, limit: VersionLimit) -> Result<Requirements, Diagnostic> {
+    pub(crate) fn requirements(&self, limit: VersionLimit) -> Result<Requirements, Diagnostic> {
         let context = &self.context;
         let mut required = Requirements::default();
 

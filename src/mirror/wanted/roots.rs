@@ -10,7 +10,7 @@ use provender_protocols::http::SpecifiedBy;
 use provender_settings::display_path_in_repository;
 
 use crate::modules::ModuleMirrorRequirement;
-use crate::targets::Requirements;
+use crate::wanted::targets::Requirements;
 
 pub(crate) const VERB: &str = "mirror";
 

@@ -1,0 +1,4 @@
+//! What a mirror should have.
+
+pub(crate) mod roots;
+pub(crate) mod targets;
