@@ -13,6 +13,7 @@
 //! Every command is one loop: read the catalog, observe, plan (`MirrorPlan`), apply, publish.
 //! Packages are written first and index files last, so clients can use the mirror at every moment.
 //! What another program has listed is added to the catalog first (`adopt`).
+//! `wanted` says what `add` stores, `verify` requires and `prune` keeps.
 //! `store` has the steps of that loop, and only `backend` knows where a mirror is stored.
 
 mod add;
@@ -61,5 +62,4 @@ pub use transfer::{
     ReceiptReport, ReceiptRequest, copy, export, import, receipt,
 };
 pub use verify::command::{VerifyRequest, VerifyScope, verify};
-pub use wanted::roots::LockFileRule;
-pub use wanted::targets::Targets;
+pub use wanted::{LockFileRule, Targets};

@@ -46,7 +46,7 @@ pub use resolve::{
 };
 pub(crate) use roots::discover_root_modules;
 pub use roots::{
-    DependencyScope, FoundRoots, RootContext, RootsSummary, SourceId, add_root_dirs,
+    DependencyScope, FoundRoots, RootContext, RootsSummary, SourceId, Symlinks, add_root_dirs,
     find_readable_roots, locate_lock_files, read_lock_file, reject_directories,
     warn_about_unknown_parts,
 };
@@ -55,8 +55,7 @@ pub use upgrade::{
     ChangeDetails, UpgradeOptions, UpgradeReport, VersionChange, VersionChanges, upgrade,
 };
 pub use verify::{
-    LockFileLocation, LockFileSet, PackageLocks, ParsedLockFile, VerifyLocksRequest, VerifyResults,
-    VerifyTarget, comparable_hashes, finding_kind, format_hashes, hashing_jobs, locks_request,
-    named_lock_files, verify,
+    LockFileLocation, LockFileSet, PackageLocks, ParsedLockFile, VerifyResults, VerifyTarget,
+    comparable_hashes, finding_kind, format_hashes, hashing_jobs, named_lock_files, verify,
 };
 pub use versions::{VersionRow, VersionsReport, available_versions};

@@ -7,6 +7,8 @@ use provender_foundation::diagnostic::{
 };
 use provender_foundation::fs::DiskError;
 
+use crate::discovery::DiscoveredRootModules;
+
 /// A directory that the tools would read but this program skips.
 #[derive(Debug, thiserror::Error)]
 pub enum SkippedDirectory {
@@ -57,7 +59,11 @@ pub(super) fn ungenerated_error(stacks: &[UngeneratedStack]) -> Option<Diagnosti
 #[derive(Debug, thiserror::Error)]
 pub enum RootSearchError {
     #[error("there is no root module in or below `{}`", top.user_display())]
-    NotFound { top: PathBuf },
+    NotFound {
+        top: PathBuf,
+        /// What the search has found instead.
+        rest: Box<DiscoveredRootModules>,
+    },
     #[error(transparent)]
     Other(#[from] Diagnostic),
 }

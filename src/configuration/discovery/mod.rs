@@ -41,7 +41,8 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs::{DiskError, ReadRoot};
 use provender_foundation::task::parallel_map;
 use provender_settings::{
-    Environment, ProjectFiles, find_repository_root, home_dir, is_linked_worktree,
+    Environment, PROJECT_FILE_NAME, ProjectFiles, find_repository_root, home_dir,
+    is_linked_worktree,
 };
 
 use crate::discovery::call_graph::CallGraph;
@@ -85,7 +86,7 @@ pub struct RootModuleSearch {
     pub project_files: ProjectFiles,
 }
 
-/// The result of the search, with at least one root module.
+/// The result of the search.
 #[derive(Debug)]
 pub struct DiscoveredRootModules {
     /// The root modules, ordered by path.
@@ -105,6 +106,10 @@ pub struct DiscoveredRootModules {
     pub stale_stacks: Vec<String>,
     /// The patterns for excluded directories that match none.
     pub unmatched: Vec<DirPattern>,
+    /// The directories below the top that have a project file, except those behind links.
+    pub project_dirs: Vec<PathBuf>,
+    /// The links to directories that the search does not reach otherwise, relative to the top.
+    links: Vec<PathBuf>,
 }
 
 impl DiscoveredRootModules {
@@ -132,6 +137,12 @@ impl DiscoveredRootModules {
                 .error(format!("some configuration cannot be checked: {}", skipped.join("; ")))
                 .hint("if it has no configuration of yours, skip it with `--exclude GLOB`"),
         )
+    }
+
+    /// Removes the links, for a caller that searches their targets itself.
+    pub fn take_links(&mut self) -> Vec<PathBuf> {
+        self.skipped.retain(|dir| !matches!(dir, SkippedDirectory::Linked { .. }));
+        std::mem::take(&mut self.links)
     }
 
     /// The warning about the stacks that are not generated, if there are any.
@@ -163,7 +174,9 @@ fn find_with_limit(
     if discovered.roots.is_empty() {
         return Err(match ungenerated_error(&discovered.ungenerated) {
             Some(error) => error.into(),
-            None => RootSearchError::NotFound { top: search.top.clone() },
+            None => {
+                RootSearchError::NotFound { top: search.top.clone(), rest: Box::new(discovered) }
+            }
         });
     }
 
@@ -199,6 +212,8 @@ struct Walk<'s> {
     stale_stacks: Vec<String>,
     /// For each pattern, whether it has matched a directory.
     matched: Vec<bool>,
+    project_dirs: Vec<PathBuf>,
+    visited_links: Vec<PathBuf>,
 }
 
 impl<'s> Walk<'s> {
@@ -219,6 +234,8 @@ impl<'s> Walk<'s> {
             ungenerated: Vec::new(),
             stale_stacks: Vec::new(),
             matched: vec![false; search.excluded.len()],
+            project_dirs: Vec::new(),
+            visited_links: Vec::new(),
         }
     }
 
@@ -291,6 +308,16 @@ impl<'s> Walk<'s> {
                     Err(error) => self.skipped.push(SkippedDirectory::Unreadable(error)),
                 }
             }
+        }
+
+        match &queued.link {
+            Some(link) if link.relative == queued.relative => {
+                self.visited_links.push(link.relative.clone());
+            }
+            None if entries.has_project_file && queued.real != self.real_top => {
+                self.project_dirs.push(dir.clone());
+            }
+            Some(_) | None => {}
         }
 
         if entries.has_stack_file
@@ -467,7 +494,7 @@ impl<'s> Walk<'s> {
         let unmatched =
             patterns.filter(|(_, has_matched)| !has_matched).map(|(pattern, _)| pattern.clone());
         let unmatched = unmatched.collect();
-        let Self { ungenerated, stale_stacks, .. } = self;
+        let Self { ungenerated, stale_stacks, project_dirs, visited_links, .. } = self;
         DiscoveredRootModules {
             roots,
             indirect,
@@ -477,6 +504,8 @@ impl<'s> Walk<'s> {
             ungenerated,
             stale_stacks,
             unmatched,
+            project_dirs,
+            links: visited_links,
         }
     }
 }
@@ -525,6 +554,7 @@ struct DirEntries {
     links: Vec<OsString>,
     has_lock_file: bool,
     has_config_files: bool,
+    has_project_file: bool,
     /// Whether it is a Terragrunt stack.
     has_stack_file: bool,
     /// Whether `.git` is a file, as in a submodule or a worktree.
@@ -572,6 +602,7 @@ fn list_dir(dir: &Path) -> Result<DirEntries, DiskError> {
             }
             let name = name.to_string_lossy();
             entries.has_config_files |= is_config_file(&name);
+            entries.has_project_file |= name == PROJECT_FILE_NAME;
             entries.has_stack_file |= name == STACK_FILE;
             entries.marker = entries.marker.or(is_stack_file(&name).then_some(RootReason::Stack));
         }

@@ -52,7 +52,7 @@ impl DirPattern {
             return None;
         }
 
-        Some(Self { search_dir: search_dir.to_owned(), ..self })
+        Some(Self { search_dir: self.search_dir.join(search_dir), ..self })
     }
 
     /// Whether this pattern matches a directory, given relative to the one that is searched.

@@ -88,6 +88,12 @@ impl VersionConstraints {
         self.matching([version], prereleases).next().is_some()
     }
 
+    /// The only version that is allowed, if a term names one with `=`.
+    pub fn exact_version(&self) -> Option<Version> {
+        let version = self.terms.iter().find(|term| term.op == ConstraintOp::Equal)?.boundary();
+        self.allows(&version, Prereleases::ExactOnly).then_some(version)
+    }
+
     /// Whether any version above `version` is allowed, published or not.
     pub fn allows_newer_than(&self, version: &Version) -> bool {
         // The lowest such version is a boundary, or follows one.

@@ -27,6 +27,8 @@ pub struct Destination<'a> {
     /// The file that lists the signing keys of providers (`--keys`).
     pub keys_file: Option<&'a Path>,
     pub overwrite: Overwrite,
+    /// How closely to check the providers that it has.
+    pub check: PresentCheck,
     pub mode: UpdateMode,
 }
 
@@ -88,7 +90,10 @@ impl Destination<'_> {
     fn purpose(&self) -> Purpose<'_> {
         let keys = self.keys_file;
 
-        if self.new_keys == NewKeyPolicy::Accept || self.overwrite == Overwrite::Replace {
+        if self.new_keys == NewKeyPolicy::Accept
+            || self.overwrite == Overwrite::Replace
+            || self.check == PresentCheck::Bytes
+        {
             Purpose::Repair { keys }
         } else {
             Purpose::Publish { keys }
@@ -133,7 +138,7 @@ impl<'a> ProviderWriter<'a> {
             ..clients.fetcher(reporter, cache.as_ref())
         };
         let options = ProviderOptions {
-            check: PresentCheck::Size,
+            check: destination.check,
             overwrite: destination.overwrite,
             missing_platform: selection.missing_platform,
             mode: destination.mode.write_mode(),

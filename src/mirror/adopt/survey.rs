@@ -471,7 +471,7 @@ impl Survey {
         })
     }
 
-    pub(super) fn platforms(&self) -> BTreeSet<Platform> {
+    pub(crate) fn platforms(&self) -> BTreeSet<Platform> {
         let archives = self.unindexed.iter().filter(|package| package.layout == Layout::Packed);
         let ids = self.packages().chain(archives.map(|package| &package.id));
         ids.map(|id| id.platform.clone()).collect()

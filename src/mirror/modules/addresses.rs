@@ -11,9 +11,9 @@ use provender_packages::provider::VersionLimit;
 use provender_packages::report::{Action, ModuleOutcome};
 use provender_project::SuppliedPackage;
 
-use crate::modules::packages::CallTrees;
+use crate::modules::packages::{CallTrees, call_label};
 use crate::modules::request::ModuleMirrorRequirement;
-use crate::modules::run::ModuleRun;
+use crate::modules::run::{Access, ModuleRun};
 use crate::modules::tree::MirrorTree;
 
 pub(super) struct AddressWalk<'w, 'r> {
@@ -26,23 +26,27 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
         Self { run, trees: Vec::new() }
     }
 
-    pub(super) async fn add(mut self, modules: &[ModuleMirrorRequirement]) {
-        let ModuleRun { origins, options, versions, .. } = *self.run;
+    pub(super) async fn add(
+        mut self,
+        modules: &[ModuleMirrorRequirement],
+        offline: OfflineVersions<'_>,
+    ) {
+        let ModuleRun { origins, options, .. } = *self.run;
 
         for module in modules {
-            match self.select_versions(module).await {
+            match self.select_versions(module, offline).await {
                 Ok(selected) => self.add_trees(module, selected),
                 Err(source) => {
                     let error = module_versions_error(&module.request.addr, source);
-                    self.run.results.failures.push(error);
+                    self.run.results.unselected.push((module.clone(), error));
                 }
             }
         }
 
-        visit_modules(&mut self, origins, OfflineVersions::Mirror(&versions), options.jobs).await;
+        visit_modules(&mut self, origins, offline, options.jobs).await;
 
         for mut tree in self.trees {
-            self.run.packages.scratch().redact_paths(&mut tree.walk);
+            self.run.access.scratch().redact_paths(&mut tree.walk);
 
             let results = &mut self.run.results;
             results.providers.extend(tree.into_requirements(options.limit, &mut results.failures));
@@ -64,6 +68,7 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
     async fn select_versions(
         &self,
         module: &ModuleMirrorRequirement,
+        offline: OfflineVersions<'_>,
     ) -> Result<Vec<ModuleVersion>, ModuleInstallError> {
         let addr = &module.request.addr;
         let constraints = &module.request.constraints.clone().unwrap_or_default();
@@ -73,7 +78,6 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
         };
 
         let origins = self.run.origins;
-        let offline = OfflineVersions::Mirror(&self.run.versions);
         let offered = origins.available_versions(addr, offline).await?;
 
         let selection = (latest, self.run.options.prereleases);
@@ -104,15 +108,21 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
         Ok(())
     }
 
+    fn outcome(&self, job: &ModuleJob, action: Action) -> ModuleOutcome {
+        let source = job.call.source.redacted();
+        ModuleOutcome::new(self.trees.key(job), source, job.version.as_ref(), action)
+    }
+
     fn fail(&mut self, job: &ModuleJob, source: ModuleInstallError) {
-        let label = self.run.packages.label(job, &self.trees);
-        let error = Diagnostic::from(source).context(format!("cannot mirror {label}"));
+        let label = call_label(job, &self.trees, self.run.access.scratch());
+        let verb = match self.run.access {
+            Access::Storage(..) => "mirror",
+            Access::Client(_) => "verify",
+        };
+        let error = Diagnostic::from(source).context(format!("cannot {verb} {label}"));
         let hint = if error.is_permanent() { self.trees[job.tree_index].deny_hint() } else { None };
 
-        let key = self.trees.key(job);
-        let source = job.call.source.redacted();
-        let outcome = ModuleOutcome::new(key, source, job.version.as_ref(), Action::Failed);
-
+        let outcome = self.outcome(job, Action::Failed);
         self.run.results.outcomes.push(outcome.failed(error.with_hints(hint)));
         self.trees[job.tree_index].walk.skip_call(&job.call.key);
     }
@@ -137,7 +147,7 @@ impl ModuleVisitor for AddressWalk<'_, '_> {
     type Error = ModuleInstallError;
 
     async fn next_calls(&mut self) -> Option<Vec<ModuleJob>> {
-        let failures = self.run.packages.flush().await;
+        let failures = self.run.access.flush().await;
         self.run.results.failures.extend(failures);
 
         let mut jobs = Vec::new();
@@ -152,7 +162,7 @@ impl ModuleVisitor for AddressWalk<'_, '_> {
     }
 
     async fn fetch(&self, calls: Vec<ResolvedModuleJob>) -> Vec<(ModuleJob, SuppliedPackage)> {
-        self.run.packages.supply(calls, &self.trees).await
+        self.run.access.supply(calls, &self.trees).await
     }
 
     async fn record(&mut self, job: ModuleJob, result: SuppliedPackage) {
@@ -160,6 +170,9 @@ impl ModuleVisitor for AddressWalk<'_, '_> {
             Ok(Some(package)) => {
                 if let Err(error) = self.record_module(&job, package).await {
                     self.fail(&job, error.into());
+                } else if matches!(self.run.access, Access::Client(_)) {
+                    let outcome = self.outcome(&job, Action::Verified);
+                    self.run.results.outcomes.push(outcome);
                 }
             }
             Ok(None) => self.trees[job.tree_index].walk.skip_call(&job.call.key),

@@ -108,13 +108,6 @@ impl<'r> ModulePackages<'r> {
         self.writer.flush().await
     }
 
-    /// The name of a call in messages.
-    pub(super) fn label(&self, job: &ModuleJob, trees: &dyn CallTrees) -> String {
-        let location = &job.call.location;
-        let file = self.scratch().display_path(&location.file);
-        trees.label(job, &Location::new(file, location.line).to_string())
-    }
-
     /// Stores the package that all `calls` need unless the mirror has it, and records their requests.
     pub(super) async fn supply(
         &self,
@@ -183,7 +176,7 @@ impl<'r> ModulePackages<'r> {
 
     fn report(&self, call: &ResolvedModuleJob, action: Action, trees: &dyn CallTrees) {
         if action == Action::Skipped && self.mode == WriteMode::Write {
-            warn_of_local_disk(&self.label(&call.job, trees));
+            warn_of_local_disk(&call_label(&call.job, trees, self.scratch()));
         }
 
         let source = match &call.package {
@@ -218,6 +211,13 @@ impl<'r> ModulePackages<'r> {
         let subdir = call.subdir.with_prefix(&stored.prefix);
         Some(FetchedModulePackage { downloaded: stored.files.clone(), subdir })
     }
+}
+
+/// The name of a call in messages.
+pub(super) fn call_label(job: &ModuleJob, trees: &dyn CallTrees, scratch: &ScratchDir) -> String {
+    let location = &job.call.location;
+    let file = scratch.display_path(&location.file);
+    trees.label(job, &Location::new(file, location.line).to_string())
 }
 
 /// Says that no mirror has the module that `label` names.

@@ -8,13 +8,15 @@ use futures_util::future::{BoxFuture, LocalBoxFuture};
 use provender_foundation::address::ModuleAddr;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::{ModuleVersion, VersionSortKey};
+use provender_packages::context::RunContext;
 use provender_packages::module::{
     MirroredVersions, ModuleJob, ModuleResolver, OfflineVersions, ResolvedModuleJob, ScratchDir,
 };
 use provender_packages::provider::ProviderRequirement;
 use provender_packages::report::{ModuleOutcome, Reporter};
 use provender_project::{
-    ModuleFiles, ModuleReading, ModuleSupplier, NamedRoot, Needs, SuppliedPackage, find_needs,
+    CachedSupplier, ModuleFiles, ModuleReading, ModuleSupplier, NamedRoot, Needs, SuppliedPackage,
+    find_needs,
 };
 use provender_settings::display_path_in_repository;
 
@@ -32,6 +34,8 @@ pub(crate) struct MirroredModules {
     pub(crate) outcomes: Vec<ModuleOutcome>,
     /// The failures that belong to no package.
     pub(crate) failures: Vec<Diagnostic>,
+    /// The named modules of which no version could be selected, and why.
+    pub(crate) unselected: Vec<(ModuleMirrorRequirement, Diagnostic)>,
     /// What the modules that were named by their addresses require.
     pub(crate) providers: Vec<ProviderRequirement>,
     /// The entries that all modules need.
@@ -42,9 +46,16 @@ pub(crate) struct MirroredModules {
 pub(crate) struct ModuleRun<'r> {
     pub(super) origins: &'r ModuleResolver,
     pub(super) options: &'r ModuleOptions,
-    pub(super) versions: StoredVersions<'r>,
-    pub(super) packages: ModulePackages<'r>,
+    pub(super) access: Access<'r>,
     pub(super) results: MirroredModules,
+}
+
+/// How a run reaches the packages of its mirror.
+pub(super) enum Access<'r> {
+    /// Through its storage, to which it adds what is missing.
+    Storage(Box<ModulePackages<'r>>, StoredVersions<'r>),
+    /// As `install --mirror` does, which also works for a web server.
+    Client(&'r CachedSupplier<'r>),
 }
 
 /// Which versions in a mirror a run without access to registries can select.
@@ -70,22 +81,24 @@ impl<'r> ModuleRun<'r> {
         options: &'r ModuleOptions,
     ) -> Self {
         let writer = ModuleWriter::new(origins, mirror, options);
+        let packages = Box::new(ModulePackages::new(writer, reporter, options.mode));
+        let access = Access::Storage(packages, StoredVersions { mirror, offered });
 
-        Self {
-            origins,
-            options,
-            versions: StoredVersions { mirror, offered },
-            packages: ModulePackages::new(writer, reporter, options.mode),
-            results: MirroredModules::default(),
-        }
+        Self { origins, options, access, results: MirroredModules::default() }
+    }
+
+    /// A run that stores nothing, and gets from `supplier` what the clients of a mirror get.
+    pub(crate) fn for_client(supplier: &'r CachedSupplier<'r>, options: &'r ModuleOptions) -> Self {
+        let access = Access::Client(supplier);
+        Self { origins: supplier.resolver(), options, access, results: MirroredModules::default() }
+    }
+
+    pub(crate) fn resolver(&self) -> &ModuleResolver {
+        self.origins
     }
 
     /// Finds the needs of `roots`, and stores the modules among them. `verb` is for errors.
-    pub(crate) async fn add_roots(
-        &mut self,
-        roots: &[NamedRoot],
-        verb: &'static str,
-    ) -> Vec<Needs> {
+    pub(crate) async fn add_roots(&self, roots: &[NamedRoot], verb: &'static str) -> Vec<Needs> {
         let names = roots.iter().map(|root| display_path_in_repository(&root.module.dir));
         let supplier = &StoringSupplier { run: self, names: names.collect() };
 
@@ -94,24 +107,82 @@ impl<'r> ModuleRun<'r> {
         Box::pin(find_needs(roots, reading)).await
     }
 
+    /// Finds the needs of `roots` without storing their modules, which may also be installed ones.
+    pub(crate) async fn read_roots(
+        &self,
+        roots: &[NamedRoot],
+        context: &RunContext<'_>,
+        verb: &'static str,
+    ) -> Vec<Needs> {
+        let cache = match self.access {
+            Access::Storage(..) => context.writable_cache(),
+            Access::Client(_) => None,
+        };
+        let jobs = self.options.jobs;
+        let supplier =
+            &CachedSupplier::new(self.origins, cache.as_ref(), &self.options.temp_dir, jobs);
+
+        let files = ModuleFiles::PackagesOrInstalled;
+        Box::pin(find_needs(roots, ModuleReading { supplier, files, verb, jobs })).await
+    }
+
     /// Stores the requested versions of `modules`.
     pub(crate) async fn add_addresses(&mut self, modules: &[ModuleMirrorRequirement]) {
-        Box::pin(AddressWalk::new(self).add(modules)).await;
+        let stored;
+        let offline = match self.access {
+            Access::Storage(_, versions) => {
+                stored = versions;
+                OfflineVersions::Mirror(&stored)
+            }
+            Access::Client(supplier) => supplier.offline_versions(),
+        };
+
+        Box::pin(AddressWalk::new(self).add(modules, offline)).await;
     }
 
     /// Lists what the run has stored.
     pub(crate) async fn finish(mut self) -> MirroredModules {
         let mut results = self.results;
-        results.failures.extend(self.packages.flush().await);
-        results.entries = self.packages.entries.into_inner();
+        results.failures.extend(self.access.flush().await);
+        if let Access::Storage(packages, _) = self.access {
+            results.entries = packages.entries.into_inner();
+            results.outcomes.extend(packages.outcomes.into_inner());
+        }
 
-        results.outcomes.extend(self.packages.outcomes.into_inner());
         results.outcomes.sort_by_cached_key(|outcome| {
             let version = outcome.version.as_deref().map(VersionSortKey::new);
             (outcome.source.clone(), version, outcome.key.clone())
         });
 
         results
+    }
+}
+
+impl Access<'_> {
+    pub(super) fn scratch(&self) -> &ScratchDir {
+        match self {
+            Self::Storage(packages, _) => packages.scratch(),
+            Self::Client(supplier) => supplier.scratch(),
+        }
+    }
+
+    /// Lists the packages that are stored so far. Returns the failures.
+    pub(super) async fn flush(&mut self) -> Vec<Diagnostic> {
+        match self {
+            Self::Storage(packages, _) => packages.flush().await,
+            Self::Client(_) => Vec::new(),
+        }
+    }
+
+    pub(super) async fn supply(
+        &self,
+        calls: Vec<ResolvedModuleJob>,
+        trees: &dyn CallTrees,
+    ) -> Vec<(ModuleJob, SuppliedPackage)> {
+        match self {
+            Self::Storage(packages, _) => packages.supply(calls, trees).await,
+            Self::Client(supplier) => supplier.supply(calls).await,
+        }
     }
 }
 
@@ -128,18 +199,21 @@ impl ModuleSupplier for StoringSupplier<'_, '_> {
     }
 
     fn offline_versions(&self) -> OfflineVersions<'_> {
-        OfflineVersions::Mirror(&self.run.versions)
+        match &self.run.access {
+            Access::Storage(_, versions) => OfflineVersions::Mirror(versions),
+            Access::Client(supplier) => supplier.offline_versions(),
+        }
     }
 
     fn scratch(&self) -> &ScratchDir {
-        self.run.packages.scratch()
+        self.run.access.scratch()
     }
 
     fn supply(
         &self,
         calls: Vec<ResolvedModuleJob>,
     ) -> LocalBoxFuture<'_, Vec<(ModuleJob, SuppliedPackage)>> {
-        self.run.packages.supply(calls, self).boxed_local()
+        self.run.access.supply(calls, self).boxed_local()
     }
 }
 

@@ -1,6 +1,5 @@
 //! Adds provider packages to a mirror.
 //!
-//! - `requirements` turns addresses and lock files into the input of the resolution.
 //! - `run` compares the resolved packages with each catalog, and schedules the rest.
 //! - `package` verifies and stores one package.
 //! - `batch` collects the stored packages of a provider, and adds them to its catalog.
@@ -9,15 +8,11 @@
 mod batch;
 mod locks;
 mod package;
-mod requirements;
 mod run;
 
 pub use batch::find_package;
 pub(crate) use package::pinned_key;
 pub use package::preview_package;
-pub(crate) use requirements::{
-    LockedHosts, requirements_from_lock_file, requirements_from_requests,
-};
 pub(crate) use run::archive_at;
 pub(crate) use run::mirrored_platforms;
 pub use run::{PresentCheck, ProviderMirror, ProviderOptions};

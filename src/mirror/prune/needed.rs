@@ -1,20 +1,18 @@
-//! Finds what the project file, root modules and lock files need from a mirror.
+//! Finds the packages in a mirror that are [`Wanted`].
 
 use std::collections::BTreeSet;
 use std::mem;
 use std::sync::Arc;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::fs::real_path;
 use provender_packages::context::{MirrorLocation, RunContext};
 use provender_packages::module::ModuleResolver;
-use provender_packages::provider::{ProviderRequirement, ReleasePolicy, VersionLimit};
+use provender_packages::provider::{ProviderRequirement, ReleasePolicy};
 use provender_packages::report::{SilentReporter, WriteMode};
 use provender_settings::display_path_in_repository;
 
-use crate::modules::{ModuleMirrorRequirement, ModuleOptions, ModuleRun, OfferedVersions};
-use crate::wanted::roots::unknown_provider_errors;
-use crate::wanted::targets::{TargetGroup, TargetGroups};
+use crate::modules::{ModuleOptions, ModuleRun, OfferedVersions};
+use crate::wanted::{Gap, NamedPackages, TargetGroup, TargetGroups, Wanted, WantedOptions};
 use crate::{CatalogId, EntryId, Mirror, Targets};
 
 const VERB: &str = "read";
@@ -25,17 +23,8 @@ pub(super) struct PackagesToKeep {
     pub(super) providers: Vec<(ProviderRequirement, Arc<ReleasePolicy>)>,
     /// The modules, repositories and archives.
     modules: BTreeSet<(CatalogId, EntryId)>,
-    /// Whether all modules count as needed, because the calls of a root module are unknown.
+    /// Whether all modules count as needed, for `--providers-only` or because calls are unknown.
     has_all_modules: bool,
-}
-
-/// What kept a pass over the modules in the mirror from being complete.
-#[derive(Default)]
-struct Gaps {
-    /// Whether the mirror lacks a module. It need not have all.
-    lacks_module: bool,
-    /// Why more may be needed than was found.
-    unknown: Vec<Diagnostic>,
 }
 
 impl PackagesToKeep {
@@ -46,26 +35,23 @@ impl PackagesToKeep {
         context: &RunContext<'_>,
         location: &MirrorLocation,
         mirror: &Mirror,
-        mut targets: Targets<'_>,
+        targets: Targets<'_>,
     ) -> Result<Self, Diagnostic> {
-        let mut needed = Self::default();
-
-        // The rest of the project uses the same mirror.
-        if let Some(project) = context.project_of_mirror(location)? {
-            let dir = real_path(&context.dir).unwrap_or_else(|_| context.dir.clone());
-            needed.add(mirror, Targets::project_groups(&project, Some(&dir)).await?).await?;
+        let TargetGroups { groups, gaps } = targets.groups_to_keep(context, location).await?;
+        if let Some(error) = gaps.into_iter().next() {
+            return Err(error);
         }
 
-        if context.project.file().is_some() {
-            let found = Targets::project_groups(context, None).await?;
+        let mut needed = Self { has_all_modules: targets.providers_only, ..Self::default() };
+        for group in &groups {
+            let mut wanted = needed.add(group, mirror, OfferedVersions::Listed).await?;
+            if !module_errors(&wanted).is_empty() || !wanted.modules.unselected.is_empty() {
+                // The files of a pruned version stay if a call matches nothing else.
+                wanted = needed.add(group, mirror, OfferedVersions::ListedOrPruned).await?;
+            }
 
-            // These include all root modules, so there is no need to search again.
-            targets.is_recursive &= !found.groups.iter().any(TargetGroup::describes_mirror);
-            needed.add(mirror, found).await?;
-        }
-
-        if !targets.is_empty() {
-            needed.add(mirror, targets.groups(context).await?).await?;
+            require_complete(&wanted, targets)?;
+            needed.add_unknown_calls(&wanted);
         }
 
         Ok(needed)
@@ -76,101 +62,63 @@ impl PackagesToKeep {
         is_module && (self.has_all_modules || self.modules.contains(key))
     }
 
-    async fn add(&mut self, mirror: &Mirror, targets: TargetGroups<'_>) -> Result<(), Diagnostic> {
-        if let Some(error) = targets.unreadable {
-            return Err(error);
-        }
-
-        for group in &targets.groups {
-            let required = group.requirements(VersionLimit::Default)?;
-            self.add_providers(group, required.providers);
-
-            let modules = &required.modules;
-            let mut gaps = self.add_modules(group, modules, mirror, OfferedVersions::Listed).await;
-            if gaps.lacks_module {
-                // The files of a pruned version stay if a call matches nothing else.
-                gaps =
-                    self.add_modules(group, modules, mirror, OfferedVersions::ListedOrPruned).await;
-            }
-
-            if let Some(error) = gaps.unknown.into_iter().next() {
-                return Err(error);
-            }
-        }
-
-        Ok(())
-    }
-
-    fn add_providers(
+    /// Adds what a group wants if its calls select among the `offered` versions in the mirror.
+    async fn add<'g>(
         &mut self,
-        group: &TargetGroup<'_>,
-        providers: impl IntoIterator<Item = ProviderRequirement>,
-    ) {
-        let policy = group.context.policy();
-        self.providers.extend(providers.into_iter().map(|need| (need, Arc::clone(&policy))));
-    }
-
-    /// Adds the needs of the group's root modules, and what `modules` lead to in the mirror.
-    async fn add_modules(
-        &mut self,
-        group: &TargetGroup<'_>,
-        modules: &[ModuleMirrorRequirement],
+        group: &'g TargetGroup<'_>,
         mirror: &Mirror,
         offered: OfferedVersions,
-    ) -> Gaps {
+    ) -> Result<Wanted<'g>, Diagnostic> {
         let context = &group.context;
         let origins = offline_resolver(context);
-        let options = ModuleOptions {
+        let module_options = ModuleOptions {
             mode: WriteMode::DryRun,
             ..ModuleOptions::new(context.tool, context.settings.jobs, context.temp_dir())
         };
+        let run = ModuleRun::new(&origins, mirror, offered, &SilentReporter, &module_options);
 
-        let mut run = ModuleRun::new(&origins, mirror, offered, &SilentReporter, &options);
-        let all_needs = run.add_roots(&group.roots, VERB).await;
-        run.add_addresses(modules).await;
-        let found = run.finish().await;
+        let options = WantedOptions::new(VERB);
+        let named = NamedPackages::new(group, options)?;
+        let mut wanted = Box::pin(Wanted::find(group, named, options, run)).await;
 
-        self.add_providers(group, found.providers);
-        self.modules.extend(found.entries);
+        let policy = context.policy();
+        self.providers.extend(wanted.providers.drain(..).map(|need| (need, Arc::clone(&policy))));
+        self.modules.append(&mut wanted.modules.entries);
+        Ok(wanted)
+    }
 
-        let mut gaps = Gaps { lacks_module: !found.failures.is_empty(), ..Gaps::default() };
-        for error in found.outcomes.into_iter().filter_map(|outcome| outcome.error) {
-            gaps.add_module_error(error);
+    fn add_unknown_calls(&mut self, wanted: &Wanted<'_>) {
+        if let Some(root) = wanted.may_call_any_module.first()
+            && !mem::replace(&mut self.has_all_modules, true)
+        {
+            let name = display_path_in_repository(&root.module.dir);
+            tracing::warn!("keeping all modules, because no module lock says which `{name}` needs");
         }
-
-        for (root, needs) in group.roots.iter().zip(all_needs) {
-            let by = display_path_in_repository(&root.module.dir);
-            self.add_providers(
-                group,
-                needs.providers.iter().flat_map(|need| need.requirements(&by)),
-            );
-
-            if needs.may_call_any_module && !mem::replace(&mut self.has_all_modules, true) {
-                tracing::warn!(
-                    "keeping all modules, because no module lock says which `{by}` needs"
-                );
-            }
-
-            for error in needs.modules.iter().filter_map(|module| module.package.error()) {
-                gaps.add_module_error(root.error(VERB, error.clone()));
-            }
-            gaps.unknown.extend(unknown_provider_errors(root, &needs, VERB));
-            gaps.unknown.extend(needs.unknown.into_iter().chain(needs.unknown_modules));
-        }
-
-        gaps
     }
 }
 
-impl Gaps {
-    /// A module that the mirror has and that cannot be read may need anything.
-    fn add_module_error(&mut self, error: Diagnostic) {
-        self.lacks_module = true;
+/// Fails with the first reason for which more may be wanted.
+fn require_complete(wanted: &Wanted<'_>, targets: Targets<'_>) -> Result<(), Diagnostic> {
+    // A mirror need not have all modules. But one that it has and cannot read may need anything.
+    let mut errors = module_errors(wanted);
+    errors.retain(|error| error.exit_code() != ExitCode::NotFound);
 
-        if error.exit_code() != ExitCode::NotFound {
-            self.unknown.push(error);
-        }
-    }
+    errors.extend(wanted.gaps.iter().filter_map(|gap| match gap {
+        Gap::Packages(error) | Gap::Providers(error) => Some(error.clone()),
+        Gap::Modules(error) => (!targets.providers_only).then(|| error.clone()),
+    }));
+    errors.into_iter().next().map_or(Ok(()), Err)
+}
+
+/// Why the packages of modules were not available.
+fn module_errors(wanted: &Wanted<'_>) -> Vec<Diagnostic> {
+    let named = wanted.modules.outcomes.iter().filter_map(|outcome| outcome.error.clone());
+    let called = wanted
+        .calls
+        .iter()
+        .filter_map(|(root, call)| Some(root.error(VERB, call.package.error()?.clone())));
+
+    named.chain(called).collect()
 }
 
 fn offline_resolver(context: &RunContext<'_>) -> ModuleResolver {

@@ -42,7 +42,16 @@ impl OpenMirrors {
         sources: &PackageSources,
         location: &MirrorLocation,
     ) -> Arc<dyn ModuleMirror> {
-        Arc::new(MirrorModules::new(SourceBuilder { mirrors: self, sources }.reader(location)))
+        Arc::new(MirrorModules::new(self.reader(sources, location)))
+    }
+
+    /// Reads the catalogs of the mirror at `location`, each once.
+    pub(crate) fn reader(
+        &self,
+        sources: &PackageSources,
+        location: &MirrorLocation,
+    ) -> Arc<MirrorReader> {
+        SourceBuilder { mirrors: self, sources }.reader(location)
     }
 }
 

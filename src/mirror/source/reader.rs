@@ -121,7 +121,7 @@ impl MirrorReader {
     }
 
     /// Reads a catalog, which is empty if the mirror does not have it.
-    pub(super) async fn catalog(&self, id: &CatalogId) -> Result<Arc<Catalog>, Diagnostic> {
+    pub(crate) async fn catalog(&self, id: &CatalogId) -> Result<Arc<Catalog>, Diagnostic> {
         let read = async || Ok::<_, Diagnostic>(self.mirror().await?.find(id).await?.catalog);
         Ok(Arc::clone(&*self.catalogs.get_or_try_init(id.clone(), read).await?))
     }

@@ -1,27 +1,30 @@
 //! `mirror verify`: checks a mirror, and with `--fix` repairs it and checks it again.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_packages::context::{Clients, MirrorAccess, MirrorLocation, Purpose};
-use provender_packages::provider::{ProviderFetcher, SignaturePolicy};
-use provender_packages::report::{Finding, FixState, Fixability, Reporter, VerifyReport};
-use provender_project::{
-    DependencyScope, LockFileLocation, LockFileSet, hashing_jobs, locks_request, named_lock_files,
-};
+use provender_foundation::address::Platform;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_foundation::version::Prereleases;
+use provender_packages::context::{MirrorAccess, MirrorLocation, Purpose};
+use provender_packages::provider::{SignaturePolicy, VersionLimit};
+use provender_packages::report::{FixState, Reporter, VerifyReport};
+use provender_project::{LockFileSet, hashing_jobs};
 
-use crate::modules::{ModuleOptions, ModuleRun, OfferedVersions};
-use crate::providers::{PresentCheck, ProviderMirror, ProviderOptions};
-use crate::trust::TrustPolicy;
+use crate::adopt::Survey;
+use crate::providers::{PresentCheck, ProviderMirror, ProviderOptions, mirrored_platforms};
+use crate::trust::{NewKeyPolicy, TrustPolicy};
 use crate::verify::fix::MirrorRepairer;
 use crate::verify::lock_files::{LockCheck, verify_mirrored};
 use crate::verify::repairs::Repairs;
 use crate::verify::request::VerifyMirrorRequest;
-use crate::verify::roots::CheckedNeeds;
+use crate::verify::roots::{CheckedNeeds, WantedCheck};
 use crate::verify::run::verify_mirror;
-use crate::wanted::targets::{TargetGroup, TargetGroups};
-use crate::{Mirror, MirrorContext, Targets, existing_mirror};
+use crate::{
+    AddRequest, Destination, LockFileRule, Mirror, MirrorContext, Overwrite, Targets, UpdateMode,
+    existing_mirror,
+};
 
 /// Which mirror `mirror verify` checks, against what, and whether it repairs it.
 #[derive(Debug)]
@@ -37,8 +40,8 @@ pub struct VerifyRequest<'a> {
 pub enum VerifyScope<'a> {
     /// All files, against the catalogs and the signatures.
     Everything { signatures: SignaturePolicy, keys_file: Option<&'a Path> },
-    /// The providers of lock files, or else the needs of root modules.
-    Needed { targets: Targets<'a>, scope: DependencyScope },
+    /// What `mirror` stores for these targets.
+    Wanted(Targets<'a>),
 }
 
 /// Verifies a mirror, and repairs it if the request says so. Problems with packages are in the
@@ -68,33 +71,18 @@ pub async fn verify(
             let verifier = Verifier::new(context, keys_file, request.fix)?;
             Box::pin(verifier.verify_everything(mirror, signatures)).await
         }
-        VerifyScope::Needed { targets, scope } => {
+        VerifyScope::Wanted(targets) => {
             targets.note_omitted_modules(context, "checks");
 
-            let needed = NeedsCheck {
-                location: &location,
-                lock_files: named_lock_files(context, targets.lock_files),
-                roots: targets.groups(context).await?,
-                scope,
-            };
             let verifier = Verifier::new(context, None, request.fix)?;
-            Box::pin(verifier.verify_needed(&needed)).await
+            Box::pin(verifier.verify_wanted(&location, targets)).await
         }
     }
-}
-
-/// What the mirror at `location` must have: the providers of `lock_files`, or the needs of `roots`.
-struct NeedsCheck<'a> {
-    location: &'a MirrorLocation,
-    lock_files: Vec<LockFileLocation>,
-    roots: TargetGroups<'a>,
-    scope: DependencyScope,
 }
 
 struct Verifier<'a> {
     context: &'a MirrorContext<'a>,
     trust: Arc<TrustPolicy>,
-    reporter: Box<dyn Reporter>,
     fix: bool,
 }
 
@@ -111,7 +99,7 @@ impl<'a> Verifier<'a> {
         }
 
         let trust = Arc::new(TrustPolicy::load(context, context.tool, &signers)?);
-        Ok(Self { context, trust, reporter: context.reporter(), fix })
+        Ok(Self { context, trust, fix })
     }
 
     async fn verify_everything(
@@ -126,11 +114,12 @@ impl<'a> Verifier<'a> {
             jobs: hashing_jobs(self.context),
         };
 
-        let (mut report, repairs) = verify_mirror(&request, &*self.reporter).await?;
+        let reporter = self.context.reporter();
+        let (mut report, repairs) = verify_mirror(&request, &*reporter).await?;
         if self.fix && report.is_fixable() {
-            let failures = Box::pin(self.repair(&request.mirror, repairs)).await?;
+            let failures = Box::pin(self.repair(&request.mirror, repairs, &*reporter)).await?;
 
-            let (after, _) = verify_mirror(&request, &*self.reporter).await?;
+            let (after, _) = verify_mirror(&request, &*reporter).await?;
             report = after.after_fix(&report);
             report.summary.failures.extend(failures);
         }
@@ -138,31 +127,40 @@ impl<'a> Verifier<'a> {
         Ok(report)
     }
 
-    async fn verify_needed(&self, needed: &NeedsCheck<'_>) -> Result<VerifyReport, Diagnostic> {
-        let location = needed.location;
+    async fn verify_wanted(
+        &self,
+        location: &MirrorLocation,
+        targets: Targets<'_>,
+    ) -> Result<VerifyReport, Diagnostic> {
+        let all = Box::pin(targets.groups(self.context)).await?;
         let mirror = if location.has_file_access() {
             Some(existing_mirror(self.context, location).await?)
         } else {
             None
         };
 
-        let mut report = self.compare(needed, mirror.as_ref()).await?;
+        let mirrored = match &mirror {
+            Some(mirror) if targets.uses_mirrored_platforms(&all) => list_platforms(mirror).await,
+            Some(_) | None => None,
+        };
+        let check = WantedCheck { location, targets, all, mirrored };
+
+        let mut report = self.compare(&check, mirror.as_ref()).await?;
         match &mirror {
             None => report.fix_state = FixState::Unavailable,
             Some(mirror) if self.fix && report.is_fixable() => {
-                // Modules come first, because they may require further providers.
-                let mut failures = Vec::new();
-                let mut missing = &report;
-                let after_modules;
-                if report.remaining().any(|finding| finding.subject.module.is_some()) {
-                    failures = Box::pin(self.add_modules(mirror, &needed.roots)).await?;
-                    after_modules = self.compare(needed, Some(mirror)).await?;
-                    missing = &after_modules;
-                }
-                failures.extend(Box::pin(self.add_locked_packages(mirror, missing)).await?);
+                let mut failures = Box::pin(self.add(&check, mirror)).await?;
+                report = self.compare(&check, Some(mirror)).await?.after_fix(&report);
 
-                report = self.compare(needed, Some(mirror)).await?.after_fix(&report);
-                report.summary.failures.extend(failures);
+                // They only explain the problems that remain. Both steps report the same gaps.
+                if report.remaining().next().is_some() {
+                    let known: BTreeSet<_> =
+                        report.summary.errors().filter_map(innermost_message).collect();
+                    failures.retain(|error| {
+                        innermost_message(error).is_none_or(|message| !known.contains(&message))
+                    });
+                    report.summary.failures.extend(failures);
+                }
             }
             Some(_) => {}
         }
@@ -171,65 +169,57 @@ impl<'a> Verifier<'a> {
         Ok(report)
     }
 
-    /// Compares what is needed with the mirror. `mirror` is `None` for a web server.
+    /// Compares what is wanted with the mirror. `mirror` is `None` for a web server.
     async fn compare(
         &self,
-        needed: &NeedsCheck<'_>,
+        wanted: &WantedCheck<'_>,
         mirror: Option<&Mirror>,
     ) -> Result<VerifyReport, Diagnostic> {
         let context = self.context;
-        let location = needed.location;
-        let roots =
-            Box::pin(CheckedNeeds::find(context, location, &needed.roots, needed.scope)).await?;
+        let reporter = context.reporter();
+        let found = Box::pin(CheckedNeeds::find(context, wanted)).await?;
 
-        let mut locks = needed.lock_files.clone();
-        locks.extend(roots.locks.iter().map(|lock| lock.location.clone()));
-        let jobs = if mirror.is_some() { hashing_jobs(context) } else { context.settings.jobs };
-        let request = locks_request(context, &locks, jobs)?;
-        let files = if needed.lock_files.is_empty() {
-            LockFileSet::new(roots.locks)
-        } else {
-            LockFileSet::read(&request)
-        };
-
-        let clients = context.clients(Purpose::VerifyMirror(location))?;
+        let clients = context.clients(Purpose::VerifyMirror(wanted.location))?;
         let check = LockCheck {
             source: &*clients.source,
-            fetcher: &clients.fetcher(&*self.reporter, None),
+            fetcher: &clients.fetcher(&*reporter, None),
             mirror,
             trust: &self.trust,
             temp_dir: context.temp_dir(),
+            jobs: if mirror.is_some() { hashing_jobs(context) } else { context.settings.jobs },
         };
 
-        let mut report = verify_mirrored(&check, &request, files, roots.unlocked).await;
-        report.findings.extend(roots.findings);
-        report.summary.merge(roots.summary);
+        let mut report =
+            verify_mirrored(&check, LockFileSet::new(found.locks), found.packages).await;
+        report.findings.extend(found.findings);
+        report.summary.merge(found.summary);
         Ok(report)
     }
 
-    /// Adds the modules that root modules need. Returns the errors of those that failed.
-    async fn add_modules(
+    /// Runs `mirror` for the same targets, which also replaces damaged providers. Returns its errors.
+    async fn add(
         &self,
+        wanted: &WantedCheck<'_>,
         mirror: &Mirror,
-        targets: &TargetGroups<'_>,
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
-        let mut failures = Vec::new();
-        for TargetGroup { context, roots, .. } in &targets.groups {
-            let origins = context.clients(Purpose::Repair { keys: None })?.modules;
-            let options =
-                ModuleOptions::new(context.tool, context.settings.jobs, context.temp_dir());
+        let request = AddRequest {
+            destination: Destination {
+                location: None,
+                signatures: SignaturePolicy::SourceDefault,
+                new_keys: NewKeyPolicy::Refuse,
+                keys_file: None,
+                overwrite: Overwrite::Refuse,
+                check: PresentCheck::Bytes,
+                mode: UpdateMode::Apply,
+            },
+            targets: wanted.targets,
+            limit: VersionLimit::Default,
+            prereleases: Prereleases::ExactOnly,
+            lock_files: LockFileRule::Add,
+        };
 
-            let offered = OfferedVersions::ListedOrPruned;
-            let mut run = ModuleRun::new(&origins, mirror, offered, &*self.reporter, &options);
-            for (root, needs) in roots.iter().zip(run.add_roots(roots, "mirror").await) {
-                let errors = needs.modules.iter().filter_map(|module| module.package.error());
-                failures.extend(errors.map(|error| root.error("mirror", error.clone())));
-            }
-
-            failures.extend(run.finish().await.failures);
-        }
-
-        Ok(failures)
+        let report = request.add_groups(self.context, mirror, &wanted.all).await?;
+        Ok(report.summary.errors().cloned().collect())
     }
 
     /// Returns the errors of the repairs that failed. A catalog may name any origin, so these are
@@ -238,54 +228,47 @@ impl<'a> Verifier<'a> {
         &self,
         mirror: &Mirror,
         repairs: Repairs,
+        reporter: &dyn Reporter,
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
         let clients = self.context.clients(Purpose::PublishOnRequest)?;
         let cache = self.context.existing_cache();
-        let fetcher = clients.fetcher(&*self.reporter, cache.as_ref());
-
-        let repairer = MirrorRepairer {
-            mirror,
-            trust: &self.trust,
-            providers: &self.provider_mirror(mirror, &clients, &fetcher),
-            modules: &clients.modules,
-            temp_dir: &self.context.temp_dir(),
-        };
-        Ok(repairer.apply(repairs).await)
-    }
-
-    /// Adds the locked packages that are missing or damaged. Returns the errors of those that failed.
-    async fn add_locked_packages(
-        &self,
-        mirror: &Mirror,
-        report: &VerifyReport,
-    ) -> Result<Vec<Diagnostic>, Diagnostic> {
-        let packages = report
-            .remaining()
-            .filter(|finding| finding.fixability() == Fixability::Automatic)
-            .filter_map(Finding::package)
-            .collect();
-
-        let clients = self.context.clients(Purpose::Repair { keys: None })?;
-        let cache = self.context.existing_cache();
-        let fetcher = clients.fetcher(&*self.reporter, cache.as_ref());
-
-        let providers = self.provider_mirror(mirror, &clients, &fetcher);
-        let summary = providers.mirror_packages(packages).await;
-        Ok(summary.errors().cloned().collect())
-    }
-
-    fn provider_mirror<'m>(
-        &'m self,
-        mirror: &'m Mirror,
-        clients: &'m Clients,
-        fetcher: &'m ProviderFetcher<'m>,
-    ) -> ProviderMirror<'m> {
+        let fetcher = &clients.fetcher(reporter, cache.as_ref());
+        let trust = &self.trust;
         let options = ProviderOptions {
             check: PresentCheck::Bytes,
             jobs: self.context.settings.jobs,
             ..ProviderOptions::default()
         };
 
-        ProviderMirror { mirror, source: &*clients.source, fetcher, trust: &self.trust, options }
+        let repairer = MirrorRepairer {
+            mirror,
+            trust,
+            providers: &ProviderMirror {
+                mirror,
+                source: &*clients.source,
+                fetcher,
+                trust,
+                options,
+            },
+            modules: &clients.modules,
+            temp_dir: &self.context.temp_dir(),
+        };
+        Ok(repairer.apply(repairs).await)
     }
+}
+
+/// The platforms that a mirror has after an adoption. `None` if it cannot be read as a whole, as
+/// for a user who may not list a bucket.
+async fn list_platforms(mirror: &Mirror) -> Option<BTreeSet<Platform>> {
+    let listed = mirrored_platforms(mirror).await;
+    let mut platforms =
+        listed.inspect_err(|error| tracing::warn!("{}", with_causes(error))).ok()?;
+
+    let (surveys, _) = mirror.survey_all().await;
+    platforms.extend(surveys.iter().flat_map(Survey::platforms));
+    Some(platforms)
+}
+
+fn innermost_message(error: &Diagnostic) -> Option<String> {
+    error.chain().last().map(ToString::to_string)
 }

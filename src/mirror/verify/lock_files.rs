@@ -4,7 +4,8 @@
 //! Packages that are not on this machine's disk are downloaded and then deleted, because a mirror's
 //! index is not signed. Nothing comes from the package cache, which is not what the mirror serves.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -27,8 +28,8 @@ use provender_packages::report::{
     Action, CheckedDetails, Finding, FindingKind, PackageOutcome, VerifyReport, package_span,
 };
 use provender_project::{
-    HashOwners, LockCoverage, LockFileSet, PackageLocks, VerifyLocksRequest, VerifyResults,
-    comparable_hashes, finding_kind, format_hashes,
+    HashOwners, LockCoverage, LockFileSet, PackageLocks, VerifyResults, comparable_hashes,
+    finding_kind, format_hashes,
 };
 use provender_protocols::signature::Verdict;
 
@@ -47,14 +48,16 @@ pub(crate) struct LockCheck<'a> {
     pub(crate) trust: &'a TrustPolicy,
     /// The directory for downloads.
     pub(crate) temp_dir: PathBuf,
+    /// How many packages are processed at once.
+    pub(crate) jobs: usize,
 }
 
-/// Compares lock files with what a mirror serves. It must also serve the `unlocked` packages.
+/// Checks that a mirror serves `packages`. Each has to match its ranges of `files`, as far as these
+/// lock its version.
 pub(crate) async fn verify_mirrored(
     check: &LockCheck<'_>,
-    request: &VerifyLocksRequest,
     files: LockFileSet,
-    unlocked: BTreeSet<PackageId>,
+    packages: BTreeMap<PackageId, Vec<Range<usize>>>,
 ) -> VerifyReport {
     let run = LockCheckRun {
         source: check.source,
@@ -62,20 +65,25 @@ pub(crate) async fn verify_mirrored(
         catalogs: SingleFlightCache::default(),
         fetcher: check.fetcher,
         temp_dir: RootedPath::new(&check.temp_dir),
-        platforms: request.platforms.values().flatten().cloned().collect(),
+        platforms: packages.keys().map(|id| id.platform.clone()).collect(),
         hashes: SingleFlightCache::default(),
         results: Mutex::default(),
     };
 
-    let mut locked = files.locked_packages(&request.platforms);
-    for id in unlocked {
-        locked.entry(id).or_default();
+    let mut locked = Vec::new();
+    for (id, ranges) in packages {
+        let locks = ranges.into_iter().flat_map(|range| &files.locks[range]).filter_map(|file| {
+            let lock = file.locks.as_ref()?.providers.get(&id.addr)?;
+            (lock.version == id.version).then_some((file, &**lock))
+        });
+        let locks: PackageLocks<'_> = locks.collect();
+        locked.push((id, locks));
     }
 
     check.fetcher.reporter.on_plan(locked.len());
     let prepare = |(id, locks)| run.prepare(id, locks);
     let work = |work, slot| run.examine(work, slot);
-    run_largest_first(locked, request.jobs, |(id, _)| package_span(id), prepare, work).await;
+    run_largest_first(locked, check.jobs, |(id, _)| package_span(id), prepare, work).await;
 
     let VerifyResults { checked, mut findings, mut failures } = run.results.into_inner();
     if let Some(mirror) = check.mirror {

@@ -4,7 +4,7 @@
 //! - `run` verifies a mirror by itself, offline. For each `catalog`, that is the plan, the `hashes`
 //!   of the packages and the signatures. `uncataloged` covers the rest of a directory.
 //! - `fix` applies the `repairs` that `run` has collected.
-//! - `roots` requires what root modules need.
+//! - `roots` requires what is wanted, and `selection` finds the provider packages among that.
 //! - `lock_files` compares lock files with what a mirror serves, and `lock_catalogs` with its
 //!   catalogs.
 
@@ -18,6 +18,7 @@ mod repairs;
 mod request;
 mod roots;
 mod run;
+mod selection;
 mod uncataloged;
 
 pub(crate) use hashes::ArchiveHashes;

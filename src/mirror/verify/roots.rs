@@ -1,56 +1,57 @@
-//! `mirror verify` for root modules: the mirror must have their [`Needs`].
+//! `mirror verify` with targets: the mirror must have what is [`Wanted`].
 //!
-//! Modules are read as `install --mirror` reads them. `lock_files` checks the providers.
+//! Modules are read as `install --mirror` reads them. `selection` finds the packages of providers,
+//! and `lock_files` checks them.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
-use provender_configuration::lockfile::Locks;
-use provender_foundation::address::{ModuleSource, PackageId};
+use provender_foundation::address::{ModuleSource, PackageId, Platform};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Scope, with_causes};
-use provender_foundation::version::Prereleases;
+use provender_foundation::version::ModuleConstraints;
 use provender_packages::context::{MirrorLocation, Purpose};
-use provender_packages::provider::{PlatformChoice, ProviderRequirement, VersionChoice, resolve};
 use provender_packages::report::{
     Action, Finding, FindingKind, FindingSubject, ModuleOutcome, ModuleSubject, Summary,
 };
-use provender_project::{
-    CachedSupplier, CallPackage, DependencyScope, LockFileLocation, ModuleFiles, ModuleReading,
-    NamedRoot, Needs, ParsedLockFile, ResolvedCall, find_needs,
-};
+use provender_project::{CachedSupplier, CallPackage, NamedRoot, ParsedLockFile, ResolvedCall};
 
-use crate::MirrorContext;
-use crate::modules::warn_of_local_disk;
-use crate::wanted::roots::{unknown_provider_errors, warn_if_stale};
-use crate::wanted::targets::{TargetGroup, TargetGroups};
+use crate::modules::{MirroredModules, ModuleOptions, ModuleRun, warn_of_local_disk};
+use crate::verify::selection::StoredProviders;
+use crate::wanted::{NamedPackages, TargetGroup, TargetGroups, Wanted, WantedOptions};
+use crate::{MirrorContext, Targets};
 
 const VERB: &str = "verify";
 
-/// The providers that root modules need, and the results for their modules.
+/// A mirror, and the targets that it must serve.
+pub(super) struct WantedCheck<'a> {
+    pub(super) location: &'a MirrorLocation,
+    pub(super) targets: Targets<'a>,
+    pub(super) all: TargetGroups<'a>,
+    /// The platforms that the mirror has; `None` if it cannot be listed.
+    pub(super) mirrored: Option<BTreeSet<Platform>>,
+}
+
+/// The wanted provider packages, and the results for everything else.
 #[derive(Default)]
 pub(super) struct CheckedNeeds {
-    /// For each root module, the needed entries that have hashes.
     pub(super) locks: Vec<ParsedLockFile>,
-    /// The needed packages that have no locked hashes.
-    pub(super) unlocked: BTreeSet<PackageId>,
+    /// Each with the part of `locks` of every group that wants it.
+    pub(super) packages: BTreeMap<PackageId, Vec<Range<usize>>>,
     pub(super) findings: Vec<Finding>,
     pub(super) summary: Summary,
 }
 
 impl CheckedNeeds {
-    /// Finds the needs of all root modules, and checks the modules among them unless `scope` has
-    /// only providers. Asks no registry.
+    /// Finds what is wanted, and checks the modules among it. Asks no registry.
     pub(super) async fn find(
         context: &MirrorContext<'_>,
-        location: &MirrorLocation,
-        targets: &TargetGroups<'_>,
-        scope: DependencyScope,
+        check: &WantedCheck<'_>,
     ) -> Result<Self, Diagnostic> {
         let mut found = Self::default();
-        found.summary.failures.extend(targets.unreadable.clone());
+        found.summary.failures.clone_from(&check.all.gaps);
 
-        for group in targets.groups.iter().filter(|group| !group.roots.is_empty()) {
-            found.add_group(context, location, group, scope).await?;
+        for group in check.all.groups.iter().filter(|group| !group.is_empty()) {
+            Box::pin(found.add_group(context, check, group)).await?;
         }
 
         Ok(found)
@@ -59,70 +60,65 @@ impl CheckedNeeds {
     async fn add_group(
         &mut self,
         context: &MirrorContext<'_>,
-        location: &MirrorLocation,
+        check: &WantedCheck<'_>,
         group: &TargetGroup<'_>,
-        scope: DependencyScope,
     ) -> Result<(), Diagnostic> {
+        let WantedCheck { location, targets, .. } = *check;
         let purpose = Purpose::VerifyMirror(location);
+        let sources = group.context.package_sources(purpose)?;
         let mut clients = group.context.clients(purpose)?;
-        if clients.modules.mirror.is_none() {
-            let sources = group.context.package_sources(purpose)?;
-            clients.modules.mirror = Some(context.mirrors().modules(&sources, location));
-        }
+        clients.modules.mirror.get_or_insert_with(|| context.mirrors().modules(&sources, location));
 
         let jobs = context.settings.jobs;
-        let supplier = &CachedSupplier::new(&clients.modules, None, &context.temp_dir(), jobs);
-        let is_providers_only = scope == DependencyScope::Providers;
-        let files = if is_providers_only {
-            ModuleFiles::PackagesOrInstalled
-        } else {
-            ModuleFiles::Mirrored
-        };
-        let reading = ModuleReading { supplier, files, verb: VERB, jobs };
+        let supplier = CachedSupplier::new(&clients.modules, None, &context.temp_dir(), jobs);
+        let module_options = ModuleOptions::new(group.context.tool, jobs, context.temp_dir());
+        let run = ModuleRun::for_client(&supplier, &module_options);
 
-        let mut unlocked = Vec::new();
-        for (root, needs) in
-            group.roots.iter().zip(Box::pin(find_needs(&group.roots, reading)).await)
-        {
-            warn_if_stale(root, &needs);
-            unlocked.extend(self.add_providers(root, &needs));
+        let options =
+            WantedOptions { providers_only: targets.providers_only, ..WantedOptions::new(VERB) };
+        let named = NamedPackages::new(group, options)?;
+        let wanted = Box::pin(Wanted::find(group, named, options, run)).await;
 
-            if is_providers_only {
-                self.summary.failures.extend(unknown_provider_errors(root, &needs, VERB));
-            } else {
-                needs.modules.iter().for_each(|module| self.add_module(root, module));
-                self.summary.failures.extend(needs.unknown_modules);
-            }
-            self.summary.failures.extend(needs.unknown);
+        self.summary.failures.extend(wanted.gap_errors(options));
+        if !options.providers_only {
+            wanted.calls.iter().for_each(|(root, call)| self.add_module(root, call));
+        }
+        self.add_named_modules(wanted.modules);
+
+        let reader = &context.mirrors().reader(&sources, location);
+        let stored = StoredProviders { check, group, source: &*clients.source, reader };
+        let selected = stored.select(&wanted.providers).await;
+        self.findings.extend(selected.findings);
+        self.summary.failures.extend(selected.failures);
+
+        let first = self.locks.len();
+        self.locks.extend(wanted.locks);
+        for id in selected.packages {
+            self.packages.entry(id).or_default().push(first..self.locks.len());
         }
 
-        let platforms = PlatformChoice::Listed(group.context.platforms());
-        let selected =
-            resolve(&*clients.source, &unlocked, &platforms, Prereleases::ExactOnly, jobs).await;
-        self.unlocked.extend(selected.packages);
-        self.summary.failures.extend(selected.failures);
         Ok(())
     }
 
-    /// Adds the locked providers, and returns the requirements that have no locked hashes.
-    fn add_providers(&mut self, root: &NamedRoot, needs: &Needs) -> Vec<ProviderRequirement> {
-        let mut locks = Locks::default();
-        let mut unlocked = Vec::new();
+    fn add_named_modules(&mut self, modules: MirroredModules) {
+        let unselected = modules.unselected.into_iter().map(|(module, error)| {
+            let constraints = module.request.constraints.filter(ModuleConstraints::is_exact);
+            let version = constraints
+                .and_then(|exact| exact.to_string().trim_start_matches(['=', ' ']).parse().ok());
+            let addr = module.request.addr.to_string();
+            ModuleOutcome::new(&addr, &addr, version.as_ref(), Action::Failed).failed(error)
+        });
 
-        for provider in &needs.providers {
-            for requirement in provider.requirements(root.name.as_deref().unwrap_or(".")) {
-                match (&requirement.choice, &provider.lock) {
-                    (VersionChoice::Exactly(_), Some(lock)) if !lock.hashes.is_empty() => {
-                        locks.providers.insert(provider.addr.clone(), Arc::clone(lock));
-                    }
-                    (_, _) => unlocked.push(requirement),
-                }
+        for mut outcome in unselected.chain(modules.outcomes) {
+            let missing = outcome.error.take_if(|error| error.exit_code() == ExitCode::NotFound);
+            if let Some(error) = missing {
+                let finding = Finding::new(FindingKind::Missing, subject(&outcome));
+                self.findings.push(finding.because(reason(&error)));
             }
+            self.summary.modules.push(outcome);
         }
 
-        let location = LockFileLocation::for_root(root.name.clone(), &root.module);
-        self.locks.push(ParsedLockFile::from_locks(location, locks));
-        unlocked
+        self.summary.failures.extend(modules.failures);
     }
 
     fn add_module(&mut self, root: &NamedRoot, module: &ResolvedCall) {
@@ -130,10 +126,8 @@ impl CheckedNeeds {
             ModuleOutcome::for_call(&module.call, module.version.as_ref(), Action::Failed);
         let mut outcome = ModuleOutcome { root: root.name.clone(), ..outcome };
 
-        let ModuleOutcome { key, source, version, .. } = &outcome;
-        let subject =
-            ModuleSubject { key: key.clone(), source: source.clone(), version: version.clone() };
-        let subject = FindingSubject { module: Some(subject), ..FindingSubject::default() };
+        let ModuleOutcome { key, source, .. } = &outcome;
+        let subject = subject(&outcome);
         let finding =
             |kind| Finding { lock_name: root.name.clone(), ..Finding::new(kind, subject) };
 
@@ -149,8 +143,7 @@ impl CheckedNeeds {
                 self.findings.push(finding(FindingKind::Mismatch).because(mismatch).manual());
             }
             CallPackage::Failed { error, .. } if error.exit_code() == ExitCode::NotFound => {
-                let cause = error.chain().nth(1).unwrap_or(error);
-                self.findings.push(finding(FindingKind::Missing).because(with_causes(cause)));
+                self.findings.push(finding(FindingKind::Missing).because(reason(error)));
             }
             // Another call of the same package has reported the reason.
             CallPackage::Failed { error, .. } if is_repeated(error) => {}
@@ -162,6 +155,17 @@ impl CheckedNeeds {
 
         self.summary.modules.push(outcome);
     }
+}
+
+fn subject(ModuleOutcome { key, source, version, .. }: &ModuleOutcome) -> FindingSubject {
+    let module =
+        ModuleSubject { key: key.clone(), source: source.clone(), version: version.clone() };
+    FindingSubject { module: Some(module), ..FindingSubject::default() }
+}
+
+/// The causes of an error whose own message only names the module.
+fn reason(error: &Diagnostic) -> String {
+    with_causes(error.chain().nth(1).unwrap_or(error))
 }
 
 fn is_on_local_disk(module: &ResolvedCall) -> bool {

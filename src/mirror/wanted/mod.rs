@@ -1,4 +1,146 @@
-//! What a mirror should have.
+//! What a mirror should have. `mirror` stores it, `mirror verify` requires it, and `mirror prune`
+//! keeps it. The commands differ only in where they read modules, and in which versions they can
+//! select.
+//!
+//! - `targets` finds the root modules, lock files and project files, and splits them into groups.
+//! - `named` has the packages of a group that arguments and project files name.
+//! - `roots` adds the needs of its root modules and lock files.
+//! - `platforms` says for which platforms.
 
-pub(crate) mod roots;
-pub(crate) mod targets;
+mod named;
+mod platforms;
+mod roots;
+mod targets;
+
+pub(crate) use named::NamedPackages;
+pub(crate) use platforms::WantedPlatforms;
+pub use roots::LockFileRule;
+pub use targets::Targets;
+pub(crate) use targets::{TargetGroup, TargetGroups};
+
+use provender_foundation::address::Tool;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::version::Prereleases;
+use provender_packages::module::ModuleResolver;
+use provender_packages::provider::{ProviderRequirement, VersionLimit};
+use provender_project::{NamedRoot, ParsedLockFile, ResolvedCall};
+use provender_protocols::http::SpecifiedBy;
+
+use crate::modules::{MirroredModules, ModuleMirrorRequirement, ModuleRun};
+
+/// The packages of one [`TargetGroup`], and why there may be more.
+#[derive(Default)]
+pub(crate) struct Wanted<'g> {
+    /// From all targets, and from the modules that these lead to.
+    pub(crate) providers: Vec<ProviderRequirement>,
+    /// The entries of each lock file that have hashes for `providers`.
+    pub(crate) locks: Vec<ParsedLockFile>,
+    /// The modules of root modules. Each says whether its package was available.
+    pub(crate) calls: Vec<(&'g NamedRoot, ResolvedCall)>,
+    /// The packages of all modules, and the failures of the named ones.
+    pub(crate) modules: MirroredModules,
+    /// The root modules that have neither configuration nor a module lock.
+    pub(crate) may_call_any_module: Vec<&'g NamedRoot>,
+    pub(crate) gaps: Vec<Gap>,
+}
+
+/// Why more may be wanted than is known.
+pub(crate) enum Gap {
+    /// Something cannot be read, and no lock file stands in for it.
+    Packages(Diagnostic),
+    /// A source is unknown and not locked.
+    Modules(Diagnostic),
+    /// A module is not available, and no lock file lists its providers.
+    Providers(Diagnostic),
+}
+
+/// What a command adds to the needs of its targets, and what it leaves out.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct WantedOptions {
+    /// The verb in "cannot VERB the root module".
+    pub(crate) verb: &'static str,
+    pub(crate) limit: VersionLimit,
+    pub(crate) prereleases: Prereleases,
+    pub(crate) lock_files: LockFileRule,
+    /// Whether called modules are only read, to find the providers that they require.
+    pub(crate) providers_only: bool,
+}
+
+impl WantedOptions {
+    /// Exactly what the targets need.
+    pub(crate) fn new(verb: &'static str) -> Self {
+        Self {
+            verb,
+            limit: VersionLimit::Default,
+            prereleases: Prereleases::ExactOnly,
+            lock_files: LockFileRule::Add,
+            providers_only: false,
+        }
+    }
+}
+
+impl<'g> Wanted<'g> {
+    /// Combines the `named` packages with the needs of the group. Modules require further packages,
+    /// so `run` has to supply them, and may store them as it does.
+    pub(crate) async fn find(
+        group: &'g TargetGroup<'_>,
+        named: NamedPackages,
+        options: WantedOptions,
+        mut run: ModuleRun<'_>,
+    ) -> Self {
+        let NamedPackages { providers, mut modules } = named;
+        let mut wanted = Self { providers, ..Self::default() };
+
+        for file in &group.lock_files {
+            let added = wanted.add_lock_file(&group.context, file);
+            wanted.gaps.extend(added.err().map(Gap::Packages));
+        }
+
+        trust_named_hosts(run.resolver(), &wanted.providers, &modules);
+        let all_needs = if options.providers_only {
+            run.read_roots(&group.roots, &group.context, options.verb).await
+        } else {
+            run.add_roots(&group.roots, options.verb).await
+        };
+        for (root, needs) in group.roots.iter().zip(all_needs) {
+            modules.extend(options.newer_modules(root, &needs));
+            wanted.add_root(root, needs, options);
+        }
+
+        trust_named_hosts(run.resolver(), &wanted.providers, &modules);
+        run.add_addresses(&modules).await;
+
+        wanted.modules = run.finish().await;
+        wanted.providers.append(&mut wanted.modules.providers);
+        wanted
+    }
+
+    /// The gaps that fail a command which stores or requires the packages. If that includes
+    /// modules, it reports a missing one itself.
+    pub(crate) fn gap_errors(&self, options: WantedOptions) -> impl Iterator<Item = Diagnostic> {
+        self.gaps.iter().filter_map(move |gap| match gap {
+            Gap::Packages(error) => Some(error.clone()),
+            Gap::Modules(error) => (!options.providers_only).then(|| error.clone()),
+            Gap::Providers(error) => options.providers_only.then(|| error.clone()),
+        })
+    }
+}
+
+/// Modules may refer to the registries that the user has named, and to the public ones (promise 6).
+fn trust_named_hosts(
+    resolver: &ModuleResolver,
+    providers: &[ProviderRequirement],
+    modules: &[ModuleMirrorRequirement],
+) {
+    let public = Tool::ALL.map(|tool| tool.default_host().parse().ok());
+    let providers = providers
+        .iter()
+        .filter(|provider| provider.host_by == SpecifiedBy::User)
+        .map(|provider| provider.addr.hostname());
+    let modules = modules
+        .iter()
+        .filter(|module| module.specified_by == SpecifiedBy::User)
+        .map(|module| module.request.addr.hostname());
+
+    resolver.trust_hosts(providers.chain(modules).chain(public.iter().flatten()));
+}

@@ -1,18 +1,21 @@
-//! Turns the needs of root modules into the work of `mirror`.
+//! Adds the needs of root modules and lock files to what is wanted.
 
+use std::sync::Arc;
+
+use provender_configuration::lockfile::{Locks, no_lock_file};
 use provender_foundation::address::{ModuleRequest, ModuleSource};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint, with_causes};
-use provender_foundation::version::Prereleases;
-use provender_packages::provider::VersionLimit;
-use provender_packages::report::{Action, ModuleOutcome, Summary};
-use provender_project::{NamedRoot, Needs, ResolvedCall};
+use provender_foundation::version::{Prereleases, VersionConstraints};
+use provender_packages::context::RunContext;
+use provender_packages::provider::{ProviderRequirement, VersionChoice, VersionLimit};
+use provender_project::{
+    LockFileLocation, NamedRoot, Needs, ParsedLockFile, ResolvedCall, read_lock_file,
+};
 use provender_protocols::http::SpecifiedBy;
 use provender_settings::display_path_in_repository;
 
 use crate::modules::ModuleMirrorRequirement;
-use crate::wanted::targets::Requirements;
-
-pub(crate) const VERB: &str = "mirror";
+use crate::wanted::{Gap, Wanted, WantedOptions};
 
 /// What the lock files of root modules mean to a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -25,53 +28,105 @@ pub enum LockFileRule {
     Ignore,
 }
 
-/// What `mirror` adds to the needs of root modules, and what it leaves out.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct NeedsAdjustments {
-    pub(crate) limit: VersionLimit,
-    pub(crate) prereleases: Prereleases,
-    pub(crate) lock_files: LockFileRule,
-    /// Whether called modules are added to the mirror. If not, they are only read to find the
-    /// providers that they require.
-    pub(crate) stores_modules: bool,
+impl<'g> Wanted<'g> {
+    pub(super) fn add_root(&mut self, root: &'g NamedRoot, needs: Needs, options: WantedOptions) {
+        if options.providers_only {
+            warn_about_unread_modules(root, &needs);
+        }
+        if options.lock_files == LockFileRule::Add {
+            warn_if_stale(root, &needs);
+        }
+
+        if options.lock_files == LockFileRule::Require && !needs.stale_providers.is_empty() {
+            self.gaps.push(Gap::Packages(root.error(options.verb, stale_error(&needs))));
+        } else {
+            self.add_providers(root, &needs, options);
+        }
+
+        let unknown_providers = unknown_provider_errors(root, &needs, options.verb);
+        self.gaps.extend(needs.unknown.into_iter().map(Gap::Packages));
+        self.gaps.extend(needs.unknown_modules.into_iter().map(Gap::Modules));
+        self.gaps.extend(unknown_providers.into_iter().map(Gap::Providers));
+
+        self.may_call_any_module.extend(needs.may_call_any_module.then_some(root));
+        self.calls.extend(needs.modules.into_iter().map(|call| (root, call)));
+    }
+
+    fn add_providers(&mut self, root: &NamedRoot, needs: &Needs, options: WantedOptions) {
+        let by = display_path_in_repository(&root.module.dir);
+        let mut locks = Locks::default();
+
+        for provider in &needs.providers {
+            if options.lock_files != LockFileRule::Ignore {
+                self.providers.extend(provider.requirements(&by));
+
+                let lock = provider.lock.clone().filter(|lock| !lock.hashes.is_empty());
+                locks.providers.extend(lock.map(|lock| (provider.addr.clone(), lock)));
+            }
+            if options.wants_newest() {
+                self.providers.extend(provider.newest(options.limit, &by));
+            }
+        }
+
+        let location = LockFileLocation::for_root(root.name.clone(), &root.module);
+        self.locks.push(ParsedLockFile::from_locks(location, locks));
+    }
+
+    /// Adds exactly the selections of a lock file. With `--tool both`, an entry of one default
+    /// registry also stands for the other, whose packages have other hashes.
+    pub(super) fn add_lock_file(
+        &mut self,
+        context: &RunContext<'_>,
+        file: &LockFileLocation,
+    ) -> Result<(), Diagnostic> {
+        // Elsewhere a missing file means that nothing is locked, but the user named this one.
+        if !file.path.exists() {
+            return Err(no_lock_file(&file.path));
+        }
+
+        let written = read_lock_file(&file.path, file.read_root.as_ref(), context.tool)?;
+        let mut locks = Locks::default();
+
+        for (locked, lock) in &written.providers {
+            let moved =
+                context.settings.second_tool.and(locked.with_default_registry(context.tool));
+            let addr = moved.unwrap_or_else(|| locked.clone());
+
+            let mut hashes = Vec::new();
+            if addr == *locked {
+                hashes.clone_from(&lock.hashes);
+                locks.providers.insert(addr.clone(), Arc::clone(lock));
+            }
+
+            self.providers.push(ProviderRequirement {
+                addr,
+                constraints: VersionConstraints::default(),
+                choice: VersionChoice::Exactly(lock.version.clone()),
+                previous: Some(lock.version.clone()),
+                locked: hashes,
+                by: Some(display_path_in_repository(&file.path)),
+                host_by: SpecifiedBy::User,
+            });
+        }
+
+        self.locks.push(ParsedLockFile::from_locks(file.clone(), locks));
+        Ok(())
+    }
 }
 
-impl NeedsAdjustments {
-    /// Adds the providers of a root module, and further versions that options ask for, to
-    /// `required`. Adds what is unknown or has failed to `summary`.
-    pub(crate) fn add_needs(
+impl WantedOptions {
+    /// The further versions of called modules that the options ask for.
+    pub(super) fn newer_modules(
         self,
         root: &NamedRoot,
         needs: &Needs,
-        required: &mut Requirements,
-        summary: &mut Summary,
-    ) {
-        summary.failures.extend(needs.unknown.iter().cloned());
-        self.report_missing_modules(root, needs, summary);
-
-        match self.lock_files {
-            LockFileRule::Add => warn_if_stale(root, needs),
-            LockFileRule::Require if !needs.stale_providers.is_empty() => {
-                return summary.failures.push(root.error(VERB, stale_error(needs)));
-            }
-            LockFileRule::Require | LockFileRule::Ignore => {}
+    ) -> Vec<ModuleMirrorRequirement> {
+        if self.providers_only || !self.wants_newest() {
+            return Vec::new();
         }
 
         let by = display_path_in_repository(&root.module.dir);
-        for provider in &needs.providers {
-            if self.lock_files != LockFileRule::Ignore {
-                required.providers.extend(provider.requirements(&by));
-            }
-            if self.wants_newest() {
-                required.providers.extend(provider.newest(self.limit, &by));
-            }
-        }
-
-        if self.stores_modules && self.wants_newest() {
-            required
-                .modules
-                .extend(needs.modules.iter().filter_map(|module| self.newer(module, &by)));
-        }
+        needs.modules.iter().filter_map(|module| self.newer(module, &by)).collect()
     }
 
     /// Whether the options ask for the newest versions, besides those that are needed.
@@ -99,29 +154,10 @@ impl NeedsAdjustments {
             specified_by: SpecifiedBy::from(call.origin),
         })
     }
-
-    fn report_missing_modules(self, root: &NamedRoot, needs: &Needs, summary: &mut Summary) {
-        if !self.stores_modules {
-            summary.failures.extend(unknown_provider_errors(root, needs, VERB));
-            return warn_about_unread_modules(root, needs);
-        }
-
-        summary.failures.extend(needs.unknown_modules.iter().cloned());
-        for ResolvedCall { call, version, package, .. } in &needs.modules {
-            if let Some(error) = package.error() {
-                let outcome = ModuleOutcome::for_call(call, version.as_ref(), Action::Failed);
-                summary.modules.push(outcome.failed(root.error(VERB, error.clone())));
-            }
-        }
-    }
 }
 
 /// The errors for the modules that were not available, if no lock file lists their providers.
-pub(crate) fn unknown_provider_errors(
-    root: &NamedRoot,
-    needs: &Needs,
-    verb: &'static str,
-) -> Vec<Diagnostic> {
+fn unknown_provider_errors(root: &NamedRoot, needs: &Needs, verb: &'static str) -> Vec<Diagnostic> {
     let error = |module: &ResolvedCall| {
         let key = &module.call.key;
         let mut error = ExitCode::Local.error(format!(
@@ -147,7 +183,7 @@ fn warn_about_unread_modules(root: &NamedRoot, needs: &Needs) {
     }
 }
 
-pub(crate) fn warn_if_stale(root: &NamedRoot, needs: &Needs) {
+fn warn_if_stale(root: &NamedRoot, needs: &Needs) {
     let stale = [&needs.stale_providers[..], &needs.stale_modules].concat();
 
     if !stale.is_empty() {

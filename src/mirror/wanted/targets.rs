@@ -1,58 +1,54 @@
-//! What to mirror or keep: addresses, root modules, lock files and the project file, split by tool.
+//! Finds what a command names, and splits it by tool, release policy and platforms.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use provender_configuration::lockfile::MODULE_LOCK_NAME;
-use provender_configuration::{DiscoveredRootModule, RootSearchError, ToolChoice};
-use provender_foundation::address::{ModuleRequest, ProviderRequest};
-use provender_foundation::diagnostic::Diagnostic;
-use provender_packages::context::RunContext;
-use provender_packages::provider::{ProviderRequirement, VersionLimit};
+use provender_configuration::{DiscoveredRootModule, ToolChoice};
+use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
+use provender_foundation::fs::{normalize_path, real_path};
+use provender_packages::context::{MirrorLocation, RunContext};
+use provender_packages::provider::MissingPlatformPolicy;
 use provender_project::{
-    FoundRoots, NamedRoot, add_root_dirs, find_readable_roots, locate_lock_files,
-    warn_about_unknown_parts,
+    FoundRoots, LockFileLocation, NamedRoot, Symlinks, add_root_dirs, find_readable_roots,
+    locate_lock_files, named_lock_files, warn_about_unknown_parts,
 };
-use provender_settings::LoadedProjectFile;
+use provender_settings::{LoadedProjectFile, ProjectFiles, home_dir};
 
-use crate::modules::ModuleMirrorRequirement;
-use crate::providers::{LockedHosts, requirements_from_lock_file, requirements_from_requests};
-
-/// What a command names. Without any target, the project file and all root modules count. Paths
-/// are relative to `--chdir`.
+/// The options that say what a mirror should have. Without an address, a root module or a lock
+/// file, the project file and all root modules count. Paths are relative to `--chdir`.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Targets<'a> {
     /// Providers and modules, as `ADDRESS[@CONSTRAINT]`.
     pub addresses: &'a [String],
     pub roots: &'a [PathBuf],
-    /// Whether all root modules in `--chdir` and below count.
+    /// Whether the project file and all root modules in `--chdir` and below count.
     pub is_recursive: bool,
     pub lock_files: &'a [PathBuf],
+    /// Whether every published platform counts instead of those of the run.
+    pub all_platforms: bool,
+    /// `None` to skip a platform only if the user has not named it.
+    pub missing_platform: Option<MissingPlatformPolicy>,
+    /// Whether to leave out the modules of root modules and of the project file.
+    pub providers_only: bool,
 }
 
 /// The targets with one tool, release policy and set of platforms.
 pub(crate) struct TargetGroup<'a> {
     pub(crate) context: RunContext<'a>,
-    addresses: &'a [String],
-    /// The project files that say what to mirror.
-    projects: Vec<Arc<LoadedProjectFile>>,
+    pub(super) addresses: &'a [String],
+    /// The project files whose packages count.
+    pub(super) projects: Vec<Arc<LoadedProjectFile>>,
     pub(crate) roots: Vec<NamedRoot>,
-    lock_files: &'a [PathBuf],
+    pub(crate) lock_files: Vec<LockFileLocation>,
 }
 
 /// The targets of a run.
+#[derive(Default)]
 pub(crate) struct TargetGroups<'a> {
     pub(crate) groups: Vec<TargetGroup<'a>>,
-    /// The error for directories that cannot be read, and may hold further root modules.
-    pub(crate) unreadable: Option<Diagnostic>,
-}
-
-/// The addresses, project files and lock files of a [`TargetGroup`], parsed.
-#[derive(Default)]
-pub(crate) struct Requirements {
-    /// The providers that are named directly, not through `modules`.
-    pub(crate) providers: Vec<ProviderRequirement>,
-    pub(crate) modules: Vec<ModuleMirrorRequirement>,
+    /// The errors for directories that cannot be read, and may hold further root modules.
+    pub(crate) gaps: Vec<Diagnostic>,
 }
 
 impl<'a> Targets<'a> {
@@ -66,110 +62,84 @@ impl<'a> Targets<'a> {
         self.is_recursive || !self.roots.is_empty()
     }
 
-    /// Finds the root modules, and splits the work.
+    /// The targets to store or require.
     ///
-    /// Fails if a search finds none, unless the project file names packages.
+    /// Fails if a search finds no root module, unless the project file names packages.
     pub(crate) async fn groups(
         self,
-        context: &'a RunContext<'_>,
+        context: &RunContext<'a>,
     ) -> Result<TargetGroups<'a>, Diagnostic> {
-        let project = if self.is_empty() { context.project.files().last() } else { None };
-        let is_search = self.is_recursive || project.is_some();
+        let mut all = TargetGroups::default();
+        all.update(context, |group| group.addresses = self.addresses);
 
-        let mut found = FoundRoots { roots: Vec::new(), unreadable: None };
+        let is_search = self.is_recursive || self.is_empty();
+        let mut found = FoundRoots::default();
         if is_search {
-            found = match find_readable_roots(context).await {
-                Err(RootSearchError::NotFound { .. })
-                    if project.is_some_and(|loaded| loaded.file.has_mirror_entries()) =>
-                {
-                    found
-                }
-                result => result?,
-            };
+            found = self.search(context, Symlinks::Skip).await?;
+            note_nested_packages(context, &found.project_dirs);
+
+            let own = context.with_tool(context.settings.tool_for(&context.dir)?);
+            all.add_projects(&own, context.project.files().last());
+            all.require_any(found.not_found)?;
         }
+
         let roots = add_root_dirs(context, found.roots, self.roots)?;
-
         let has_names = is_search || roots.len() > 1 || !context.settings.roots.is_empty();
-        let projects = Vec::from_iter(project.cloned());
-        let groups = self.split(context, &projects, roots, has_names).await?;
-        Ok(TargetGroups { groups, unreadable: found.unreadable })
+
+        all.gaps.extend(found.unreadable);
+        all.add_roots(context, roots, has_names)?;
+        all.add_lock_files(context, self.lock_files)?;
+        Ok(all.finish(context).await)
     }
 
-    /// What the project in `--chdir` and below describes: its root modules, and the packages in all
-    /// of their project files. Leaves out the root modules in `except` and below.
-    pub(crate) async fn project_groups(
-        context: &'a RunContext<'_>,
-        except: Option<&Path>,
-    ) -> Result<TargetGroups<'a>, Diagnostic> {
-        let FoundRoots { mut roots, unreadable } = match find_readable_roots(context).await {
-            Err(RootSearchError::NotFound { .. }) => {
-                FoundRoots { roots: Vec::new(), unreadable: None }
-            }
-            result => result?,
-        };
-        roots.retain(|root| except.is_none_or(|dir| !root.dir.starts_with(dir)));
-
-        let mut groups =
-            Self::default().split(context, context.project.files(), roots, true).await?;
-        for group in &mut groups {
-            group.add_nested_projects(context.project.files().len())?;
-        }
-
-        Ok(TargetGroups { groups, unreadable })
-    }
-
-    /// Splits the work by tool, because each tool has its own registry. A root module goes to its
-    /// own tool, and to a group of its own if its project files have other rules or platforms.
-    async fn split(
+    /// The targets to keep in the mirror at `location`. Besides [`Self::groups`], these are all
+    /// that another run in the project may have stored: the packages of every project file, and the
+    /// root modules behind symlinks.
+    pub(crate) async fn groups_to_keep(
         self,
-        context: &'a RunContext<'_>,
-        projects: &[Arc<LoadedProjectFile>],
-        mut roots: Vec<DiscoveredRootModule>,
-        has_names: bool,
-    ) -> Result<Vec<TargetGroup<'a>>, Diagnostic> {
-        let full_group = |tool| TargetGroup {
-            context: context.with_tool(tool),
-            addresses: self.addresses,
-            projects: projects.to_vec(),
-            roots: Vec::new(),
-            lock_files: self.lock_files,
+        context: &RunContext<'a>,
+        location: &MirrorLocation,
+    ) -> Result<TargetGroups<'a>, Diagnostic> {
+        let mut all = TargetGroups::default();
+        all.add_projects(context, context.project.files());
+
+        // The rest of the project uses the same mirror.
+        if let Some(project) = context.project_of_mirror(location)? {
+            let own_dir = resolve(&context.dir);
+            let is_own = |dir: &Path| dir.starts_with(&own_dir);
+
+            let mut found = find_readable_roots(&project, Symlinks::Follow, is_own).await?;
+            found.roots.retain(|root| !is_own(&root.dir));
+            found.project_dirs.retain(|dir| !is_own(dir));
+            all.add_projects(&project, project.project.files());
+            all.keep(&project, found)?;
+        }
+
+        let mut found = FoundRoots::default();
+        if self.is_recursive || context.project.file().is_some() {
+            found = self.search(context, Symlinks::Follow).await?;
+        }
+        found.roots = add_root_dirs(context, found.roots, self.roots)?;
+
+        let not_found = found.not_found.take();
+        all.keep(context, found)?;
+        if self.is_recursive {
+            all.require_any(not_found)?;
+        }
+
+        all.add_lock_files(context, self.lock_files)?;
+        Ok(all.finish(context).await)
+    }
+
+    async fn search(
+        self,
+        context: &RunContext<'_>,
+        symlinks: Symlinks,
+    ) -> Result<FoundRoots, Diagnostic> {
+        let is_named = |dir: &Path| {
+            self.roots.iter().any(|root| normalize_path(&context.resolve_path(root)) == dir)
         };
-
-        let mut groups = vec![full_group(context.tool_choice())];
-        if let Some(tool) = context.settings.second_tool.map(ToolChoice::explicit) {
-            groups.push(full_group(tool));
-
-            let for_second: Vec<_> =
-                roots.iter().map(|root| DiscoveredRootModule { tool, ..root.clone() }).collect();
-            roots.extend(for_second);
-        }
-
-        for DiscoveredRootModule { name, dir, tool, .. } in roots {
-            let context = context.for_root(&dir, tool)?;
-            let root = NamedRoot {
-                name: has_names.then_some(name),
-                module: context.root_module(dir, tool),
-            };
-
-            match groups.iter_mut().find(|group| group.has_settings_of(&context)) {
-                Some(group) => group.roots.push(root),
-                None => groups.push(TargetGroup {
-                    context,
-                    addresses: &[],
-                    projects: Vec::new(),
-                    roots: vec![root],
-                    lock_files: &[],
-                }),
-            }
-        }
-
-        let roots = groups.iter_mut().flat_map(|group| &mut group.roots);
-        locate_lock_files(context, roots.map(|root| &mut root.module)).await;
-
-        warn_about_unknown_parts(
-            groups.iter().flat_map(|group| &group.roots).map(|root| &root.module),
-        );
-        Ok(groups)
+        find_readable_roots(context, symlinks, is_named).await
     }
 
     /// Tells the user that `--lock` covers no modules, if a lock file's directory uses any. `verb`
@@ -189,98 +159,167 @@ impl<'a> Targets<'a> {
     }
 }
 
-impl TargetGroup<'_> {
-    fn has_settings_of(&self, other: &RunContext<'_>) -> bool {
-        self.context.tool == other.tool
-            && self.context.named_platforms() == other.named_platforms()
-            && Arc::ptr_eq(&self.context.policy(), &other.policy())
+impl<'a> TargetGroups<'a> {
+    /// Changes the group with the settings of `context`. With `--tool both`, also changes that of
+    /// the second tool, because each tool has its own registry.
+    fn update(&mut self, context: &RunContext<'a>, change: impl Fn(&mut TargetGroup<'a>)) {
+        for tool in tools(context) {
+            change(self.group(context.with_tool(tool)));
+        }
     }
 
-    /// Whether it has a root module, or a project file that names packages.
-    pub(crate) fn describes_mirror(&self) -> bool {
-        !self.roots.is_empty()
-            || self.projects.iter().any(|loaded| loaded.file.has_mirror_entries())
+    fn group(&mut self, context: RunContext<'a>) -> &mut TargetGroup<'a> {
+        let known = self.groups.iter().position(|group| group.has_settings_of(&context));
+        let index = known.unwrap_or_else(|| {
+            self.groups.push(TargetGroup {
+                context,
+                addresses: &[],
+                projects: Vec::new(),
+                roots: Vec::new(),
+                lock_files: Vec::new(),
+            });
+            self.groups.len() - 1
+        });
+
+        &mut self.groups[index]
     }
 
-    /// Adds the project files of its root modules, without the `outer` ones that all have.
-    fn add_nested_projects(&mut self, outer: usize) -> Result<(), Diagnostic> {
-        for root in &self.roots {
-            let project = self.context.settings.project_files.for_dir(&root.module.dir)?;
-
-            for nested in project.files().iter().skip(outer) {
-                if !self.projects.iter().any(|known| Arc::ptr_eq(known, nested)) {
-                    self.projects.push(Arc::clone(nested));
+    fn add_projects<'p>(
+        &mut self,
+        context: &RunContext<'a>,
+        projects: impl IntoIterator<Item = &'p Arc<LoadedProjectFile>>,
+    ) {
+        for project in projects.into_iter().filter(|loaded| loaded.file.has_mirror_entries()) {
+            self.update(context, |group| {
+                if group.projects.iter().all(|known| known.path != project.path) {
+                    group.projects.push(Arc::clone(project));
                 }
+            });
+        }
+    }
+
+    fn add_roots(
+        &mut self,
+        context: &RunContext<'a>,
+        roots: Vec<DiscoveredRootModule>,
+        has_names: bool,
+    ) -> Result<(), Diagnostic> {
+        for DiscoveredRootModule { name, dir, tool, .. } in roots {
+            let context = context.for_root(&dir, tool)?;
+
+            for tool in tools(&context) {
+                let name = has_names.then(|| name.clone());
+                let module = context.root_module(dir.clone(), tool);
+                self.group(context.with_tool(tool)).roots.push(NamedRoot { name, module });
             }
         }
 
         Ok(())
     }
 
-    /// Parses the addresses and reads the lock files.
-    pub(crate) fn requirements(&self, limit: VersionLimit) -> Result<Requirements, Diagnostic> {
-        let context = &self.context;
-        let mut required = Requirements::default();
-
-        let mut providers = Vec::new();
-        for text in self.addresses {
-            if ModuleRequest::looks_like_module(text) {
-                let request = context.parse_module(text)?;
-                required.modules.push(ModuleMirrorRequirement::new(request, limit));
-            } else {
-                providers.push(context.parse_provider(text)?);
-            }
-        }
-        required.providers = requirements_from_requests(providers, limit, None);
-
-        for project in &self.projects {
-            required.add_project(project, context, limit);
+    fn add_lock_files(
+        &mut self,
+        context: &RunContext<'a>,
+        files: &[PathBuf],
+    ) -> Result<(), Diagnostic> {
+        for file in named_lock_files(context, files) {
+            let dir = file.path.parent().unwrap_or(&file.path);
+            let tool = ToolChoice { tool: file.tool, ..context.tool_choice() };
+            self.update(&context.for_root(dir, tool)?, |group| group.lock_files.push(file.clone()));
         }
 
-        let hosts = match context.settings.second_tool {
-            Some(_) => LockedHosts::ToolDefault,
-            None => LockedHosts::AsLocked,
-        };
-        for file in self.lock_files {
-            let file = context.resolve_path(file);
-            required.providers.extend(requirements_from_lock_file(&file, context.tool, hosts)?);
+        Ok(())
+    }
+
+    /// Adds root modules and nested project files. A file counts with the tool of its directory
+    /// and with those of its root modules, since `mirror` may have run in any of them.
+    fn keep(&mut self, context: &RunContext<'a>, found: FoundRoots) -> Result<(), Diagnostic> {
+        for dir in &found.project_dirs {
+            let nested = nested_context(context, dir)?;
+            self.add_projects(&nested, nested.project.files().last());
+        }
+        for root in &found.roots {
+            let nested = context.for_root(&root.dir, root.tool)?;
+            self.add_projects(&nested, nested.project.files());
         }
 
-        Ok(required)
+        self.gaps.extend(found.unreadable);
+        self.add_roots(context, found.roots, true)
+    }
+
+    /// Fails with the error of a search without root modules, unless a project file names packages.
+    fn require_any(&self, not_found: Option<Diagnostic>) -> Result<(), Diagnostic> {
+        match not_found {
+            Some(error) if self.groups.iter().all(|group| group.projects.is_empty()) => Err(error),
+            Some(_) | None => Ok(()),
+        }
+    }
+
+    async fn finish(mut self, context: &RunContext<'_>) -> Self {
+        let roots = self.groups.iter_mut().flat_map(|group| &mut group.roots);
+        locate_lock_files(context, roots.map(|root| &mut root.module)).await;
+
+        let roots = self.groups.iter().flat_map(|group| &group.roots);
+        warn_about_unknown_parts(roots.map(|root| &root.module));
+        self
     }
 }
 
-impl Requirements {
-    /// Adds the packages that the project file names. `limit` overrides their own limits.
-    fn add_project(
-        &mut self,
-        project: &LoadedProjectFile,
-        context: &RunContext<'_>,
-        limit: VersionLimit,
-    ) {
-        let limit_or = |latest| match limit {
-            VersionLimit::Default => VersionLimit::Latest(latest),
-            VersionLimit::Latest(_) => limit,
-        };
+impl TargetGroup<'_> {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.addresses.is_empty()
+            && self.projects.is_empty()
+            && self.roots.is_empty()
+            && self.lock_files.is_empty()
+    }
 
-        for (addr, block) in project.file.providers(context.tool) {
-            context.warn_if_tool_is_assumed(addr.hostname());
+    fn has_settings_of(&self, other: &RunContext<'_>) -> bool {
+        self.context.tool == other.tool
+            && self.context.named_platforms() == other.named_platforms()
+            && Arc::ptr_eq(&self.context.policy(), &other.policy())
+    }
+}
 
-            let request =
-                ProviderRequest { addr: addr.clone(), constraints: block.constraints.clone() };
-            self.providers.extend(requirements_from_requests(
-                vec![request],
-                limit_or(block.latest),
-                Some(&project.path),
-            ));
+fn tools(context: &RunContext<'_>) -> Vec<ToolChoice> {
+    let second = context.settings.second_tool.map(ToolChoice::explicit);
+    [context.tool_choice()].into_iter().chain(second).collect()
+}
+
+fn resolve(dir: &Path) -> PathBuf {
+    real_path(dir).unwrap_or_else(|_| dir.to_owned())
+}
+
+/// The context of a run in `dir`, which has a project file.
+fn nested_context<'a>(context: &RunContext<'a>, dir: &Path) -> Result<RunContext<'a>, Diagnostic> {
+    let mut nested = context.for_root(dir, context.tool_choice())?;
+
+    // This run reads no files outside of its repository, and none beside that of `--config`.
+    if nested.project.path().and_then(Path::parent).map(resolve) != Some(resolve(dir)) {
+        let home = home_dir(context.environment);
+        nested.project = ProjectFiles::discover(dir, home.as_deref())?.for_run().clone();
+    }
+
+    let tool = context.settings.default_tool.with_project(&nested.project).for_root_module(dir);
+    Ok(nested.with_tool(tool))
+}
+
+/// Names the nested project files whose packages do not count.
+fn note_nested_packages(context: &RunContext<'_>, dirs: &[PathBuf]) {
+    let mut names = Vec::new();
+    for dir in dirs {
+        // An invalid file is reported if a root module depends on it.
+        let project = context.settings.project_files.for_dir(dir).unwrap_or_default();
+        if let Some(nested) = project.files().iter().skip(context.project.files().len()).next_back()
+            && nested.file.has_mirror_entries()
+        {
+            names.push(format!("`{}`", nested.path.user_display()));
         }
+    }
 
-        for (addr, block) in project.file.modules(context.tool) {
-            context.warn_if_tool_is_assumed(addr.hostname());
-
-            let request =
-                ModuleRequest { addr: addr.clone(), constraints: Some(block.constraints.clone()) };
-            self.modules.push(ModuleMirrorRequirement::new(request, limit_or(block.latest)));
-        }
+    if !names.is_empty() {
+        context.note(&format!(
+            "note: skipped the packages in {}; a project file counts for runs in its directory",
+            names.join(", ")
+        ));
     }
 }

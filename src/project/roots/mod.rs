@@ -1,7 +1,7 @@
 //! The parts that commands on root modules share.
 //!
 //! `search` finds root modules, `selection` chooses those of a run, `others` finds the rest, and
-//! `sources` gives each its clients.
+//! `sources` gives each its clients. `readable` is the search of the commands on mirrors.
 //!
 //! `requirements` reads their required providers, and `unread` lists
 //! what is missing from these. `root_state` tracks one root module during `install` or `lock`.
@@ -17,6 +17,7 @@ mod moving_source;
 mod other_tool;
 mod others;
 mod outcome;
+mod readable;
 mod requirements;
 mod root_context;
 mod root_state;
@@ -42,6 +43,7 @@ pub(crate) use lock_location::{copy_lock_file, has_entry, update_copies};
 pub(crate) use moving_source::{MovingSource, unit_source};
 pub(crate) use others::find_other_roots;
 pub use outcome::RootsSummary;
+pub use readable::{FoundRoots, Symlinks, find_readable_roots};
 pub(crate) use requirements::{
     RootRequirements, installed_requirements, requires_providers, root_requirements, trusted_hosts,
 };
@@ -49,10 +51,10 @@ pub use root_context::{RootContext, SourceId};
 pub(crate) use root_state::{RootCommand, RootOptions, RootState, warn_about_written_locks};
 pub use scope::DependencyScope;
 pub(crate) use search::discover_root_modules;
-pub use selection::{FoundRoots, add_root_dirs, find_readable_roots, reject_directories};
 pub(crate) use selection::{
     SearchMode, SelectedRoots, add_named_roots, search_directories, select_root_modules,
 };
+pub use selection::{add_root_dirs, reject_directories};
 pub(crate) use sources::RootSources;
 pub use units::warn_about_unknown_parts;
 pub(crate) use units::{

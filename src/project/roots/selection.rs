@@ -217,7 +217,7 @@ async fn search_root_modules(
 }
 
 /// Names a skipped directory with `-v`, because a new root module without a backend looks like a library.
-fn note_libraries(context: &RunContext<'_>, discovered: &DiscoveredRootModules) {
+pub(super) fn note_libraries(context: &RunContext<'_>, discovered: &DiscoveredRootModules) {
     let directories = discovered.directories.iter();
     let mut skipped = directories
         .filter(|dir| dir.role == DirectoryRole::Library && !is_named_root(context, &dir.name));
@@ -237,7 +237,10 @@ fn note_libraries(context: &RunContext<'_>, discovered: &DiscoveredRootModules) 
 }
 
 /// Names the skipped directories that may be root modules, for commands that claim to cover all.
-fn note_uncertain_libraries(context: &RunContext<'_>, discovered: &DiscoveredRootModules) {
+pub(super) fn note_uncertain_libraries(
+    context: &RunContext<'_>,
+    discovered: &DiscoveredRootModules,
+) {
     let skipped =
         discovered.uncertain_libraries.iter().filter(|name| !is_named_root(context, name));
     let names: Vec<_> = skipped.map(|name| format!("`{name}`")).collect();
@@ -271,29 +274,7 @@ pub(crate) async fn search_directories(
     Ok(discovered)
 }
 
-/// The root modules of a search that goes on after a directory that it cannot read.
-pub struct FoundRoots {
-    pub roots: Vec<DiscoveredRootModule>,
-    /// The error for unreadable directories, which may hold further root modules.
-    pub unreadable: Option<Diagnostic>,
-}
-
-/// Finds the root modules in `--chdir` and below that are not excluded. The error for unreadable
-/// subdirectories is in the result, so that a command can do its work before it fails.
-///
-/// Fails with [`RootSearchError::NotFound`] if there is no root module. Also fails if `--chdir`
-/// cannot be read, the search exceeds a limit, or a project file is invalid.
-pub async fn find_readable_roots(context: &RunContext<'_>) -> Result<FoundRoots, RootSearchError> {
-    let mut discovered = discover_directories(context).await?;
-    let unreadable = discovered.take_unreadable();
-
-    finish_search(context, &discovered)?;
-    note_libraries(context, &discovered);
-    note_uncertain_libraries(context, &discovered);
-    Ok(FoundRoots { roots: discovered.roots, unreadable })
-}
-
-async fn discover_directories(
+pub(super) async fn discover_directories(
     context: &RunContext<'_>,
 ) -> Result<DiscoveredRootModules, RootSearchError> {
     let discovered = discover_root_modules(
@@ -319,7 +300,7 @@ async fn discover_directories(
 /// Names what the search has skipped.
 ///
 /// Fails if a root module has an invalid project file.
-fn finish_search(
+pub(super) fn finish_search(
     context: &RunContext<'_>,
     discovered: &DiscoveredRootModules,
 ) -> Result<(), Diagnostic> {

@@ -11,14 +11,14 @@ use provender_packages::report::Finding;
 
 use crate::verify::lock_file::{LockFileLocation, ParsedLockFile};
 
-/// The lock files to compare with a registry or a mirror.
+/// The lock files to compare with a registry.
 #[derive(Debug, Clone)]
-pub struct VerifyLocksRequest {
+pub(crate) struct VerifyLocksRequest {
     pub(crate) locks: Vec<LockFileLocation>,
     /// The platforms for which each locked provider has to be available, by lock file.
-    pub platforms: BTreeMap<PathBuf, BTreeSet<Platform>>,
+    pub(crate) platforms: BTreeMap<PathBuf, BTreeSet<Platform>>,
     /// How many packages are processed at once.
-    pub jobs: usize,
+    pub(crate) jobs: usize,
 }
 
 /// The lock files that could be read, with the findings about their text, and the errors for the
@@ -34,7 +34,7 @@ pub type PackageLocks<'l> = Vec<(&'l ParsedLockFile, &'l ProviderLock)>;
 
 impl LockFileSet {
     /// Reads and lints all lock files. Blocks.
-    pub fn read(request: &VerifyLocksRequest) -> Self {
+    pub(crate) fn read(request: &VerifyLocksRequest) -> Self {
         let mut locks = Vec::new();
         let mut failures = Vec::new();
         for location in &request.locks {
@@ -58,7 +58,7 @@ impl LockFileSet {
     }
 
     /// Every locked package, with its locks.
-    pub fn locked_packages(
+    pub(crate) fn locked_packages(
         &self,
         platforms: &BTreeMap<PathBuf, BTreeSet<Platform>>,
     ) -> BTreeMap<PackageId, PackageLocks<'_>> {

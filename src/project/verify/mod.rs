@@ -20,7 +20,7 @@ mod targets;
 mod unit_locks;
 
 pub use lock_file::{LockFileLocation, ParsedLockFile, comparable_hashes, format_hashes};
-pub use lock_file_set::{LockFileSet, PackageLocks, VerifyLocksRequest};
+pub use lock_file_set::{LockFileSet, PackageLocks};
 pub use results::{VerifyResults, finding_kind};
-pub use run::{VerifyTarget, hashing_jobs, locks_request, verify};
+pub use run::{VerifyTarget, hashing_jobs, verify};
 pub use targets::named_lock_files;

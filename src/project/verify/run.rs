@@ -185,7 +185,7 @@ fn root_sources(
 /// Builds a request that checks each lock file for the platforms of its own project files.
 ///
 /// Fails if one of these project files is unreadable or invalid.
-pub fn locks_request(
+fn locks_request(
     context: &RunContext<'_>,
     locks: &[LockFileLocation],
     jobs: usize,

@@ -95,7 +95,7 @@ fn verify_reports_defects_in_terraform_mirrors() {
     // Terraform's index is consistent, but has the version in lower case, so no client finds it.
     assert_eq!(problems(&fixture, &["--mirror", "mirror"]), [""; 0]);
     let outcome = fixture.context.run(["mirror", "verify", "--mirror", "mirror", "--root", "a"]);
-    assert!(outcome.code != 0 && outcome.stderr.contains("1.3.0-Beta1"), "{outcome}");
+    assert!(outcome.code != 0 && outcome.stdout.contains("1.3.0-Beta1"), "{outcome}");
 
     fixture.root("b", &[(&dns, "1.0.0")]);
     fixture.terraform("b", &["providers", "mirror", "../poisoned"]).expect_code(1);

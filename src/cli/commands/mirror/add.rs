@@ -12,9 +12,9 @@ use provender_mirror::{AddRequest, LockFileRule, Targets, UpdateReport};
 use provender_packages::context::{Recursion, SourceArg};
 use provender_packages::provider::VersionLimit;
 
-use crate::args::{MissingPlatform, parse_positive};
+use crate::args::parse_positive;
 use crate::commands::mirror::address::parse_address;
-use crate::commands::mirror::args::{DestinationArgs, TargetArgs, listed_platforms};
+use crate::commands::mirror::args::{DestinationArgs, TargetArgs};
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
@@ -41,12 +41,6 @@ pub(super) struct AddArgs {
     #[arg(long, hide_short_help = true)]
     all_versions: bool,
 
-    /// Platforms, e.g. `linux_amd64,darwin_arm64`, or `all` for every published one; repeatable
-    /// [default: those of the project file, or else those that the mirror already has, or else the
-    /// current one]
-    #[arg(long, value_name = "OS_ARCH", value_delimiter = ',')]
-    platform: Vec<String>,
-
     /// Let version constraints match prereleases
     #[arg(long, hide_short_help = true)]
     include_prereleases: bool,
@@ -59,15 +53,6 @@ pub(super) struct AddArgs {
     #[arg(hide_short_help = true)]
     from: Option<String>,
 
-    /// What to do if a version is not published for a platform [default: `skip` for the
-    /// platforms that the mirror already has, otherwise `error`]
-    #[arg(long, value_name = "WHAT", hide_short_help = true)]
-    missing_platform: Option<MissingPlatform>,
-
-    /// Do not mirror the modules of root modules, but still the providers that they require
-    #[arg(long, hide_short_help = true)]
-    providers_only: bool,
-
     /// Set for `providers mirror`: whether lock files must match, or are ignored
     #[arg(long, hide = true, value_name = "BOOL", overrides_with = "lock_file")]
     lock_file: Option<bool>,
@@ -79,11 +64,9 @@ impl AddArgs {
 
         CommandOptions {
             source: SourceArg::new(self.from.as_deref(), false),
-            platforms: listed_platforms(&self.platform).unwrap_or_default(),
             recursion: Recursion::on_if(targets.is_recursive || targets.is_empty()),
             expiry: self.destination.expiry,
             root_module: targets.roots.first().map(PathBuf::as_path),
-            allows_both_tools: true,
             ..self.targets.options()
         }
     }
@@ -99,9 +82,6 @@ impl AddArgs {
             targets: self.targets(),
             limit: self.limit(),
             prereleases,
-            all_platforms: listed_platforms(&self.platform).is_none(),
-            missing_platform: self.missing_platform.map(MissingPlatform::policy),
-            providers_only: self.providers_only,
             lock_files: match self.lock_file {
                 None => LockFileRule::Add,
                 Some(true) => LockFileRule::Require,

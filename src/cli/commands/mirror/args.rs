@@ -6,18 +6,20 @@ use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 
 use provender_foundation::address::DirPattern;
+use provender_mirror::providers::PresentCheck;
 use provender_mirror::trust::NewKeyPolicy;
 use provender_mirror::{Destination, Overwrite, PrunedVersions, Targets, UpdateMode};
 use provender_packages::context::Recursion;
 use provender_packages::provider::SignaturePolicy;
 
-use crate::args::{KeyArgs, PreviewArgs, VariableArgs};
+use crate::args::{KeyArgs, MissingPlatform, PreviewArgs, VariableArgs};
 use crate::session::CommandOptions;
 
+// What `mirror` stores, `mirror verify` requires and `mirror prune` keeps.
 // Unlike `RootArgs`, these select nothing by default, so there is no `--no-recursive`.
 #[derive(Debug, Args)]
 pub(super) struct TargetArgs {
-    /// Mirror what all root modules in this directory and below require
+    /// Mirror what the project file and all root modules require
     #[arg(short, long)]
     recursive: bool,
 
@@ -35,6 +37,21 @@ pub(super) struct TargetArgs {
     #[arg(hide_short_help = true)]
     exclude: Vec<DirPattern>,
 
+    /// Platforms, e.g. `linux_amd64,darwin_arm64`, or `all` for every published one; repeatable
+    /// [default: those of the project file, or else those that the mirror already has, or else the
+    /// current one]
+    #[arg(long, value_name = "OS_ARCH", value_delimiter = ',')]
+    platform: Vec<String>,
+
+    /// What to do if a version is not published for a platform [default: `skip` for the
+    /// platforms that the mirror already has, otherwise `error`]
+    #[arg(long, value_name = "WHAT", hide_short_help = true)]
+    missing_platform: Option<MissingPlatform>,
+
+    /// Do not mirror the modules of root modules, but still the providers that they require
+    #[arg(long, hide_short_help = true)]
+    providers_only: bool,
+
     #[command(flatten)]
     variables: VariableArgs,
 }
@@ -46,6 +63,9 @@ impl TargetArgs {
             roots: &self.root,
             is_recursive: self.recursive,
             lock_files: &self.lock,
+            all_platforms: listed_platforms(&self.platform).is_none(),
+            missing_platform: self.missing_platform.map(MissingPlatform::policy),
+            providers_only: self.providers_only,
         }
     }
 
@@ -55,6 +75,8 @@ impl TargetArgs {
             allowed_env: &self.variables.allowed_env,
             recursion: Recursion::on_if(self.recursive),
             excluded: &self.exclude,
+            platforms: listed_platforms(&self.platform).unwrap_or_default(),
+            allows_both_tools: true,
             ..CommandOptions::default()
         }
     }
@@ -116,6 +138,7 @@ impl DestinationArgs {
             new_keys,
             keys_file: self.keys.as_deref(),
             overwrite: overwrite(self.replace),
+            check: PresentCheck::Size,
             mode: update_mode(self.preview),
         }
     }

@@ -22,7 +22,11 @@ const DAY: Duration = Duration::from_secs(24 * 60 * 60);
         "Keep what all root modules in this directory and below require [default: if there is a project file]"
     )),
     mut_arg("root", |arg| arg.help("Keep what the root modules in these directories require")),
-    mut_arg("lock", |arg| arg.help("Keep the providers in these lock files"))
+    mut_arg("lock", |arg| arg.help("Keep the providers in these lock files")),
+    mut_arg("providers_only", |arg| arg.help("Remove only providers, and keep all modules")),
+    // A version stays with all of its platforms. These let one set of options serve all commands.
+    mut_arg("platform", |arg| arg.hide(true)),
+    mut_arg("missing_platform", |arg| arg.hide(true))
 )]
 pub(super) struct PruneArgs {
     #[command(flatten)]
@@ -62,7 +66,7 @@ pub(super) struct PruneArgs {
 
 impl PruneArgs {
     pub(super) fn options(&self) -> CommandOptions<'_> {
-        CommandOptions { allows_both_tools: true, ..self.keep.options() }
+        self.keep.options()
     }
 
     pub(super) async fn run(&self, session: &Session<'_>) -> Result<PruneReport, Diagnostic> {

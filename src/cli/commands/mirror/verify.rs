@@ -7,7 +7,6 @@ use clap::{ArgGroup, Args};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::{VerifyRequest, VerifyScope};
 use provender_packages::report::VerifyReport;
-use provender_project::DependencyScope;
 
 use crate::args::{KeyArgs, MirrorOperand};
 use crate::commands::mirror::args::{TargetArgs, signature_policy};
@@ -17,12 +16,13 @@ use crate::session::{CommandOptions, Session};
 #[command(
     group(ArgGroup::new("locks").args(["lock", "root", "recursive"]).multiple(true)),
     mut_arg("recursive", |arg| arg.help(
-        "Check that the mirror has what all root modules in this directory and below need"
+        "Check that the mirror has what the project file and all root modules need"
     )),
     mut_arg("root", |arg| arg.help("Check that the mirror has what the root modules in these directories need")),
-    mut_arg("lock", |arg| {
-        arg.help("Check that the mirror has the providers in these lock files").conflicts_with_all(["root", "recursive"])
-    }),
+    mut_arg("lock", |arg| arg.help("Check that the mirror has the providers in these lock files")),
+    mut_arg("platform", |arg| arg.requires("locks")),
+    mut_arg("missing_platform", |arg| arg.requires("locks")),
+    mut_arg("providers_only", |arg| arg.help("Do not require modules").requires("locks")),
     mut_arg("exclude", |arg| arg.requires("recursive"))
 )]
 pub(super) struct VerifyArgs {
@@ -31,15 +31,6 @@ pub(super) struct VerifyArgs {
 
     #[command(flatten)]
     targets: TargetArgs,
-
-    /// Platforms that the lock files need, e.g. `linux_amd64,darwin_arm64`; repeatable [default:
-    /// those of the project file, or else the current one]
-    #[arg(long, value_name = "OS_ARCH", value_delimiter = ',', requires = "locks")]
-    platform: Vec<String>,
-
-    /// Do not require the modules of root modules
-    #[arg(long, requires = "locks", hide_short_help = true)]
-    providers_only: bool,
 
     /// Report packages that have no verified signature
     #[arg(long, conflicts_with = "locks", hide_short_help = true)]
@@ -56,6 +47,7 @@ pub(super) struct VerifyArgs {
     ///
     /// Downloads damaged and missing packages again, and rewrites index files. Deletes leftovers of
     /// interrupted runs, and damaged packages that it cannot download. Never changes lock files.
+    /// With `--lock`, `--root` or `--recursive`, runs `mirror` for them instead.
     #[arg(long)]
     fix: bool,
 
@@ -66,7 +58,6 @@ pub(super) struct VerifyArgs {
 impl VerifyArgs {
     pub(super) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
-            platforms: &self.platform,
             roots: self.targets.targets().roots,
             expiry: self.expiry,
             ..self.targets.options()
@@ -81,10 +72,7 @@ impl VerifyArgs {
                 keys_file: self.keys.as_deref(),
             }
         } else {
-            VerifyScope::Needed {
-                targets,
-                scope: DependencyScope::from_flags(self.providers_only, false),
-            }
+            VerifyScope::Wanted(targets)
         };
 
         let request = VerifyRequest { mirror: self.mirror.location(), scope, fix: self.fix };

@@ -1,0 +1,206 @@
+//! Selects the wanted provider packages without a registry.
+//!
+//! A locked or exact version is wanted whatever the mirror has. For an open selection, the newest
+//! stored match is enough. The publisher's checksums say which platforms a release has.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use futures_util::{StreamExt, stream};
+
+use provender_foundation::address::{PackageId, Platform, ProviderAddr, parse_packed_name};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_foundation::version::Version;
+use provender_packages::provider::{
+    MissingPlatformPolicy, PackageSource, PlatformChoice, ProviderRequirement, VersionCandidates,
+    VersionChoice,
+};
+use provender_packages::report::{Finding, FindingKind, FindingSubject};
+use provender_protocols::signature::Shasums;
+
+use crate::catalog::ProviderRelease;
+use crate::source::MirrorReader;
+use crate::verify::roots::WantedCheck;
+use crate::wanted::{TargetGroup, WantedPlatforms};
+use crate::{Catalog, CatalogId, Contents};
+
+/// The providers of a mirror, as one group sees them.
+pub(super) struct StoredProviders<'a> {
+    pub(super) check: &'a WantedCheck<'a>,
+    pub(super) group: &'a TargetGroup<'a>,
+    pub(super) source: &'a dyn PackageSource,
+    pub(super) reader: &'a MirrorReader,
+}
+
+#[derive(Default)]
+pub(super) struct Selected {
+    pub(super) packages: BTreeSet<PackageId>,
+    /// The open selections without a stored match.
+    pub(super) findings: Vec<Finding>,
+    pub(super) failures: Vec<Diagnostic>,
+}
+
+impl StoredProviders<'_> {
+    pub(super) async fn select(&self, requirements: &[ProviderRequirement]) -> Selected {
+        let mut selected = Selected::default();
+        let releases = self.select_versions(requirements, &mut selected).await;
+        let wanted = self.wanted_platforms(requirements).await;
+
+        for (addr, version) in releases {
+            match self.release_platforms(addr, &version, &wanted).await {
+                Ok(platforms) => selected.packages.extend(platforms.into_iter().map(|platform| {
+                    PackageId { addr: addr.clone(), version: version.clone(), platform }
+                })),
+                Err(error) => selected.failures.push(error),
+            }
+        }
+
+        selected
+    }
+
+    async fn select_versions<'r>(
+        &self,
+        requirements: &'r [ProviderRequirement],
+        selected: &mut Selected,
+    ) -> BTreeSet<(&'r ProviderAddr, Version)> {
+        let results = stream::iter(requirements).map(|required| self.select_version(required));
+        let results: Vec<_> = results.buffered(self.group.context.settings.jobs).collect().await;
+
+        let mut releases = BTreeSet::new();
+        for (ProviderRequirement { addr, .. }, result) in requirements.iter().zip(results) {
+            match result {
+                Ok(version) => _ = releases.insert((addr, version)),
+                Err(error) if error.exit_code() == ExitCode::NotFound => {
+                    let subject =
+                        FindingSubject { addr: Some(addr.clone()), ..FindingSubject::default() };
+                    let finding =
+                        Finding::new(FindingKind::Missing, subject).because(with_causes(&error));
+                    if !selected.findings.contains(&finding) {
+                        selected.findings.push(finding);
+                    }
+                }
+                Err(error) => selected.failures.push(error),
+            }
+        }
+
+        releases
+    }
+
+    async fn select_version(&self, required: &ProviderRequirement) -> Result<Version, Diagnostic> {
+        let ProviderRequirement { addr, constraints, choice, previous, .. } = required;
+        let exact = match choice {
+            VersionChoice::Exactly(version) => Some(version.clone()),
+            VersionChoice::Newest | VersionChoice::Latest(_) => constraints.exact_version(),
+        };
+        if let Some(version) = exact {
+            return Ok(version);
+        }
+
+        let stored = self.source.available_versions(addr).await?;
+        let candidates = VersionCandidates::new(self.source, addr, &stored, previous.as_ref());
+        candidates.select_newest(constraints).await
+    }
+
+    /// If the mirror cannot be listed, only the wanted providers show which platforms it has.
+    async fn wanted_platforms(&self, requirements: &[ProviderRequirement]) -> WantedPlatforms {
+        let WantedCheck { targets, all, mirrored, .. } = self.check;
+        let context = &self.group.context;
+
+        let mut platforms = mirrored.clone().unwrap_or_default();
+        if mirrored.is_some() || context.named_platforms().is_some() || requirements.is_empty() {
+            return targets.platforms(self.group, all, &platforms);
+        }
+
+        for addr in requirements.iter().map(|required| &required.addr).collect::<BTreeSet<_>>() {
+            platforms.extend(releases(&*self.catalog(addr).await).flat_map(stored_platforms));
+        }
+
+        let wanted = targets.platforms(self.group, all, &platforms);
+        if let PlatformChoice::Listed(platforms) = &wanted.choice {
+            let names = quote(platforms);
+            context
+                .note(&format!("note: checking {names}; name other platforms with `--platform`"));
+        }
+        wanted
+    }
+
+    async fn release_platforms(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+        wanted: &WantedPlatforms,
+    ) -> Result<BTreeSet<Platform>, Diagnostic> {
+        if let PlatformChoice::Listed(listed) = &wanted.choice
+            && wanted.if_unpublished == MissingPlatformPolicy::Error
+        {
+            return Ok(listed.clone());
+        }
+
+        let catalog = self.catalog(addr).await;
+        let release = releases(&catalog).find(|release| release.version == *version);
+        let published = release.and_then(|release| published_platforms(addr, release));
+
+        match (&wanted.choice, published) {
+            (PlatformChoice::Listed(listed), Some(published)) => {
+                let skipped = listed - &published;
+                if !skipped.is_empty() {
+                    let context = &self.group.context;
+                    let addr = addr.for_display(context.tool);
+                    let names = quote(&skipped);
+                    context.note(&format!("note: `{addr}` {version} is not published for {names}"));
+                }
+                Ok(listed & &published)
+            }
+            (PlatformChoice::Listed(listed), None) => Ok(listed.clone()),
+            (PlatformChoice::All, Some(published)) => Ok(published),
+            (PlatformChoice::All, None) => Err(ExitCode::Difference
+                .error(format!(
+                    "the mirror lacks the checksums that list the platforms of `{addr}` {version}"
+                ))
+                .hint("add the release with `provender mirror`, or name each platform")),
+        }
+    }
+
+    /// Empty if it cannot be read, which the check of the packages reports if it matters.
+    async fn catalog(&self, addr: &ProviderAddr) -> Arc<Catalog> {
+        let id = CatalogId::Provider(addr.clone());
+        self.reader.catalog(&id).await.unwrap_or_else(|error| {
+            tracing::info!("{}", with_causes(&error));
+            Arc::new(Catalog::new(id.clone()))
+        })
+    }
+}
+
+fn releases(catalog: &Catalog) -> impl Iterator<Item = &ProviderRelease> {
+    catalog.entries().filter_map(|entry| {
+        if let Contents::Provider(release) = &entry.contents { Some(release) } else { None }
+    })
+}
+
+fn stored_platforms(release: &ProviderRelease) -> impl Iterator<Item = Platform> {
+    release.packages.keys().chain(release.external.keys()).cloned()
+}
+
+/// `None` without checksums, or if their file names do not show the platforms.
+fn published_platforms(
+    addr: &ProviderAddr,
+    release: &ProviderRelease,
+) -> Option<BTreeSet<Platform>> {
+    let checksums = Shasums::parse(&release.checksums.as_ref()?.document);
+
+    let mut platforms = BTreeSet::new();
+    for name in checksums.digests().into_keys() {
+        let parsed = parse_packed_name(&String::from_utf8_lossy(name), addr.ty());
+        platforms.extend(parsed.map(|(_, platform)| platform));
+    }
+    if platforms.is_empty() {
+        return None;
+    }
+
+    platforms.extend(stored_platforms(release));
+    Some(platforms)
+}
+
+fn quote(platforms: &BTreeSet<Platform>) -> String {
+    platforms.iter().map(|platform| format!("`{platform}`")).collect::<Vec<_>>().join(", ")
+}

@@ -1,0 +1,149 @@
+//! The search of the commands on mirrors, which goes on after a directory that it cannot read.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use provender_configuration::{DiscoveredRootModule, DiscoveredRootModules, RootSearchError};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::{normalize_path, real_path, to_slash_string};
+use provender_packages::context::RunContext;
+use provender_settings::PROJECT_FILE_NAME;
+
+use crate::roots::search::discover_root_modules;
+use crate::roots::selection::{
+    discover_directories, finish_search, note_libraries, note_uncertain_libraries,
+};
+
+/// The result of [`find_readable_roots`].
+#[derive(Default)]
+pub struct FoundRoots {
+    pub roots: Vec<DiscoveredRootModule>,
+    /// The directories below `--chdir` that have a project file.
+    pub project_dirs: Vec<PathBuf>,
+    /// The error for unreadable directories, which may hold further root modules.
+    pub unreadable: Option<Diagnostic>,
+    /// The error for a caller that needs a root module, if there is none.
+    pub not_found: Option<Diagnostic>,
+}
+
+/// How a search treats symlinks to directories.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Symlinks {
+    Skip,
+    /// Only for a command that neither writes there nor downloads anything (promises 2 and 6).
+    Follow,
+}
+
+/// Finds the root modules in `--chdir` and below that are not excluded. The libraries that
+/// `is_covered` accepts are not named as skipped.
+///
+/// Fails if `--chdir` cannot be read, the search exceeds a limit, or a project file is invalid.
+pub async fn find_readable_roots(
+    context: &RunContext<'_>,
+    symlinks: Symlinks,
+    is_covered: impl Fn(&Path) -> bool,
+) -> Result<FoundRoots, Diagnostic> {
+    let mut discovered = allow_empty(discover_directories(context).await)?;
+    if symlinks == Symlinks::Follow {
+        follow_links(context, &mut discovered).await?;
+    }
+
+    let unreadable = discovered.take_unreadable();
+    finish_search(context, &discovered)?;
+
+    let dir = |name: &String| normalize_path(&context.dir.join(name));
+    discovered.uncertain_libraries.retain(|name| !is_covered(&dir(name)));
+    note_libraries(context, &discovered);
+    note_uncertain_libraries(context, &discovered);
+
+    let roots = std::mem::take(&mut discovered.roots);
+    let project_dirs = std::mem::take(&mut discovered.project_dirs);
+    let not_found = roots.is_empty().then(|| {
+        RootSearchError::NotFound { top: context.dir.clone(), rest: Box::new(discovered) }.into()
+    });
+    Ok(FoundRoots { roots, project_dirs, unreadable, not_found })
+}
+
+fn allow_empty(
+    result: Result<DiscoveredRootModules, RootSearchError>,
+) -> Result<DiscoveredRootModules, Diagnostic> {
+    match result {
+        Ok(discovered) => Ok(discovered),
+        Err(RootSearchError::NotFound { rest, .. }) => Ok(*rest),
+        Err(RootSearchError::Other(error)) => Err(error),
+    }
+}
+
+/// Adds what a search with `--chdir LINK` finds for each link, except for the directories that
+/// have a role already. Searches no target twice.
+async fn follow_links(
+    context: &RunContext<'_>,
+    all: &mut DiscoveredRootModules,
+) -> Result<(), Diagnostic> {
+    let mut links = all.take_links();
+    if links.is_empty() {
+        return Ok(());
+    }
+
+    let resolve = |relative: &Path| {
+        let dir = context.dir.join(relative);
+        real_path(&dir).unwrap_or(dir)
+    };
+    let mut searched = BTreeSet::from([resolve(Path::new(""))]);
+    let mut known: BTreeSet<_> =
+        all.directories.iter().map(|dir| resolve(Path::new(&dir.name))).collect();
+
+    while let Some(link) = links.pop() {
+        let target = resolve(&link);
+        if !searched.insert(target.clone()) {
+            continue;
+        }
+
+        let mut found = search_target(context, &link, &target).await?;
+        links.extend(found.take_links().iter().map(|inner| link.join(inner)));
+
+        let full_name = |name: &String| to_slash_string(&normalize_path(&link.join(name)));
+        for root in found.roots {
+            let name = full_name(&root.name);
+            let is_library = root.is_assumed && name.split('/').any(|part| part == "modules");
+            if !is_library && known.insert(root.dir.clone()) {
+                all.roots.push(DiscoveredRootModule { name, ..root });
+            }
+        }
+
+        let libraries = found.uncertain_libraries.iter().map(full_name);
+        all.uncertain_libraries
+            .extend(libraries.filter(|name| known.insert(resolve(Path::new(name)))));
+        all.skipped.extend(found.skipped);
+        all.ungenerated.extend(found.ungenerated);
+        all.project_dirs.extend(found.project_dirs);
+        all.project_dirs.extend(target.join(PROJECT_FILE_NAME).exists().then_some(target));
+    }
+
+    Ok(())
+}
+
+async fn search_target(
+    context: &RunContext<'_>,
+    link: &Path,
+    target: &Path,
+) -> Result<DiscoveredRootModules, Diagnostic> {
+    let settings = &context.settings;
+    let patterns = settings.excluded.iter().cloned();
+    let excluded: Vec<_> = patterns.filter_map(|pattern| pattern.for_search_in(link)).collect();
+
+    let search = discover_root_modules(
+        target,
+        settings.default_tool,
+        context.environment,
+        &excluded,
+        &settings.unit_environment,
+        &settings.project_files,
+    );
+    allow_empty(search.await).map_err(|error| {
+        let link = to_slash_string(link);
+        error
+            .context(format!("cannot search the link `{link}`"))
+            .hint_first(format!("to skip it, pass `--exclude {link}`"))
+    })
+}
