@@ -568,8 +568,7 @@ const JSON_RESULTS: &[(&str, &str)] = &[
          `denied`, `held_back` or `pruned`), `platforms`, `size` (bytes), `signed` (a time or \
          null), `requested` (the day on which a run of `provender mirror` last asked for it, or \
          null) and `required_by` (the root modules, lock files, project files and modules that \
-         need it). A version that another program has added, and that no run has requested \
-         since, has `adopted: true`.",
+         need it). A version that another program has added has `adopted: true`.",
     ),
     (
         "mirror prune",

@@ -45,7 +45,7 @@ pub struct ListedEntry {
     /// Who has published it, and from what.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub provenance: Option<Provenance>,
-    /// Whether another program has added it, and no run has requested it since.
+    /// Whether another program has added it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub adopted: bool,
     pub platforms: Vec<Platform>,

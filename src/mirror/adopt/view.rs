@@ -67,7 +67,7 @@ impl Mirror {
         Ok(exists.then(|| Arc::new(catalog)))
     }
 
-    /// Whether a catalog lists a version that it has adopted, and that no run has requested since.
+    /// Whether a catalog lists a version that it has adopted.
     ///
     /// Fails if the catalogs cannot be listed or read.
     pub async fn has_adopted_entries(&self) -> Result<bool, Diagnostic> {

@@ -352,13 +352,11 @@ impl Catalog {
     }
 
     /// Records a request for an entry, if it exists. A pruned entry is listed again, and a pulled
-    /// or adopted one counts as added.
+    /// one counts as added. An adopted one stays so, since a request says nothing of its other users.
     pub(crate) fn request(&mut self, id: &EntryId, day: Date, required_by: &BTreeSet<String>) {
         self.record_day(id, day, required_by);
 
-        let is_unclaimed =
-            |entry: &Entry| matches!(entry.origin, EntryOrigin::Adopted | EntryOrigin::Pulled);
-        if self.get(id).is_some_and(is_unclaimed)
+        if self.get(id).is_some_and(|entry| entry.origin == EntryOrigin::Pulled)
             && let Some(entry) = self.get_mut(id)
         {
             entry.origin = EntryOrigin::Added;

@@ -9,8 +9,7 @@ pub enum EntryOrigin {
     /// `mirror`, `mirror copy` or `mirror import` has added it. `mirror prune` may remove it.
     #[default]
     Added,
-    /// Another program has stored it, and no run has requested it since. Other teams may use it
-    /// without our knowing.
+    /// Another program has stored it. Other teams may use it without our knowing.
     Adopted,
     /// A server has pulled it, and nobody has added it. A size limit may remove it, too.
     Pulled,

@@ -41,7 +41,7 @@ pub struct PruneRequest<'a> {
     pub grace: Duration,
     /// Whether the mirror may become empty.
     pub allow_empty: bool,
-    /// Whether to remove what another program has added, and no run has requested since.
+    /// Whether to remove what another program has added.
     pub include_adopted: bool,
     pub mode: UpdateMode,
     pub confirmation: Confirmation<'a>,

@@ -184,16 +184,17 @@ fn add_packages(
     }
     catalog.host_has_other_services |= from.host_has_other_services;
 
-    // No run has requested an adopted version, so `mirror prune` has to keep it here, too.
+    // Other teams may use an adopted version, so `mirror prune` has to keep it here, too.
     if *origin == EntryOrigin::Adopted {
-        if let Some(added) = catalog.get_mut(&id) {
-            if added.files(&from.id).len() > stored_files || added.status.is_pruned() {
-                added.origin = EntryOrigin::Adopted;
-                added.status = Status::Listed;
-            }
-            added.requested = added.requested.max(*requested);
+        if let Some(added) = catalog.get_mut(&id)
+            && (added.files(&from.id).len() > stored_files || added.status.is_pruned())
+        {
+            added.origin = EntryOrigin::Adopted;
+            added.status = Status::Listed;
         }
-        return Ok(());
+        if requested.is_none() {
+            return Ok(());
+        }
     }
 
     // Public catalogs have no request dates, so default to today.

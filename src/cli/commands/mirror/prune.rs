@@ -46,7 +46,7 @@ pub(super) struct PruneArgs {
     #[arg(hide_short_help = true)]
     grace: Duration,
 
-    /// Also remove versions that another program has added, and that no run has requested since
+    /// Also remove unused versions that another program has added
     ///
     /// Other teams may use such versions. A mirror learns of that only through `provender serve`.
     #[arg(long, hide_short_help = true)]
