@@ -73,7 +73,10 @@ impl RepositoryWriter<'_> {
         }
 
         if self.mode == WriteMode::DryRun {
-            return Ok(found.map(|commit| (commit, action)));
+            let Some((commit, stored)) = found.zip(stored) else { return Ok(None) };
+            let is_current = self.is_final(source, &stored, &commit, locked)
+                || self.list_origin(source, &stored).await?.new == stored;
+            return Ok(is_current.then_some((commit, action)));
         }
 
         let old = stored.unwrap_or_else(|| Repository { source: name, ..Repository::default() });

@@ -513,7 +513,12 @@ impl<'a> Run<'a> {
                 let take = |left: usize| left.checked_sub(1);
                 let may_ask = sizes_left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take);
                 if may_ask.is_ok() {
-                    self.preview_download(job.id).await
+                    let outcome = self.preview_download(job.id).await;
+                    // Otherwise `--check` would fail for ever with many unpublished packages.
+                    if outcome.action == Action::Skipped {
+                        sizes_left.fetch_add(1, Ordering::Relaxed);
+                    }
+                    outcome
                 } else {
                     PackageOutcome::new(job.id, Action::WouldFetch, None, None)
                 }
@@ -531,6 +536,7 @@ impl<'a> Run<'a> {
             Err(SourceError::Unsupported(error)) => {
                 return PackageOutcome::failed("mirror", id, error);
             }
+            Err(error) if error.is_missing_platform() => return self.not_published(id),
             Err(error) => {
                 tracing::info!("cannot find the size of {id}: {error}");
                 None
@@ -540,7 +546,7 @@ impl<'a> Run<'a> {
         PackageOutcome::new(id, Action::WouldFetch, None, size)
     }
 
-    /// The outcome for a package that does not exist according to the registry's own list.
+    /// The outcome for a package that does not exist according to its source.
     fn not_published(&self, id: PackageId) -> PackageOutcome {
         if self.context.options.missing_platform == MissingPlatformPolicy::Skip {
             return PackageOutcome::new(id, Action::Skipped, None, None);
