@@ -19,7 +19,7 @@ use provender_settings::{
     RuleAction,
 };
 
-use crate::catalog::{ModuleRelease, ProviderRelease};
+use crate::catalog::{ModuleRelease, ProviderRelease, ReservationState};
 use crate::{Catalog, CatalogId, CatalogSnapshot, Contents, Entry, EntryId, Mirror, Status};
 
 /// Applies the rules before and after a run of `mirror`.
@@ -189,17 +189,35 @@ pub(crate) fn check_denied(
     id: &EntryId,
     rules: &ReleaseRules,
 ) -> Result<(), Box<BlockedRelease>> {
-    let name = match (&catalog.id, id) {
-        (CatalogId::Provider(addr), EntryId::Provider(version)) => {
-            ReleaseName::provider(addr, version)
-        }
-        (CatalogId::Module(addr), EntryId::Module(version)) => ReleaseName::module(addr, version),
-        // See `check_denied_source`.
-        (_, _) => return Ok(()),
-    };
+    // See `check_denied_source` for the others.
+    let Some(name) = release_name(&catalog.id, id) else { return Ok(()) };
 
     stored_denial(catalog, id, rules)
         .map_or(Ok(()), |reason| Err(BlockedRelease::new(name, reason)))
+}
+
+/// The versions that a mirror does not take: those that it denies, and those that it has deleted.
+pub(crate) fn refused_releases(catalog: &Catalog, rules: &ReleaseRules) -> Vec<BlockedRelease> {
+    let denied =
+        catalog.entries().filter_map(|entry| check_denied(catalog, &entry.id(), rules).err());
+    let deleted = catalog.reserved_entries(ReservationState::Deleted).filter_map(|entry| {
+        let reason = mirror_denial(Some("it was deleted".to_owned()));
+        Some(BlockedRelease::new(release_name(&catalog.id, &entry.id())?, reason))
+    });
+
+    denied.chain(deleted).map(|release| *release).collect()
+}
+
+fn release_name(catalog: &CatalogId, id: &EntryId) -> Option<ReleaseName> {
+    match (catalog, id) {
+        (CatalogId::Provider(addr), EntryId::Provider(version)) => {
+            Some(ReleaseName::provider(addr, version))
+        }
+        (CatalogId::Module(addr), EntryId::Module(version)) => {
+            Some(ReleaseName::module(addr, version))
+        }
+        (_, _) => None,
+    }
 }
 
 /// Like [`check_denied`], for a repository or an archive.
@@ -217,7 +235,11 @@ fn stored_denial(catalog: &Catalog, id: &EntryId, rules: &ReleaseRules) -> Optio
         return None;
     }
 
-    Some(BlockReason::Denied { reason: reason.clone(), file: "in this mirror".to_owned() })
+    Some(mirror_denial(reason.clone()))
+}
+
+fn mirror_denial(reason: Option<String>) -> BlockReason {
+    BlockReason::Denied { reason, file: "in this mirror".to_owned() }
 }
 
 /// Warns about `allow` and `deny` blocks that match nothing. `offered` has all versions of the
@@ -402,7 +424,7 @@ fn is_added(summary: &Summary, release: &BlockedRelease) -> bool {
 }
 
 /// The entry without packages that stands for a release.
-fn skipped_entry(release: &BlockedRelease) -> (CatalogId, Entry) {
+pub(crate) fn skipped_entry(release: &BlockedRelease) -> (CatalogId, Entry) {
     let (id, contents) = match release.name.clone() {
         ReleaseName::Provider(addr, version) => {
             (CatalogId::Provider(addr), Contents::Provider(ProviderRelease::new(version)))

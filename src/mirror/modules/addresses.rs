@@ -83,6 +83,12 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
         let selection = (latest, self.run.options.prereleases);
         let locked = module.except.as_ref();
         let chosen = origins.select_latest(addr, constraints, selection, &offered, locked).await?;
+
+        let is_named = module.limit == VersionLimit::Default && constraints.is_exact();
+        if chosen.has_only_unusable() && !is_named {
+            return Ok(Vec::new());
+        }
+
         let versions = chosen.into_versions(origins.policy.warnings())?;
 
         if versions.is_empty() && locked.is_none() {

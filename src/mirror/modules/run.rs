@@ -18,13 +18,14 @@ use provender_project::{
     CachedSupplier, ModuleFiles, ModuleReading, ModuleSupplier, NamedRoot, Needs, SuppliedPackage,
     find_needs,
 };
-use provender_settings::display_path_in_repository;
+use provender_settings::{BlockedRelease, ReleaseRules, display_path_in_repository};
 
 use crate::modules::addresses::AddressWalk;
 use crate::modules::packages::{CallTrees, ModulePackages};
 use crate::modules::reader::stored_package;
 use crate::modules::request::{ModuleMirrorRequirement, ModuleOptions};
 use crate::modules::writer::ModuleWriter;
+use crate::policy::refused_releases;
 use crate::{CatalogId, Entry, EntryId, Mirror, Status};
 
 /// The results of a run, apart from the [`Needs`] of its root modules.
@@ -240,6 +241,17 @@ impl OfferedVersions {
 }
 
 impl MirroredVersions for StoredVersions<'_> {
+    fn refused_versions<'a>(
+        &'a self,
+        addr: &'a ModuleAddr,
+        rules: &'a ReleaseRules,
+    ) -> BoxFuture<'a, Result<Vec<BlockedRelease>, Diagnostic>> {
+        Box::pin(async move {
+            let snapshot = self.mirror.read(&CatalogId::Module(addr.clone())).await?;
+            Ok(refused_releases(&snapshot.catalog, rules))
+        })
+    }
+
     fn mirrored_versions(
         &self,
         addr: ModuleAddr,

@@ -10,7 +10,7 @@ use provender_foundation::address::{
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::fs::{ReadRoot, to_slash_string};
 use provender_foundation::version::ModuleVersion;
-use provender_packages::provider::{ProviderRequirement, VersionLimit};
+use provender_packages::provider::{Necessity, ProviderRequirement, VersionLimit};
 use provender_packages::report::deny_hint;
 use provender_protocols::http::SpecifiedBy;
 
@@ -196,16 +196,20 @@ impl MirrorTree {
     ) -> Vec<ProviderRequirement> {
         self.label_failures();
 
+        let hint = self.deny_hint();
+        let mut fail = |error: Diagnostic| failures.push(error.with_hints(hint.clone()));
+
         let required = self.walk.requirements();
         for part in self.walk.unread_parts() {
             if part.kind == PartKind::Local {
                 tracing::warn!("{}", with_causes(&part.to_diagnostic()));
             } else {
-                failures.push(part.to_diagnostic());
+                fail(part.to_diagnostic());
             }
         }
-        failures.extend(self.walk.failures.into_iter().map(Diagnostic::from));
+        self.walk.failures.into_iter().map(Diagnostic::from).for_each(fail);
 
+        let necessity = hint.map_or(Necessity::IfUsable, |hint| Necessity::ForExtraModule { hint });
         let requirement = |(addr, constraints)| ProviderRequirement {
             addr,
             constraints,
@@ -214,6 +218,7 @@ impl MirrorTree {
             locked: Vec::new(),
             by: Some(format!("{} {}", self.addr, self.version)),
             host_by: SpecifiedBy::ThirdParty,
+            necessity: necessity.clone(),
         };
         required.into_iter().map(requirement).collect()
     }

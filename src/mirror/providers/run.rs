@@ -18,7 +18,7 @@ use provender_foundation::version::Prereleases;
 use provender_packages::provider::verify::TrustSource;
 use provender_packages::provider::{
     CachedFetcher, MissingPlatformPolicy, PackageSource, PlatformChoice, Prepared, ProviderFetcher,
-    ProviderRequirement, Resolution, SourceError, resolve, run_largest_first,
+    ProviderRequirement, Resolution, SourceError, VersionChoice, resolve, run_largest_first,
 };
 use provender_packages::report::{
     Action, PackageOutcome, Summary, WriteMode, package_span, provider_span,
@@ -27,7 +27,7 @@ use provender_project::PackageHasher;
 use provender_protocols::signature::{KnownSigners, Verdict};
 
 use crate::layout::provider_archive;
-use crate::policy::{check_denied, warn_about_typos};
+use crate::policy::{check_denied, refused_releases, warn_about_typos};
 use crate::providers::batch::{
     Addition, BatchContext, CatalogBatch, Requests, find_package, record_requests,
 };
@@ -137,6 +137,8 @@ impl ProviderMirror<'_> {
         prereleases: Prereleases,
         temp_dir: &Path,
     ) -> (Summary, KnownSigners) {
+        self.skip_refused_versions(requirements).await;
+
         let jobs = self.options.jobs;
         let mut resolution = resolve(self.source, requirements, platforms, prereleases, jobs).await;
 
@@ -155,6 +157,24 @@ impl ProviderMirror<'_> {
         let mut summary = Summary { unsupported, optional, ..summary };
         summary.suggest_denials();
         (summary, signers)
+    }
+
+    /// Makes open selections pass over the versions that the mirror does not take, as its clients do.
+    async fn skip_refused_versions(&self, requirements: &[ProviderRequirement]) {
+        let open = requirements
+            .iter()
+            .filter(|requirement| !matches!(requirement.choice, VersionChoice::Exactly(_)));
+        let ids: BTreeSet<_> =
+            open.map(|requirement| CatalogId::Provider(requirement.addr.clone())).collect();
+
+        let policy = self.source.policy();
+        let refuse = |id| async move {
+            // `Run::plan` reports a catalog that cannot be read.
+            if let Ok(snapshot) = self.mirror.read(&id).await {
+                policy.refuse(refused_releases(&snapshot.catalog, &policy.rules));
+            }
+        };
+        stream::iter(ids).for_each_concurrent(self.options.jobs, refuse).await;
     }
 
     /// Mirrors exactly these packages, unless the mirror has them.

@@ -5,7 +5,7 @@ use std::path::Path;
 use provender_foundation::address::{ModuleRequest, ProviderRequest};
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
 use provender_packages::context::RunContext;
-use provender_packages::provider::{ProviderRequirement, VersionLimit};
+use provender_packages::provider::{Necessity, ProviderRequirement, VersionLimit};
 use provender_protocols::http::SpecifiedBy;
 use provender_settings::{LoadedProjectFile, display_path_in_repository};
 
@@ -91,7 +91,13 @@ fn requirements_from_requests(
     limit: VersionLimit,
     by: Option<&Path>,
 ) -> Vec<ProviderRequirement> {
+    let necessity = |request: &ProviderRequest| {
+        let is_named_version = by.is_none() && request.constraints.exact_version().is_some();
+        if is_named_version { Necessity::Required } else { Necessity::IfUsable }
+    };
+
     let requirement = |request: ProviderRequest| ProviderRequirement {
+        necessity: necessity(&request),
         addr: request.addr,
         constraints: request.constraints,
         choice: limit.choice(),

@@ -7,7 +7,7 @@ use provender_foundation::address::{ModuleRequest, ModuleSource};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint, with_causes};
 use provender_foundation::version::{Prereleases, VersionConstraints};
 use provender_packages::context::RunContext;
-use provender_packages::provider::{ProviderRequirement, VersionChoice, VersionLimit};
+use provender_packages::provider::{Necessity, ProviderRequirement, VersionChoice, VersionLimit};
 use provender_project::{
     LockFileLocation, NamedRoot, Needs, ParsedLockFile, ResolvedCall, read_lock_file,
 };
@@ -106,6 +106,7 @@ impl<'g> Wanted<'g> {
                 locked: hashes,
                 by: Some(display_path_in_repository(&file.path)),
                 host_by: SpecifiedBy::User,
+                necessity: Necessity::Required,
             });
         }
 

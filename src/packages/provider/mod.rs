@@ -36,7 +36,7 @@ pub use install::plugin_cache::{PluginCache, PluginCacheLock, StagedEntry, Unloc
 pub use install::providers_dir::{HardLinks, ProvidersDir, StagedPackage};
 pub use locked_hashes::{LockMode, LockedHashes};
 pub use select::release_policy::ReleasePolicy;
-pub use select::requirement::{ProviderRequirement, VersionLimit};
+pub use select::requirement::{Necessity, ProviderRequirement, VersionLimit};
 pub use select::resolution::{
     MissingPlatformPolicy, PlatformChoice, Resolution, RetainedVersions, resolve,
 };

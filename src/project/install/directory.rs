@@ -8,7 +8,7 @@ use provender_foundation::fs::RootedPath;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::Prereleases;
 use provender_packages::provider::{
-    CachedFetcher, LockedHashes, PackageError, PackageSource, PlatformChoice, Prepared,
+    CachedFetcher, LockedHashes, Necessity, PackageError, PackageSource, PlatformChoice, Prepared,
     ProviderFetcher, ProviderRequirement, ProvidersDir, VersionChoice, WorkerSlot, resolve,
     run_largest_first,
 };
@@ -43,6 +43,7 @@ pub(crate) async fn install_into_directory(
         locked: Vec::new(),
         by: None,
         host_by: SpecifiedBy::User,
+        necessity: Necessity::Required,
     };
     let requirements: Vec<ProviderRequirement> = request.requests.iter().map(requirement).collect();
     let platforms = PlatformChoice::Listed(request.platforms.clone());

@@ -5,8 +5,10 @@ use futures_util::future::BoxFuture;
 
 use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{ModuleAddr, PackageDir, Tool};
+use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
+use provender_settings::{BlockedRelease, ReleaseRules};
 
 use crate::cache::{CachedRelease, ModuleReleaseIndex};
 use crate::module::fetch::package_source::ModulePackageSource;
@@ -44,6 +46,15 @@ pub trait MirroredVersions: Sync {
         &self,
         addr: ModuleAddr,
     ) -> BoxFuture<'_, Result<Vec<ModuleVersion>, String>>;
+
+    /// The versions of `addr` that the mirror has deleted, or denies although no rule allows them.
+    ///
+    /// Fails if the module's catalog cannot be read.
+    fn refused_versions<'a>(
+        &'a self,
+        addr: &'a ModuleAddr,
+        rules: &'a ReleaseRules,
+    ) -> BoxFuture<'a, Result<Vec<BlockedRelease>, Diagnostic>>;
 }
 
 /// The source of module versions under `--offline`.

@@ -306,6 +306,12 @@ impl ModuleResolver {
             let denied =
                 versions.iter().filter_map(|version| rules.check_module(addr, version).err());
             self.policy.record_denied(denied);
+
+            if let OfflineVersions::Mirror(destination) = offline
+                && !self.is_offline()
+            {
+                self.policy.refuse(destination.refused_versions(addr, rules).await?);
+            }
             Ok::<_, ModuleInstallError>(versions)
         };
 
@@ -358,6 +364,11 @@ impl ModuleResolver {
         let rules = &self.policy.rules;
         if let Err(denied) = rules.check_module(addr, version) {
             return Ok(Some(denied));
+        }
+
+        let stored_name = ReleaseName::module(addr, &version.normalized());
+        if let Some(refused) = self.policy.check_destination(&stored_name) {
+            return Ok(Some(refused));
         }
 
         let Some(limit) = rules.module_age_limit(addr, version) else {

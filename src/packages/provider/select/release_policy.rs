@@ -20,6 +20,10 @@ pub struct ReleasePolicy {
     pub rules: ReleaseRules,
     undated_hosts: Mutex<BTreeSet<Hostname>>,
     rejected: Mutex<BTreeSet<BlockedRelease>>,
+    /// The releases that the destination of the run does not take, whatever the rules say.
+    refused: Mutex<BTreeMap<ReleaseName, BlockedRelease>>,
+    /// Those of `refused` that a selection has passed over.
+    skipped: Mutex<BTreeSet<BlockedRelease>>,
     /// The versions that were old enough, and how old they had to be.
     accepted: Mutex<BTreeMap<(ProviderAddr, Version), AgeLimit>>,
     /// The hashes in lock files, by version. Only these packages may have any age.
@@ -39,6 +43,8 @@ impl ReleasePolicy {
             rules,
             undated_hosts: Mutex::new(BTreeSet::new()),
             rejected: Mutex::new(BTreeSet::new()),
+            refused: Mutex::new(BTreeMap::new()),
+            skipped: Mutex::new(BTreeSet::new()),
             accepted: Mutex::new(BTreeMap::new()),
             locked: Mutex::new(BTreeMap::new()),
             hides_warnings: AtomicBool::new(false),
@@ -134,6 +140,24 @@ impl ReleasePolicy {
     /// Records denied versions that a registry offers, so that a mirror can store their status.
     pub fn record_denied(&self, denied: impl Iterator<Item = Box<BlockedRelease>>) {
         denied.for_each(|denied| self.record_rejected(&denied));
+    }
+
+    /// Makes selections pass over releases that the destination of the run does not take.
+    pub fn refuse(&self, releases: Vec<BlockedRelease>) {
+        let by_name = releases.into_iter().map(|release| (release.name.clone(), release));
+        self.refused.lock().extend(by_name);
+    }
+
+    /// Why the destination does not take a release; `None` if it does.
+    pub(crate) fn check_destination(&self, name: &ReleaseName) -> Option<Box<BlockedRelease>> {
+        let refused = self.refused.lock().get(name)?.clone();
+        self.skipped.lock().insert(refused.clone());
+        Some(Box::new(refused))
+    }
+
+    /// The releases that were passed over so far, for the rules or for the destination.
+    pub fn skipped_releases(&self) -> BTreeSet<BlockedRelease> {
+        &self.rejected_releases() | &self.skipped.lock()
     }
 
     fn record_rejected(&self, rejected: &BlockedRelease) {

@@ -22,6 +22,30 @@ pub struct ProviderRequirement {
     pub by: Option<String>,
     /// Who chose the provider's registry.
     pub host_by: SpecifiedBy,
+    pub necessity: Necessity,
+}
+
+/// Whether a run can do without a provider.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Necessity {
+    Required,
+    /// It is left out if each matching version is denied, too new, or runs in neither tool.
+    IfUsable,
+    /// Like `IfUsable`, and only an extra version of a module requires it. `hint` says how to leave
+    /// that version out.
+    ForExtraModule {
+        hint: String,
+    },
+}
+
+impl Necessity {
+    /// How to do without the provider, if the run can.
+    pub(crate) fn hint(&self) -> Option<&str> {
+        match self {
+            Self::ForExtraModule { hint } => Some(hint),
+            Self::Required | Self::IfUsable => None,
+        }
+    }
 }
 
 /// How many of the matching versions to select.

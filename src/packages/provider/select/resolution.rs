@@ -12,7 +12,7 @@ use provender_foundation::version::{Prereleases, Version};
 use provender_protocols::registry::{AvailableVersion, AvailableVersions};
 use provender_settings::BlockedRelease;
 
-use crate::provider::select::requirement::ProviderRequirement;
+use crate::provider::select::requirement::{Necessity, ProviderRequirement};
 use crate::provider::select::version_selection::{
     ChoiceError, ChosenVersions, VersionCandidates, VersionChoice, versions_error,
 };
@@ -138,7 +138,7 @@ async fn resolve_provider(
                 response
             }
             Err(source) => {
-                resolution.failures.push(versions_error(addr, source));
+                resolution.fail(versions_error(addr, source), requirements);
                 return resolution;
             }
         }
@@ -151,7 +151,8 @@ async fn resolve_provider(
     for requirement in requirements {
         let candidates =
             VersionCandidates::new(source, addr, &response, requirement.previous.as_ref());
-        match candidates.select(&requirement.constraints, &requirement.choice, prereleases).await {
+        let ProviderRequirement { constraints, choice, necessity, .. } = requirement;
+        match candidates.select(constraints, choice, prereleases, necessity).await {
             Ok(chosen) => {
                 if let Some(name) = &requirement.by {
                     let retained = resolution.by.entry(name.clone()).or_default();
@@ -160,13 +161,13 @@ async fn resolve_provider(
                         .or_default()
                         .extend(chosen.versions.iter().cloned());
                 }
-                choices.push(chosen);
+                choices.push((chosen, necessity));
             }
             Err(ChoiceError::Refused(mut refused)) => {
                 refused.needed_by.extend(requirement.by.clone());
                 resolution.refuse(&mut refusals, *refused);
             }
-            Err(ChoiceError::Other(error)) => resolution.failures.push(error),
+            Err(ChoiceError::Other(error)) => resolution.fail(error, &[requirement]),
         }
     }
 
@@ -175,6 +176,15 @@ async fn resolve_provider(
 }
 
 impl Resolution {
+    /// Adds the failure of `requirements`. If it is permanent, and the run can do without all of them,
+    /// its hints say how.
+    fn fail(&mut self, error: Diagnostic, requirements: &[&ProviderRequirement]) {
+        let hints = requirements.iter().map(|requirement| requirement.necessity.hint());
+        let hints: Option<BTreeSet<_>> = if error.is_permanent() { hints.collect() } else { None };
+
+        self.failures.push(error.with_hints(hints.unwrap_or_default()));
+    }
+
     /// Reports a refused version once, with every root module or file that needs it. `earlier` has
     /// the refusals so far, each with the index of its failure.
     fn refuse(&mut self, earlier: &mut Vec<(usize, BlockedRelease)>, mut refused: BlockedRelease) {
@@ -192,14 +202,17 @@ impl Resolution {
     fn add_choices(
         &mut self,
         addr: &ProviderAddr,
-        choices: &[ChosenVersions],
+        choices: &[(ChosenVersions, &Necessity)],
         platforms: &PlatformChoice,
         response: &AvailableVersions,
     ) {
+        let needed = choices.iter().filter(|(_, necessity)| necessity.hint().is_none());
         let newest: BTreeSet<_> =
-            choices.iter().filter_map(|chosen| chosen.versions.first()).collect();
-        let versions: BTreeSet<_> = choices.iter().flat_map(|chosen| &chosen.versions).collect();
-        let skipped: BTreeSet<_> = choices.iter().flat_map(|chosen| &chosen.unsupported).collect();
+            needed.filter_map(|(chosen, _)| chosen.versions.first()).collect();
+        let versions: BTreeSet<_> =
+            choices.iter().flat_map(|(chosen, _)| &chosen.versions).collect();
+        let skipped: BTreeSet<_> =
+            choices.iter().flat_map(|(chosen, _)| &chosen.unsupported).collect();
 
         let release = |version: &&Version| (addr.clone(), Version::clone(version));
         self.optional.extend(versions.difference(&newest).map(release));

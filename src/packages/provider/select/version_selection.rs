@@ -6,9 +6,10 @@ use provender_foundation::version::{
     LatestVersions, MajorMinor, Prereleases, Version, VersionConstraints,
 };
 use provender_protocols::registry::AvailableVersions;
-use provender_settings::BlockedRelease;
+use provender_settings::{BlockedRelease, ReleaseName};
 
 use crate::provider::select::release_policy::ReleasePolicy;
+use crate::provider::select::requirement::Necessity;
 use crate::provider::source::{PackageSource, SourceError};
 use crate::report::{Warnings, deny_hint};
 
@@ -41,6 +42,8 @@ pub struct VersionSelection<V> {
     rejected: Vec<BlockedRelease>,
     /// The releases that were passed over because neither tool can run them, newest first.
     unsupported: Vec<V>,
+    /// Whether so many releases were blocked that the older ones were not checked.
+    is_truncated: bool,
 }
 
 /// Whether a release may be chosen.
@@ -62,7 +65,7 @@ impl From<Option<Box<BlockedRelease>>> for Eligibility {
 /// The result of a [`VersionChoice`].
 #[derive(Debug)]
 pub(crate) struct ChosenVersions {
-    /// Newest first, and never empty.
+    /// Newest first. Empty only for a selection that is not [`Necessity::Required`].
     pub(crate) versions: Vec<Version>,
     /// The releases that were passed over because neither tool can run them.
     pub(crate) unsupported: Vec<Version>,
@@ -100,7 +103,7 @@ impl From<ChoiceError> for Diagnostic {
 /// How many releases may be refused before one is chosen.
 const MAX_REJECTED: usize = 1000;
 
-/// How many releases may be refused for being too new. Each needs a request for its date.
+/// How many of them may be refused for being too new. Each needs a request for its date.
 const MAX_HELD_BACK: usize = 100;
 
 /// Chooses among `candidates`, which are sorted from newest to oldest. `check_release` says whether
@@ -119,8 +122,12 @@ where
     MajorMinor: From<&'v V>,
 {
     let mut quota = latest.quota();
-    let mut selection =
-        VersionSelection { versions: Vec::new(), rejected: Vec::new(), unsupported: Vec::new() };
+    let mut selection = VersionSelection {
+        versions: Vec::new(),
+        rejected: Vec::new(),
+        unsupported: Vec::new(),
+        is_truncated: false,
+    };
     let mut held_back = 0;
 
     for version in candidates {
@@ -135,15 +142,16 @@ where
             }
             Eligibility::Unsupported => selection.unsupported.push(version.clone()),
             Eligibility::Blocked(rejected) => {
-                held_back += usize::from(!rejected.is_denied());
                 if selection.versions.is_empty() {
+                    held_back += usize::from(!rejected.is_denied());
                     selection.rejected.push(*rejected);
                 }
             }
         }
 
-        let has_enough = quota.is_full() || selection.rejected.len() >= MAX_REJECTED;
-        if has_enough || held_back >= MAX_HELD_BACK {
+        selection.is_truncated =
+            selection.rejected.len() >= MAX_REJECTED || held_back >= MAX_HELD_BACK;
+        if quota.is_full() || selection.is_truncated {
             break;
         }
     }
@@ -155,6 +163,12 @@ impl<V> VersionSelection<V> {
     /// The newest chosen version; `None` if no candidate was eligible.
     pub fn newest(&self) -> Option<&V> {
         self.versions.first()
+    }
+
+    /// Whether there are candidates, and each of them is blocked or unsupported.
+    pub fn has_only_unusable(&self) -> bool {
+        let has_unusable = !self.rejected.is_empty() || !self.unsupported.is_empty();
+        self.versions.is_empty() && has_unusable && !self.is_truncated
     }
 
     /// The chosen versions, which may be none. Warns about newer releases that are blocked.
@@ -193,6 +207,7 @@ impl<'a> VersionCandidates<'a> {
         constraints: &VersionConstraints,
         choice: &VersionChoice,
         prereleases: Prereleases,
+        necessity: &Necessity,
     ) -> Result<ChosenVersions, ChoiceError> {
         let newest_first = self.available.versions.iter().rev().map(|entry| &entry.version);
         let matching = constraints.matching(newest_first, prereleases);
@@ -208,6 +223,10 @@ impl<'a> VersionCandidates<'a> {
             }
             VersionChoice::Exactly(version) => return self.select_exactly(version).await,
         };
+
+        if *necessity != Necessity::Required && selection.has_only_unusable() {
+            return Ok(ChosenVersions { versions: Vec::new(), unsupported: selection.unsupported });
+        }
 
         let unsupported = std::mem::take(&mut selection.unsupported);
         let versions = selection.into_versions(self.policy.warnings())?;
@@ -240,7 +259,8 @@ impl<'a> VersionCandidates<'a> {
         constraints: &VersionConstraints,
     ) -> Result<Version, Diagnostic> {
         let choice = VersionChoice::Newest;
-        let mut chosen = self.select(constraints, &choice, Prereleases::ExactOnly).await?;
+        let mut chosen =
+            self.select(constraints, &choice, Prereleases::ExactOnly, &Necessity::Required).await?;
         Ok(chosen.versions.remove(0))
     }
 
@@ -303,6 +323,10 @@ pub async fn check_provider_release(
     if let Err(denied) = policy.rules.check_provider(addr, version) {
         return Ok(Some(denied));
     }
+    if let Some(refused) = policy.check_destination(&ReleaseName::provider(addr, version)) {
+        return Ok(Some(refused));
+    }
+
     let Some(limit) = policy.rules.provider_age_limit(addr, version) else {
         return Ok(None);
     };
@@ -414,8 +438,10 @@ mod tests {
         let candidates = VersionCandidates::new(&source, &addr, &available, None);
         let constraints = constraints.parse().unwrap();
 
-        let selection =
-            candidates.select(&constraints, choice, prereleases).now_or_never().unwrap();
+        let selection = candidates
+            .select(&constraints, choice, prereleases, &Necessity::Required)
+            .now_or_never()
+            .unwrap();
         let selection = selection.map_err(Diagnostic::from);
         selection
             .map(|chosen| chosen.versions.iter().map(ToString::to_string).collect())

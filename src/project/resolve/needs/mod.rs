@@ -14,7 +14,7 @@ use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::{Version, VersionConstraints};
-use provender_packages::provider::{ProviderRequirement, VersionChoice, VersionLimit};
+use provender_packages::provider::{Necessity, ProviderRequirement, VersionChoice, VersionLimit};
 use provender_protocols::http::SpecifiedBy;
 
 use crate::resolve::resolved::{CallPackage, ResolvedCall};
@@ -111,6 +111,7 @@ impl ProviderNeed {
             locked: self.lock.as_ref().map(|lock| lock.hashes.clone()).unwrap_or_default(),
             by: Some(by.to_owned()),
             host_by: self.host_by,
+            necessity: Necessity::Required,
         }
     }
 }

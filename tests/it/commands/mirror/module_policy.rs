@@ -64,8 +64,8 @@ fn denied_version_disappears_until_it_is_allowed() {
 
     // The mirror remembers the denial in a run without the project file.
     fs::remove_file(fixture.cx.work_dir().join("provender.hcl")).unwrap();
-    let outcome = fixture.mirror(["--all-versions", &app()]).expect_code(12);
-    assert!(outcome.stderr.contains("1.0.0 is denied: leaks keys (in this mirror)"), "{outcome}");
+    let outcome = fixture.mirror(["--all-versions", &app()]).expect_code(0);
+    assert!(outcome.stdout.contains(DENIED_MESSAGE), "{outcome}");
     fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(0);
     assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0"]);
 
@@ -84,7 +84,7 @@ fn denied_version_is_remembered_before_it_is_mirrored() {
     fixture.mirror([&app()]).expect_code(0);
 
     fs::remove_file(fixture.cx.work_dir().join("provender.hcl")).unwrap();
-    fixture.mirror([&app()]).expect_code(12);
+    fixture.mirror([&app()]).expect_code(0);
     assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0"]);
 }
 

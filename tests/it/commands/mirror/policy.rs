@@ -81,8 +81,8 @@ fn denied_version_disappears_for_everybody_until_it_is_allowed() {
 
     // The mirror remembers the denial in a run without the project file.
     remove_project_file(&fixture);
-    let outcome = fixture.mirror(["--all-versions", NET]).expect_code(12);
-    assert!(outcome.stderr.contains("denied: deletes buckets (in this mirror)"), "{outcome}");
+    let outcome = fixture.mirror(["--all-versions", NET]).expect_code(0);
+    assert!(outcome.stdout.starts_with(DENIED), "{outcome}");
     fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(0);
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);
 
@@ -218,7 +218,7 @@ fn denied_version_is_remembered_before_it_is_mirrored() {
     fixture.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
 
     remove_project_file(&fixture);
-    fixture.mirror(["--all-versions", NET]).expect_code(12);
+    fixture.mirror(["--all-versions", NET]).expect_code(0);
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);
 }
 
