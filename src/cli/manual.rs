@@ -556,8 +556,13 @@ const JSON_RESULTS: &[(&str, &str)] = &[
         "mirror, mirror copy, mirror import",
         "`dry_run`, `packages` and `summary`. If the project file denies, holds back or allows \
          versions, `policy` is a list of objects with `address`, `version`, `decision` (`denied`, \
-         `held_back`, `allowed` or `reserved`) and `message`. If `mirror` skips versions that neither \
-         tool can run, `unsupported` is a list of objects with `address` and `version`. If it adopts \
+         `held_back`, `allowed` or `reserved`) and `message`. \
+         If the mirror does not serve all that was wanted, `remainder` is a list of objects with \
+         `address`, `reason`, and if they apply, `version`, `platform` and `detail`. The reason \
+         is `denied`, `held_back`, `pruned`, `deleted`, `filtered`, `unrunnable`, `unpublished`, \
+         `external`, `local`, `not_exported`, `superseded` or `missing`. Only `missing` fails the \
+         command. Packages that could not be fetched are in `packages` instead. If `mirror` \
+         adopts \
          packages, `adopted` is a list of objects with `address`, `size` (bytes), and the numbers of \
          `packages` and of `external` ones.",
     ),

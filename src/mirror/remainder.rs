@@ -1,6 +1,7 @@
 //! What a command wanted, less what its destination serves afterwards.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
 use serde::{Serialize, Serializer};
 
@@ -179,6 +180,20 @@ impl PackageName {
     /// only its entry has its name.
     pub fn for_entry(catalog: &Catalog, id: &EntryId) -> Self {
         Self { version: id.version(), ..Self::new(catalog.name()) }
+    }
+}
+
+impl fmt::Display for PackageName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "`{}`", self.address)?;
+        if let Some(version) = &self.version {
+            write!(f, " {version}")?;
+        }
+        if let Some(platform) = &self.platform {
+            write!(f, " for `{platform}`")?;
+        }
+
+        Ok(())
     }
 }
 

@@ -17,7 +17,10 @@ use crate::modules::{ModuleOptions, ModuleRun, OfferedVersions};
 use crate::policy::PolicyRun;
 use crate::providers::mirrored_platforms;
 use crate::wanted::{NamedPackages, TargetGroup, TargetGroups, Wanted, WantedOptions};
-use crate::{Destination, LockFileRule, Mirror, MirrorContext, Targets, UpdateMode, UpdateReport};
+use crate::{
+    Destination, Excuse, LockFileRule, Mirror, MirrorContext, PackageName, Remainder, Targets,
+    UpdateMode, UpdateReport,
+};
 
 const COPY_HINT: &str =
     "to copy a whole mirror, run `provender mirror copy --from SOURCE --to DEST`";
@@ -91,11 +94,16 @@ impl AddRequest<'_> {
                 prereleases: self.prereleases,
             };
 
+            let policy = group.context.policy();
+            policy.hide_warnings();
             Box::pin(self.add_group(group, mirror, &selection, &mut update)).await?;
+            update.selected.add_skipped(&policy.skipped_releases());
         }
 
         update.changes_status = policy.changes_status();
         policy.finish(&mut update.summary).await;
+
+        Box::pin(update.subtract(mirror, mode.write_mode())).await;
         Ok(update.into_report(mirror, mode).await)
     }
 
@@ -119,21 +127,25 @@ impl AddRequest<'_> {
         let origins = &writer.clients.modules;
         let offered = OfferedVersions::ListedOrPruned;
         let run = ModuleRun::new(origins, mirror, offered, &*reporter, &module_options);
-        let mut wanted = Box::pin(Wanted::find(group, named, options, run)).await;
+        let mut wanted = Box::pin(Wanted::find(group, named.clone(), options, run)).await;
 
-        if !reads_registries(context) && !self.targets.providers_only && !wanted.calls.is_empty() {
-            context.note(&format!("note: `--from` takes no modules; {COPY_HINT}"));
+        update.remainder.merge(omitted_modules(&wanted, &named, options));
+        if !reads_registries(context) && !self.targets.providers_only {
+            update
+                .remainder
+                .hint(Excuse::Filtered, format!("`--from` takes no modules; {COPY_HINT}"));
         }
+
         update.summary.merge(take_module_results(&mut wanted, options));
-        update.module_entries.append(&mut wanted.modules.entries);
+        update.selected.add_modules(&wanted.modules.entries);
 
         let mut providers = Box::pin(writer.add(&wanted.providers, selection, &*reporter)).await;
         if !self.targets.all_platforms && context.named_platforms().is_none() {
-            let absent = providers.skipped_version_errors();
-            providers.failures.extend(absent);
+            let absent = providers.summary.skipped_version_errors();
+            providers.summary.failures.extend(absent);
         }
 
-        update.summary.merge(providers);
+        update.add_providers(providers);
 
         if self.destination.mode == UpdateMode::Apply
             && let Some(registry) = &writer.clients.modules.registry
@@ -164,6 +176,31 @@ impl AddRequest<'_> {
             ..ModuleOptions::new(context.tool, context.settings.jobs, context.temp_dir())
         }
     }
+}
+
+/// The modules on this machine's disk, and those that the options leave out.
+fn omitted_modules(
+    wanted: &Wanted<'_>,
+    named: &NamedPackages,
+    options: WantedOptions,
+) -> Remainder {
+    let mut remainder = Remainder::default();
+    for local in wanted.modules.outcomes.iter().filter(|row| row.action == Action::Skipped) {
+        remainder.excuse(PackageName::new(&local.source), Excuse::Local);
+    }
+
+    for addr in &named.filtered {
+        remainder.excuse(PackageName::new(addr.to_string()), Excuse::Filtered);
+    }
+    if options.providers_only {
+        for (_, ResolvedCall { call, version, .. }) in &wanted.calls {
+            let version = version.as_ref().map(ToString::to_string);
+            let name = PackageName { version, ..PackageName::new(call.source.redacted()) };
+            remainder.excuse(name, Excuse::Filtered);
+        }
+    }
+
+    remainder
 }
 
 /// The gaps, and the outcomes of the modules.

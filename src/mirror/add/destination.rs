@@ -9,11 +9,11 @@ use provender_packages::provider::{
     MissingPlatformPolicy, PlatformChoice, ProviderFetcher, ProviderRequirement, SignaturePolicy,
     add_for_new_providers, add_signers,
 };
-use provender_packages::report::{Reporter, Summary};
+use provender_packages::report::Reporter;
 use provender_protocols::signature::{KnownSigners, KnownSignersFile};
 
 use crate::add::update::Update;
-use crate::providers::{PresentCheck, ProviderMirror, ProviderOptions};
+use crate::providers::{MirroredProviders, PresentCheck, ProviderMirror, ProviderOptions};
 use crate::trust::{NewKeyPolicy, TrustPolicy};
 use crate::{Mirror, MirrorContext, Overwrite, UpdateMode, UpdateReport, open_mirror};
 
@@ -129,7 +129,7 @@ impl<'a> ProviderWriter<'a> {
         requirements: &[ProviderRequirement],
         selection: &PackageSelection,
         reporter: &dyn Reporter,
-    ) -> Summary {
+    ) -> MirroredProviders {
         let Self { context, destination, mirror, trust, clients } = self;
 
         let cache = context.existing_cache();
@@ -149,7 +149,7 @@ impl<'a> ProviderWriter<'a> {
 
         let providers =
             ProviderMirror { mirror, source: &*clients.source, fetcher, trust, options };
-        let (mut summary, signers) = providers
+        let (mut mirrored, signers) = providers
             .mirror_requirements(
                 requirements,
                 &selection.platforms,
@@ -159,10 +159,10 @@ impl<'a> ProviderWriter<'a> {
             .await;
 
         if destination.mode == UpdateMode::Apply {
-            summary.failures.extend(self.save_signers(&signers).await.err());
+            mirrored.summary.failures.extend(self.save_signers(&signers).await.err());
         }
 
-        summary
+        mirrored
     }
 
     /// Further keys of a provider that a file already has are added only with `--accept-new-keys`.

@@ -5,4 +5,5 @@
 
 pub(super) mod command;
 pub(super) mod destination;
+mod subtraction;
 pub(super) mod update;

@@ -1,16 +1,14 @@
 //! The mode and the report of the commands that add to a mirror.
 
-use std::collections::BTreeSet;
-
-use futures_util::TryStreamExt;
 use serde::Serialize;
 
-use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::report::{Action, Summary, WriteMode};
 
+use crate::add::subtraction::{RunState, Selected};
 use crate::adopt::{AdoptedProvider, Adoption};
-use crate::{CatalogId, CatalogSnapshot, EntryId, Mirror, Remainder};
+use crate::providers::MirroredProviders;
+use crate::{Excuse, Mirror, PackageName, Remainder};
 
 /// Whether a command changes the mirror, or only reports what it would change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -52,8 +50,7 @@ pub(crate) struct Update {
     pub(crate) summary: Summary,
     pub(crate) remainder: Remainder,
     adopted: Vec<AdoptedProvider>,
-    /// The entries that the requested modules need.
-    pub(crate) module_entries: BTreeSet<(CatalogId, EntryId)>,
+    pub(super) selected: Selected,
     /// Whether a version is newly denied or allowed.
     pub(crate) changes_status: bool,
 }
@@ -66,7 +63,46 @@ impl Update {
 
     /// The results of an importer, which reports only the statuses that it changes.
     pub(crate) fn from_transfer(summary: Summary, remainder: Remainder) -> Self {
-        Self { changes_status: !summary.policy.is_empty(), summary, remainder, ..Self::default() }
+        let mut selected = Selected::default();
+        for kept in summary.packages.iter().filter(|row| row.action == Action::Kept) {
+            selected.add_package(kept.id.clone());
+        }
+
+        let changes_status = !summary.policy.is_empty();
+        Self { summary, remainder, selected, changes_status, ..Self::default() }
+    }
+
+    pub(super) fn add_providers(&mut self, providers: MirroredProviders) {
+        let MirroredProviders { summary, mut selected, unrunnable } = providers;
+
+        for (addr, version) in unrunnable {
+            let version = Some(version.to_string());
+            let name = PackageName { version, ..PackageName::new(addr.to_string()) };
+            self.remainder.excuse(name, Excuse::Unrunnable);
+        }
+        for skipped in summary.packages.iter().filter(|row| row.action == Action::Skipped) {
+            selected.remove(&skipped.id);
+            self.remainder.excuse(&skipped.id, Excuse::Unpublished);
+        }
+
+        for id in selected {
+            self.selected.add_package(id);
+        }
+        self.summary.merge(summary);
+    }
+
+    /// Adds what the run has selected or passed over, and the mirror does not list, to the remainder.
+    pub(super) async fn subtract(&mut self, mirror: &Mirror, mode: WriteMode) {
+        let run = RunState { mode, has_failed: self.has_failed() };
+
+        match self.selected.subtract(mirror, run).await {
+            Ok(remainder) => self.remainder.merge(remainder),
+            Err(error) => self.summary.failures.push(error),
+        }
+    }
+
+    fn has_failed(&self) -> bool {
+        self.summary.errors().chain(self.remainder.errors()).next().is_some()
     }
 
     /// Adds the error of `--check` if the run would change what clients get.
@@ -95,7 +131,7 @@ impl Update {
             "it has packages that are not adopted"
         } else if self.changes_status {
             "versions would be denied, allowed or reserved"
-        } else if self.keeps_unlisted(mirror).await? {
+        } else if !self.has_failed() && !self.selected.is_served(mirror).await? {
             "it has packages that it does not list"
         } else {
             return Ok(());
@@ -104,30 +140,5 @@ impl Update {
         Err(ExitCode::Difference
             .error(format!("the mirror is not up to date: {reason}"))
             .hint("run the command without `--check` to update it"))
-    }
-
-    /// Whether a requested package needs no download, but is pruned or in no catalog.
-    async fn keeps_unlisted(&self, mirror: &Mirror) -> Result<bool, Diagnostic> {
-        let mut needed = self.module_entries.clone();
-        for package in self.summary.packages.iter().filter(|row| row.action == Action::Kept) {
-            // A kept package without a verdict is in no catalog.
-            if package.verdict.is_none() {
-                return Ok(true);
-            }
-
-            let PackageId { addr, version, .. } = package.id.clone();
-            needed.insert((CatalogId::Provider(addr), EntryId::Provider(version)));
-        }
-
-        let mut catalogs = mirror.read_all().await?;
-        while let Some(CatalogSnapshot { catalog, .. }) = catalogs.try_next().await? {
-            for entry in catalog.entries().filter(|entry| entry.status.is_pruned()) {
-                if needed.contains(&(catalog.id.clone(), entry.id())) {
-                    return Ok(true);
-                }
-            }
-        }
-
-        Ok(false)
     }
 }

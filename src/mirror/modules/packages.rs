@@ -12,7 +12,7 @@ use provender_packages::module::{
     FetchedModulePackage, ModuleInstallError, ModuleJob, ModulePackage, ResolvedModuleJob,
     ScratchDir,
 };
-use provender_packages::report::{Action, ModuleOutcome, Reporter, WriteMode};
+use provender_packages::report::{Action, ModuleOutcome, Reporter};
 use provender_project::SuppliedPackage;
 
 use crate::modules::expected::ExpectedModule;
@@ -34,7 +34,6 @@ pub(super) trait CallTrees {
 pub(super) struct ModulePackages<'r> {
     writer: ModuleWriter<'r>,
     reporter: &'r dyn Reporter,
-    mode: WriteMode,
     /// By [`ModulePackage::key`]. Each is locked while its package is stored.
     states: Mutex<BTreeMap<String, Arc<tokio::sync::Mutex<PackageStates>>>>,
     /// The outcome of each package that has not failed.
@@ -84,15 +83,10 @@ impl PackageStates {
 }
 
 impl<'r> ModulePackages<'r> {
-    pub(super) fn new(
-        writer: ModuleWriter<'r>,
-        reporter: &'r dyn Reporter,
-        mode: WriteMode,
-    ) -> Self {
+    pub(super) fn new(writer: ModuleWriter<'r>, reporter: &'r dyn Reporter) -> Self {
         Self {
             writer,
             reporter,
-            mode,
             states: Mutex::default(),
             outcomes: Mutex::default(),
             entries: Mutex::default(),
@@ -175,10 +169,6 @@ impl<'r> ModulePackages<'r> {
     }
 
     fn report(&self, call: &ResolvedModuleJob, action: Action, trees: &dyn CallTrees) {
-        if action == Action::Skipped && self.mode == WriteMode::Write {
-            warn_of_local_disk(&call_label(&call.job, trees, self.scratch()));
-        }
-
         let source = match &call.package {
             ModulePackage::Release(addr, _) => addr.to_string(),
             ModulePackage::Remote(module) => module.module.redacted().to_string(),
@@ -218,13 +208,6 @@ pub(super) fn call_label(job: &ModuleJob, trees: &dyn CallTrees, scratch: &Scrat
     let location = &job.call.location;
     let file = scratch.display_path(&location.file);
     trees.label(job, &Location::new(file, location.line).to_string())
-}
-
-/// Says that no mirror has the module that `label` names.
-pub(crate) fn warn_of_local_disk(label: &str) {
-    tracing::warn!(
-        "{label} is on a local disk and is not mirrored; clients need it at the same path"
-    );
 }
 
 /// The commit that a call of a repository is locked at.

@@ -82,7 +82,7 @@ impl<'r> ModuleRun<'r> {
         options: &'r ModuleOptions,
     ) -> Self {
         let writer = ModuleWriter::new(origins, mirror, options);
-        let packages = Box::new(ModulePackages::new(writer, reporter, options.mode));
+        let packages = Box::new(ModulePackages::new(writer, reporter));
         let access = Access::Storage(packages, StoredVersions { mirror, offered });
 
         Self { origins, options, access, results: MirroredModules::default() }

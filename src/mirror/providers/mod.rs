@@ -14,5 +14,5 @@ pub use batch::find_package;
 pub(crate) use package::pinned_key;
 pub use package::preview_package;
 pub(crate) use run::archive_at;
-pub(crate) use run::mirrored_platforms;
+pub(crate) use run::{MirroredProviders, mirrored_platforms};
 pub use run::{PresentCheck, ProviderMirror, ProviderOptions};

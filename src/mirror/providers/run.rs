@@ -21,7 +21,7 @@ use provender_packages::provider::{
     ProviderRequirement, Resolution, SourceError, VersionChoice, resolve, run_largest_first,
 };
 use provender_packages::report::{
-    Action, PackageOutcome, Summary, WriteMode, package_span, provider_span,
+    Action, PackageOutcome, Releases, Summary, WriteMode, package_span, provider_span,
 };
 use provender_project::PackageHasher;
 use provender_protocols::signature::{KnownSigners, Verdict};
@@ -89,6 +89,14 @@ pub struct ProviderMirror<'a> {
     pub options: ProviderOptions,
 }
 
+/// What a run has selected, and what it did.
+pub(crate) struct MirroredProviders {
+    pub(crate) summary: Summary,
+    pub(crate) selected: BTreeSet<PackageId>,
+    /// The releases that were passed over because neither tool can run them.
+    pub(crate) unrunnable: Releases,
+}
+
 /// The state that the packages of a run share.
 pub(super) struct Run<'a> {
     pub(crate) context: &'a ProviderMirror<'a>,
@@ -136,7 +144,7 @@ impl ProviderMirror<'_> {
         platforms: &PlatformChoice,
         prereleases: Prereleases,
         temp_dir: &Path,
-    ) -> (Summary, KnownSigners) {
+    ) -> (MirroredProviders, KnownSigners) {
         self.skip_refused_versions(requirements).await;
 
         let jobs = self.options.jobs;
@@ -150,13 +158,14 @@ impl ProviderMirror<'_> {
         let may_download = self.options.mode == WriteMode::Write;
         let locked = HashesByVersion::new(requirements, may_download.then_some(hasher));
 
-        let unsupported = std::mem::take(&mut resolution.unsupported);
+        let selected = resolution.packages.clone();
+        let unrunnable = std::mem::take(&mut resolution.unsupported);
         let optional = std::mem::take(&mut resolution.optional);
         let (summary, signers) = Run::new(self, locked).run(resolution).await;
 
-        let mut summary = Summary { unsupported, optional, ..summary };
+        let mut summary = Summary { optional, ..summary };
         summary.suggest_denials();
-        (summary, signers)
+        (MirroredProviders { summary, selected, unrunnable }, signers)
     }
 
     /// Makes open selections pass over the versions that the mirror does not take, as its clients do.

@@ -15,7 +15,7 @@ use provender_packages::report::{
 };
 use provender_project::{CachedSupplier, CallPackage, NamedRoot, ParsedLockFile, ResolvedCall};
 
-use crate::modules::{MirroredModules, ModuleOptions, ModuleRun, warn_of_local_disk};
+use crate::modules::{MirroredModules, ModuleOptions, ModuleRun};
 use crate::verify::selection::StoredProviders;
 use crate::wanted::{NamedPackages, TargetGroup, TargetGroups, Wanted, WantedOptions};
 use crate::{MirrorContext, Targets};
@@ -135,7 +135,9 @@ impl CheckedNeeds {
             CallPackage::Hashed(_) | CallPackage::Installed if is_on_local_disk(module) => {
                 let place =
                     root.name.as_ref().map(|name| format!(" in `{name}`")).unwrap_or_default();
-                warn_of_local_disk(&format!("module `{key}` from `{source}`{place}"));
+                tracing::warn!(
+                    "module `{key}` from `{source}`{place} is on a local disk and is not mirrored; clients need it at the same path"
+                );
                 outcome.action = Action::Skipped;
             }
             CallPackage::Hashed(_) | CallPackage::Installed => outcome.action = Action::Verified,

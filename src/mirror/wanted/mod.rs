@@ -88,7 +88,7 @@ impl<'g> Wanted<'g> {
         options: WantedOptions,
         mut run: ModuleRun<'_>,
     ) -> Self {
-        let NamedPackages { providers, mut modules } = named;
+        let NamedPackages { providers, mut modules, filtered: _ } = named;
         let mut wanted = Self { providers, ..Self::default() };
 
         for file in &group.lock_files {

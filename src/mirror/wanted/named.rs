@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use provender_foundation::address::{ModuleRequest, ProviderRequest};
-use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
+use provender_foundation::address::{ModuleAddr, ModuleRequest, ProviderRequest};
+use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::RunContext;
 use provender_packages::provider::{Necessity, ProviderRequirement, VersionLimit};
 use provender_protocols::http::SpecifiedBy;
@@ -17,6 +17,8 @@ use crate::wanted::{TargetGroup, WantedOptions};
 pub(crate) struct NamedPackages {
     pub(crate) providers: Vec<ProviderRequirement>,
     pub(crate) modules: Vec<ModuleMirrorRequirement>,
+    /// The `module` blocks that do not count, because only providers are wanted.
+    pub(crate) filtered: Vec<ModuleAddr>,
 }
 
 impl NamedPackages {
@@ -67,15 +69,12 @@ impl NamedPackages {
             ));
         }
 
-        let modules = project.file.modules(context.tool);
-        if options.providers_only && !modules.is_empty() {
-            let path = project.path.user_display();
-            return context.note(&format!(
-                "note: skipped the `module` blocks in `{path}`, and their providers"
-            ));
-        }
+        for (addr, block) in project.file.modules(context.tool) {
+            if options.providers_only {
+                self.filtered.push(addr.clone());
+                continue;
+            }
 
-        for (addr, block) in modules {
             context.warn_if_tool_is_assumed(addr.hostname());
 
             let request =

@@ -4,9 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Serialize, Serializer};
 
-use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::version::Version;
 use provender_protocols::signature::Verdict;
 
 use crate::report::action::Action;
@@ -22,8 +20,6 @@ pub struct SummaryDocument {
     packages: Vec<PackageRow>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     policy: Vec<PolicyRow>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    unsupported: Vec<ReleaseRow>,
     #[serde(rename = "summary")]
     pub totals: Totals,
 }
@@ -40,7 +36,6 @@ impl SummaryDocument {
         let mut document = Self::from_rows(packages);
         for summary in summaries {
             document.policy.extend(summary.policy.iter().map(PolicyRow::new));
-            document.unsupported.extend(summary.unsupported.iter().map(ReleaseRow::new));
             document.totals.failed += summary.failures.len();
         }
 
@@ -49,12 +44,7 @@ impl SummaryDocument {
 
     /// Computes the totals from the rows. The document has no policy decisions.
     pub fn from_rows(packages: Vec<PackageRow>) -> Self {
-        Self {
-            totals: Totals::new(&packages),
-            packages,
-            policy: Vec::new(),
-            unsupported: Vec::new(),
-        }
+        Self { totals: Totals::new(&packages), packages, policy: Vec::new() }
     }
 }
 
@@ -195,19 +185,6 @@ impl PolicyRow {
     fn new(outcome: &PolicyOutcome) -> Self {
         let PolicyOutcome { address, version, decision, description } = outcome.clone();
         Self { address, version, decision: decision.name(), message: description }
-    }
-}
-
-/// A version of a provider.
-#[derive(Debug, Serialize)]
-struct ReleaseRow {
-    address: String,
-    version: String,
-}
-
-impl ReleaseRow {
-    fn new((addr, version): &(ProviderAddr, Version)) -> Self {
-        Self { address: addr.to_string(), version: version.to_string() }
     }
 }
 

@@ -90,8 +90,6 @@ pub struct Summary {
     pub modules: Vec<ModuleOutcome>,
     /// The versions that a mirror denies, holds back or allows again.
     pub policy: BTreeSet<PolicyOutcome>,
-    /// The releases that a selection of many versions has skipped, because neither tool can run them.
-    pub unsupported: Releases,
     /// The releases that were selected only as older ones of many.
     pub optional: Releases,
     /// Failures that concern no single package, such as an address without a matching version.
@@ -146,7 +144,6 @@ impl Summary {
         self.failures.extend(errors);
 
         self.policy.extend(other.policy);
-        self.unsupported.extend(other.unsupported);
         self.optional.extend(other.optional);
         self.failures.extend(other.failures);
         self.written_lock_files.extend(other.written_lock_files);

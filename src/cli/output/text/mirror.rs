@@ -20,7 +20,7 @@ use crate::output::lines::Lines;
 use crate::output::progress::describe_verdict;
 use crate::output::table::Table;
 use crate::output::text::remainder::remainder_lines;
-use crate::output::text::summary::{SummaryFormat, plan_lines};
+use crate::output::text::summary::{SummaryFormat, plan_lines, update_lines};
 use crate::output::wrap::message_lines;
 use crate::output::{Printer, Report, TerminalDialog, format_list, stdout_width};
 
@@ -45,12 +45,12 @@ impl Report for UpdateReport {
             printer.summary(adopted_lines("adopted", &self.adopted));
         }
 
-        printer.summary(remainder_lines(&self.remainder));
-
         let Summary { packages, modules, policy, .. } = &self.summary;
         let is_empty = packages.is_empty() && modules.is_empty() && policy.is_empty();
         if self.adopted.is_empty() || !is_empty {
-            printer.summary(SummaryFormat::Packages.lines(&self.summary));
+            printer.summary(update_lines(&self.summary, &self.remainder));
+        } else {
+            printer.summary(remainder_lines(&self.remainder));
         }
     }
 

@@ -34,8 +34,8 @@ fn line(excused: &ExcusedPackages<'_>) -> String {
         });
     }
 
-    let verb = if packages.len() == 1 { "is" } else { "are" };
-    let predicate = predicate(*excuse, if is_shared { first_detail } else { None });
+    let (verb, pronoun) = if packages.len() == 1 { ("is", "it is") } else { ("are", "they are") };
+    let predicate = predicate(*excuse, pronoun, if is_shared { first_detail } else { None });
     let hint = hint.map(|hint| format!("; {hint}")).unwrap_or_default();
     format!("{} {verb} {predicate}{hint}", format_long_list(&subjects))
 }
@@ -62,12 +62,12 @@ fn versions_and_platforms(names: &[&PackageName]) -> String {
 }
 
 /// Completes "version 1.2.3 is …".
-fn predicate(excuse: Excuse, detail: Option<&str>) -> String {
+fn predicate(excuse: Excuse, pronoun: &str, detail: Option<&str>) -> String {
     let detail = |prefix| detail.map(|detail| format!("{prefix}{detail}")).unwrap_or_default();
 
     match excuse {
         Excuse::Denied => format!("denied{}", detail(": ")),
-        Excuse::HeldBack => format!("held back{}, because it is too new", detail(" ")),
+        Excuse::HeldBack => format!("held back{}, because {pronoun} too new", detail(" ")),
         Excuse::Pruned => "pruned".to_owned(),
         Excuse::Deleted => "deleted".to_owned(),
         Excuse::Filtered => "filtered out by the options".to_owned(),
@@ -76,6 +76,6 @@ fn predicate(excuse: Excuse, detail: Option<&str>) -> String {
         Excuse::External => "external: listed, but stored outside the mirror".to_owned(),
         Excuse::NotExported => "neither in the export nor in the mirror".to_owned(),
         Excuse::Superseded => "older in the source, so the newer branches stay".to_owned(),
-        Excuse::Local => "local to this machine, and not mirrored".to_owned(),
+        Excuse::Local => "on a local disk and not mirrored; clients need the same path".to_owned(),
     }
 }

@@ -5,7 +5,10 @@ use std::time::Duration;
 
 use provender_configuration::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use provender_foundation::address::PackageId;
-use provender_packages::report::{Action, Summary, format_bytes, pluralize};
+use provender_mirror::{PackageName, Remainder};
+use provender_packages::report::{
+    Action, PolicyDecision, PolicyOutcome, Summary, format_bytes, pluralize,
+};
 use provender_project::RootsSummary;
 
 use crate::output::changes::ModulePackageKey;
@@ -13,6 +16,7 @@ use crate::output::error_report::ErrorReport;
 use crate::output::lines::Lines;
 use crate::output::printer::Verbosity;
 use crate::output::table::Table;
+use crate::output::text::remainder::remainder_lines;
 use crate::output::{format_list, format_roots};
 
 /// What a command counts in its summary.
@@ -40,12 +44,7 @@ const ACTIONS: [(Action, &str); 10] = [
 impl SummaryFormat {
     /// The summary of a run, e.g. `mirrored 3 packages (12.0 MiB) and 1 module, 2 failures`.
     pub(crate) fn lines(self, summary: &Summary) -> Lines {
-        let mut lines = policy_lines(summary);
-        lines.extend(unsupported_lines(summary));
-        if summary.policy.is_empty() || !self.parts(&[summary]).is_empty() {
-            lines.extend(self.lines_for_roots(&[(None, summary)]));
-        }
-        lines
+        self.lines_for_roots(&[(None, summary)])
     }
 
     /// The summary of a run over root modules. With `-v`, a line for each root module precedes it.
@@ -191,10 +190,30 @@ pub(super) fn module_count(summaries: &[&Summary], action: Action) -> usize {
     with_action(modules, action).len()
 }
 
-/// One line for the versions of each address that were denied, held back or allowed for one reason.
-fn policy_lines(summary: &Summary) -> Lines {
+/// The summary of a change to a mirror: its new statuses, what it leaves out, and the counts.
+pub(crate) fn update_lines(summary: &Summary, remainder: &Remainder) -> Lines {
+    let mut lines = policy_lines(summary, remainder);
+    lines.extend(remainder_lines(remainder));
+
+    let format = SummaryFormat::Packages;
+    let has_news = !summary.policy.is_empty() || remainder.errors().next().is_some();
+    if !has_news || !format.parts(&[summary]).is_empty() {
+        lines.extend(format.lines(summary));
+    }
+    lines
+}
+
+/// One line for the versions of each address that got a status for one reason, unless `remainder`
+/// names them.
+fn policy_lines(summary: &Summary, remainder: &Remainder) -> Lines {
+    let is_named = |outcome: &PolicyOutcome| {
+        let version = Some(outcome.version.clone());
+        matches!(outcome.decision, PolicyDecision::Denied | PolicyDecision::HeldBack)
+            && remainder.contains(&PackageName { version, ..PackageName::new(&outcome.address) })
+    };
+
     let mut groups: BTreeMap<_, Vec<String>> = BTreeMap::new();
-    for decision in &summary.policy {
+    for decision in summary.policy.iter().filter(|outcome| !is_named(outcome)) {
         groups
             .entry((&decision.address, &decision.description))
             .or_default()
@@ -206,20 +225,6 @@ fn policy_lines(summary: &Summary) -> Lines {
         format!("`{address}` {} {verb} {description}", format_list(&versions))
     };
     groups.into_iter().map(line).collect()
-}
-
-/// One line for each provider with releases that neither tool can run.
-fn unsupported_lines(summary: &Summary) -> Lines {
-    let mut counts = BTreeMap::new();
-    for (addr, _) in &summary.unsupported {
-        *counts.entry(addr).or_default() += 1;
-    }
-
-    let line = |(addr, count)| {
-        let versions = pluralize(count, "version");
-        format!("skipped {versions} of `{addr}` that neither `terraform` nor `tofu` can run")
-    };
-    counts.into_iter().map(line).collect()
 }
 
 fn join_parts(parts: &[String]) -> String {

@@ -244,12 +244,9 @@ fn source_that_cannot_be_mirrored_is_reported_and_stops_nothing() {
     fixture.cx.write("root/main.tf", calls);
 
     let outcome = fixture.mirror(["--root", "root"]).expect_code(1);
-    for words in [
-        "module `disk` from `file://[TEMP]/place/disk` (root/main.tf:4) is on a local disk and is not mirrored",
-        "error: cannot mirror module `other` (root/main.tf:7)\n  caused by: `hg` sources are not supported yet",
-    ] {
-        assert!(outcome.stderr.contains(words), "{outcome}");
-    }
+    let error = "error: cannot mirror module `other` (root/main.tf:7)\n  caused by: `hg` sources are not supported yet";
+    assert!(outcome.stderr.contains(error), "{outcome}");
+    assert!(outcome.stdout.contains("/place/disk is on a local disk"), "{outcome}");
     assert!(outcome.stdout.contains("mirrored 2 packages (2.7 KiB) and 3 modules"), "{outcome}");
 }
 

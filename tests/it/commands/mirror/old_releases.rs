@@ -40,9 +40,9 @@ fn suggested_block(outcome: &Outcome) -> Option<&str> {
 }
 
 #[test]
-fn unsupported_releases_are_skipped_and_counted() {
+fn unsupported_releases_are_skipped_and_named() {
     let fixture = with_unsupported_releases();
-    let line = format!("skipped 2 versions of {NET} that neither terraform nor tofu can run");
+    let line = format!("{NET} 1.0.0, 4.0.0 are built for a protocol that neither tool can run");
 
     let dry_run = fixture.mirror([NET, "--all-versions", "--dry-run"]).expect_code(0);
     let run = fixture.mirror([NET, "--all-versions"]).expect_code(0);
@@ -53,8 +53,8 @@ fn unsupported_releases_are_skipped_and_counted() {
     assert_eq!(listed(&fixture), ["2.0.0", "3.0.0"]);
 
     let outcome = fixture.mirror([NET, "--all-versions", "--json"]).expect_code(0);
-    let release = |version| json!({ "address": NET, "version": version });
-    assert_eq!(outcome.result()["unsupported"], json!([release("1.0.0"), release("4.0.0")]));
+    let release = |version| json!({ "address": NET, "version": version, "reason": "unrunnable" });
+    assert_eq!(outcome.result()["remainder"], json!([release("1.0.0"), release("4.0.0")]));
 }
 
 #[test]
@@ -64,7 +64,7 @@ fn unsupported_releases_do_not_count_towards_latest() {
 
         let outcome = fixture.mirror([NET, "--latest", latest]).expect_code(0);
 
-        assert!(outcome.stdout.contains("skipped 1 version of"), "{outcome}");
+        assert!(outcome.stdout.contains("4.0.0 is built for"), "{outcome}");
         assert_eq!(listed(&fixture), expected);
     }
 }

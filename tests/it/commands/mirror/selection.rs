@@ -123,6 +123,7 @@ fn missing_platform_can_be_skipped() {
     assert_snapshot!(fixture.mirror(skip), @"
     code: 0
     --- stdout
+    registry.example.test/acme/net 1.1.0 for aix_ppc64 is not published
     mirrored 1 package (1.3 KiB), skipped 1 package
     --- stderr
     + registry.example.test/acme/net 1.1.0
@@ -136,6 +137,7 @@ fn missing_platform_can_be_skipped() {
     action  address                         version  platform     size
     skip    registry.example.test/acme/net  1.1.0    aix_ppc64    ?
     keep    registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB
+    registry.example.test/acme/net 1.1.0 for aix_ppc64 is not published
     kept 1 package (1.3 KiB), skipped 1 package
     --- stderr
     ");
@@ -284,6 +286,7 @@ fn platforms_of_the_mirror_are_the_default() {
     assert_snapshot!(fixture.run(["mirror", "--to", "mirror", "registry.example.test/acme/dns"]), @"
     code: 0
     --- stdout
+    registry.example.test/acme/dns 1.0.0 for aix_ppc64 is not published
     mirrored 1 package (1.3 KiB), skipped 1 package
     --- stderr
     + registry.example.test/acme/dns 1.0.0
