@@ -197,6 +197,7 @@ async fn plan(
 ) -> Result<PrunePlan, Diagnostic> {
     let mut plan = PrunePlan::default();
     let mut is_any_left = false;
+    let mut maybe_cached = 0;
 
     let mut catalogs = mirror.preview_all(Preview::Indexed).await?;
     while let Some(catalog) = catalogs.try_next().await? {
@@ -205,6 +206,11 @@ async fn plan(
             if matches!(step, Step::Keep | Step::KeepAdopted) {
                 is_any_left |= entry.status.is_listed();
                 continue;
+            }
+
+            let was_downloaded = step == Step::Hide && entry.used.is_some();
+            if was_downloaded && !retention.needed.knows_clients_of(&catalog.id) {
+                maybe_cached += 1;
             }
 
             catalog.check_understood()?;
@@ -216,9 +222,21 @@ async fn plan(
         plan.catalogs.push(catalog.id.clone());
     }
 
+    warn_about_caches(maybe_cached);
+
     let hides_any = plan.report.listing.entries.iter().any(|entry| entry.status.is_listed());
     plan.report.empties_mirror = hides_any && !is_any_left;
     Ok(plan)
+}
+
+/// A client with a cache asks only for the list of versions, so its use leaves no record.
+fn warn_about_caches(downloaded: usize) {
+    if downloaded > 0 {
+        let versions = pluralize(downloaded, "version");
+        tracing::warn!(
+            "clients with a cache do not show as use, and may still need {versions} that they have downloaded; to keep what your root modules need, pass `--recursive` or `--root DIR`"
+        );
+    }
 }
 
 async fn prune_catalogs(

@@ -25,6 +25,8 @@ pub(super) struct PackagesToKeep {
     modules: BTreeSet<(CatalogId, EntryId)>,
     /// Whether all modules count as needed, for `--providers-only` or because calls are unknown.
     has_all_modules: bool,
+    has_roots: bool,
+    has_lock_files: bool,
 }
 
 impl PackagesToKeep {
@@ -44,6 +46,9 @@ impl PackagesToKeep {
 
         let mut needed = Self { has_all_modules: targets.providers_only, ..Self::default() };
         for group in &groups {
+            needed.has_roots |= !group.roots.is_empty();
+            needed.has_lock_files |= !group.lock_files.is_empty();
+
             let mut wanted = needed.add(group, mirror, OfferedVersions::Listed).await?;
             if !module_errors(&wanted).is_empty() || !wanted.modules.unselected.is_empty() {
                 // The files of a pruned version stay if a call matches nothing else.
@@ -55,6 +60,11 @@ impl PackagesToKeep {
         }
 
         Ok(needed)
+    }
+
+    /// Whether any target says which entries of a catalog clients use. Lock files list no modules.
+    pub(super) fn knows_clients_of(&self, catalog: &CatalogId) -> bool {
+        self.has_roots || (self.has_lock_files && matches!(catalog, CatalogId::Provider(_)))
     }
 
     pub(super) fn has_module(&self, key: &(CatalogId, EntryId)) -> bool {
