@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
-use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::hash::{CommitId, PackageIdentity, Sha256Digest};
