@@ -13,6 +13,5 @@ mod run;
 pub use batch::find_package;
 pub(crate) use package::pinned_key;
 pub use package::preview_package;
-pub(crate) use run::archive_at;
 pub(crate) use run::{MirroredProviders, mirrored_platforms};
 pub use run::{PresentCheck, ProviderMirror, ProviderOptions};

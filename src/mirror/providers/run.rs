@@ -638,7 +638,7 @@ fn are_recorded(catalog: &Catalog, requests: &Requests) -> bool {
 }
 
 /// The package whose archive belongs at `path`.
-pub(crate) fn archive_at(addr: &ProviderAddr, path: &MirrorPath) -> Option<PackageId> {
+fn archive_at(addr: &ProviderAddr, path: &MirrorPath) -> Option<PackageId> {
     let (version, platform) = parse_packed_name(path.as_str().rsplit('/').next()?, addr.ty())?;
     let id = PackageId { addr: addr.clone(), version, platform };
     (provider_archive(&id) == *path).then_some(id)

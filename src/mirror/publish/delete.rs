@@ -17,11 +17,10 @@ use crate::git::repository_id;
 use crate::layout::unpacked_provider;
 use crate::list::ListedEntry;
 use crate::policy::apply_rules;
-use crate::providers::archive_at;
 use crate::publish::id::ADDRESS_HINT;
 use crate::{
     Catalog, CatalogId, CatalogSnapshot, Confirmation, Contents, Entry, EntryId, EntryOrigin,
-    IndexCheck, Mirror, MirrorContext, Status, existing_mirror,
+    Mirror, MirrorContext, existing_mirror,
 };
 
 /// Which package `mirror delete` removes, and from which mirror.
@@ -62,20 +61,21 @@ pub async fn delete(
     }
 
     let mirror = existing_mirror(context, &location).await?;
+    let inventory = mirror.existing_inventory().await?;
     let rules = &context.policy().rules;
 
     let mut targets = Vec::new();
     let mut entries = Vec::new();
     for (catalog, id) in find_candidates(&mirror, request.release).await? {
         let snapshot = mirror.read_for_update(&catalog).await?;
-        let mut preview = match mirror.survey(snapshot.clone()).await? {
+        let mut preview = match mirror.survey_fully(&inventory, snapshot.clone()).await? {
             Some(survey) => survey.preview(),
             None => Catalog::clone(&snapshot.catalog),
         };
 
         if let Some(entry) = begin_deletion(&mut preview, &id, rules) {
             entries.push(ListedEntry::new(&preview, &entry));
-            targets.push((snapshot, id));
+            targets.push((snapshot, entry));
         }
     }
 
@@ -83,8 +83,8 @@ pub async fn delete(
     let dry_run = request.mode == WriteMode::DryRun;
     if !dry_run {
         confirm(request.confirmation, &entries).await?;
-        for (snapshot, id) in &mut targets {
-            delete_entry(&mirror, snapshot, id, rules).await?;
+        for (snapshot, entry) in &mut targets {
+            delete_entry(&mirror, snapshot, entry, rules).await?;
         }
     }
 
@@ -92,7 +92,7 @@ pub async fn delete(
         dry_run,
         address: first.name.clone(),
         version: first.version.clone(),
-        denied: matches!(first.status, Status::Denied { .. }),
+        denied: first.status.is_denied(),
     })
 }
 
@@ -152,10 +152,16 @@ fn not_deletable(release: &str, location: &MirrorLocation) -> Diagnostic {
 async fn delete_entry(
     mirror: &Mirror,
     snapshot: &mut CatalogSnapshot,
-    id: &EntryId,
+    planned: &Entry,
     rules: &ReleaseRules,
 ) -> Result<(), Diagnostic> {
+    let id = &planned.id();
     let begin = |catalog: &mut Catalog| {
+        // A package that no index lists has no entry yet.
+        if planned.status.is_denied() && catalog.get(id).is_none() {
+            catalog.decide(without_packages(planned.clone()));
+        }
+
         begin_deletion(catalog, id, rules).ok_or_else(|| {
             ExitCode::Local.error("another process has allowed the package; nothing was deleted")
         })
@@ -166,7 +172,7 @@ async fn delete_entry(
     delete_strays(mirror, snapshot, id).await?;
 
     let finish = |catalog: &mut Catalog| {
-        if let Some(entry) = catalog.get(id).filter(|entry| is_denied(entry)) {
+        if let Some(entry) = catalog.get(id).filter(|entry| entry.status.is_denied()) {
             catalog.insert(without_packages(entry.clone()));
         }
         Ok(())
@@ -180,8 +186,12 @@ fn begin_deletion(catalog: &mut Catalog, id: &EntryId, rules: &ReleaseRules) -> 
     // The denial may be only in the project file, since a server does not store its rules.
     let mut decided = catalog.only(id);
     apply_rules(&mut decided, rules);
-    let mut entries = catalog.get(id).into_iter().chain(decided.get(id));
-    let denied = entries.find(|entry| is_denied(entry)).cloned();
+    let denial =
+        |catalog: &Catalog| catalog.get(id).filter(|entry| entry.status.is_denied()).cloned();
+    if let (None, Some(entry)) = (denial(catalog), denial(&decided)) {
+        catalog.decide(entry);
+    }
+    let denied = denial(catalog);
 
     if let Some(mut published) = catalog.immutable_entry(id).cloned() {
         catalog.delete_published(id);
@@ -193,15 +203,10 @@ fn begin_deletion(catalog: &mut Catalog, id: &EntryId, rules: &ReleaseRules) -> 
     }
 
     let denied = denied?;
-    catalog.insert(denied.clone());
     if !denied.files(&catalog.id).is_empty() {
         catalog.keep_digests(id);
     }
     Some(denied)
-}
-
-fn is_denied(entry: &Entry) -> bool {
-    matches!(entry.status, Status::Denied { .. })
 }
 
 /// The entry as if it had been denied before it was mirrored. Only versions have such entries.
@@ -215,7 +220,7 @@ fn without_packages(mut entry: Entry) -> Entry {
     Entry { origin: EntryOrigin::Added, provenance: None, ..entry }
 }
 
-/// Deletes the archives of a provider version that its catalog lacks. The tools would install them
+/// Deletes the packages of a provider version that its catalog lacks. The tools would install them
 /// from a filesystem mirror.
 async fn delete_strays(
     mirror: &Mirror,
@@ -227,9 +232,14 @@ async fn delete_strays(
         return Ok(());
     };
 
-    let check = IndexCheck::Entries(BTreeSet::new());
-    let mut strays = mirror.backend().plan(catalog, &check).await?.strays;
-    strays.retain(|path| archive_at(addr, path).is_some_and(|stray| stray.version == *version));
+    let mut found = mirror.find_by_path(addr, &catalog.id.package_dir()).await?;
+    found.retain(|package| package.id.version == *version);
+
+    let mut strays = Vec::new();
+    for package in found {
+        strays.extend(package.files.into_keys());
+        strays.push(package.path);
+    }
     mirror.backend().delete(&catalog.id, &strays).await
 }
 

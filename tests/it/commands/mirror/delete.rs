@@ -105,3 +105,20 @@ fn every_kind_of_module_is_deleted_and_returns_once_it_is_allowed() {
     assert_eq!(package_files(&fixture).len(), count);
     run(&fixture, "mirror verify --mirror mirror").expect_code(0);
 }
+
+#[test]
+fn unpacked_provider_without_a_catalog_is_deleted_and_denied() {
+    let fixture = Fixture::standard();
+    let plugin = |version: &str| {
+        let path = format!("mirror/{NET}/{version}/{LINUX}/terraform-provider-net_v{version}");
+        fixture.cx.write(&path, "plugin")
+    };
+    let [denied, other] = ["1.0.0", "1.1.0"].map(plugin);
+
+    fixture.cx.write("provender.hcl", format!("deny \"{NET}@1.0.0\" {{}}\n"));
+    run(&fixture, &format!("mirror delete {NET}@1.0.0 --mirror mirror --yes")).expect_code(0);
+    assert!(!denied.parent().unwrap().exists() && other.exists());
+
+    let listing = run(&fixture, "mirror list --mirror mirror --json").result();
+    assert_eq!(listing["entries"][0]["status"]["kind"], "denied");
+}
