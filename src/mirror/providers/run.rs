@@ -100,7 +100,7 @@ pub(crate) struct MirroredProviders {
 /// The state that the packages of a run share.
 pub(super) struct Run<'a> {
     pub(crate) context: &'a ProviderMirror<'a>,
-    pub(crate) locked: HashesByVersion<'a>,
+    pub(crate) locked: &'a HashesByVersion<'a>,
     /// The keys with which registries have signed the packages that were accepted.
     pub(crate) signers: Mutex<KnownSigners>,
     summary: Mutex<Summary>,
@@ -161,10 +161,13 @@ impl ProviderMirror<'_> {
         let selected = resolution.packages.clone();
         let unrunnable = std::mem::take(&mut resolution.unsupported);
         let optional = std::mem::take(&mut resolution.optional);
-        let (summary, signers) = Run::new(self, locked).run(resolution).await;
+        let (summary, signers) = Run::new(self, &locked).run(resolution).await;
 
         let mut summary = Summary { optional, ..summary };
         summary.suggest_denials();
+
+        let source = CachedFetcher { source: self.source, fetcher: self.fetcher };
+        summary.failures.extend(locked.find_errors(source, self.options.tool).await);
         (MirroredProviders { summary, selected, unrunnable }, signers)
     }
 
@@ -189,7 +192,7 @@ impl ProviderMirror<'_> {
     /// Mirrors exactly these packages, unless the mirror has them.
     pub async fn mirror_packages(&self, packages: BTreeSet<PackageId>) -> Summary {
         let resolution = Resolution { packages, ..Resolution::default() };
-        Run::new(self, HashesByVersion::default()).run(resolution).await.0
+        Run::new(self, &HashesByVersion::default()).run(resolution).await.0
     }
 
     fn batch_context(&self) -> BatchContext<'_> {
@@ -198,7 +201,7 @@ impl ProviderMirror<'_> {
 }
 
 impl<'a> Run<'a> {
-    fn new(context: &'a ProviderMirror<'a>, locked: HashesByVersion<'a>) -> Self {
+    fn new(context: &'a ProviderMirror<'a>, locked: &'a HashesByVersion<'a>) -> Self {
         Self { context, locked, signers: Mutex::default(), summary: Mutex::default() }
     }
 
@@ -222,11 +225,7 @@ impl<'a> Run<'a> {
             WriteMode::DryRun => self.preview_jobs(jobs, &unlisted).await,
         }
 
-        let source = CachedFetcher { source: self.context.source, fetcher: self.context.fetcher };
-        let replaced = self.locked.find_errors(source, self.context.options.tool).await;
-
         let mut summary = self.summary.into_inner();
-        summary.failures.extend(replaced);
 
         // A package that the catalog rejected has two outcomes, and the failure is the later one.
         summary.packages.reverse();
