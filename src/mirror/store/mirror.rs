@@ -174,13 +174,16 @@ impl Mirror {
         catalog: &mut Catalog,
         earlier: &Catalog,
     ) -> Result<(), Diagnostic> {
+        // The denial of an archive is transferred without its file.
+        let is_archive = matches!(earlier.id, CatalogId::Archive(_));
+
         for hidden in earlier.entries().filter(|entry| !entry.status.is_listed()) {
             let id = hidden.id();
             let restored = catalog.get(&id).filter(|entry| {
                 if hidden.status.is_pruned() {
                     !entry.status.is_pruned()
                 } else {
-                    entry.status.is_listed() && earlier.evicted(&id).is_some()
+                    entry.status.is_listed() && (is_archive || earlier.evicted(&id).is_some())
                 }
             });
 

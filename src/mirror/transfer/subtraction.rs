@@ -7,7 +7,7 @@ use provender_foundation::diagnostic::{CommandLine, ExitCode, Hint, hint};
 use crate::{Catalog, Contents, Entry, EntryId, Excuse, PackageFile, PackageName, Remainder};
 
 const UNLIFTED_HINT: &str =
-    "the source has recorded no later `allow`, so that takes an `allow` block at the destination";
+    "the source has no later `allow`; to lift the denial, add an `allow` block here";
 
 /// One catalog on both sides of a transfer.
 pub(super) struct Subtraction<'a> {
