@@ -55,7 +55,7 @@ pub(crate) fn files(fixture: &Fixture, mirror: &str) -> Vec<String> {
     files
 }
 
-fn net<const N: usize>(versions: [&str; N]) -> ProviderSpec {
+pub(super) fn net<const N: usize>(versions: [&str; N]) -> ProviderSpec {
     versions.into_iter().fold(ProviderSpec::new("acme/net"), ProviderSpec::version)
 }
 
@@ -66,13 +66,13 @@ pub(crate) fn filled() -> Fixture {
     fixture
 }
 
-fn listed(fixture: &Fixture, mirror: &str) -> Vec<String> {
+pub(super) fn listed(fixture: &Fixture, mirror: &str) -> Vec<String> {
     let index = fixture.cx.read(&format!("{mirror}/{NET}/index.json"));
     let index: Value = serde_json::from_str(&index).unwrap();
     index["versions"].as_object().unwrap().keys().cloned().collect()
 }
 
-fn archive(mirror: &str, version: &str) -> String {
+pub(super) fn archive(mirror: &str, version: &str) -> String {
     format!("{mirror}/{NET}/terraform-provider-net_{version}_{LINUX}.zip")
 }
 
@@ -83,7 +83,7 @@ fn count_exported_packages(fixture: &Fixture) -> usize {
 }
 
 /// Moves the last request for every version of `acme/net` to the past.
-fn expire_requests(fixture: &Fixture, mirror: &str) {
+pub(super) fn expire_requests(fixture: &Fixture, mirror: &str) {
     let path = fixture.cx.work_dir().join(format!("{mirror}/catalogs/providers/{NET}.json"));
     change(&path, |catalog| {
         for entry in catalog["entries"].as_array_mut().unwrap() {
@@ -93,7 +93,7 @@ fn expire_requests(fixture: &Fixture, mirror: &str) {
 }
 
 /// Adds modules of every kind to `near`, for the root module in the working directory.
-fn fill_with_modules(fixture: &Fixture) {
+pub(super) fn fill_with_modules(fixture: &Fixture) {
     fixture.registry.route("/files/a.zip", Reply::body(zip(&[file("main.tf", "# a\n")])));
     let calls = [
         call("app", &app()),
@@ -104,13 +104,13 @@ fn fill_with_modules(fixture: &Fixture) {
     mirror_root(fixture);
 }
 
-fn mirror_root(fixture: &Fixture) {
+pub(super) fn mirror_root(fixture: &Fixture) {
     let arguments = ["mirror", "--to", "near", "--platform", LINUX, "--root", "."];
     fixture.run(arguments).expect_code(0);
 }
 
 /// The `main.tf` of the repository `vpc`, as installed from `far` on a machine without origins.
-fn installed_vpc(fixture: &Fixture) -> String {
+pub(super) fn installed_vpc(fixture: &Fixture) -> String {
     let cx = TestContext::new(env!("CARGO_BIN_EXE_provender"));
     cx.write("main.tf", fixture.cx.read("main.tf"));
 
@@ -249,9 +249,9 @@ fn export_whose_base_is_missing_names_its_receipt() {
     fixture.run(["mirror", "--to", "near", "--platform", "darwin_arm64", NET]).expect_code(0);
     let digest = export(&fixture, "near", "far").unwrap();
 
-    let outcome = import(&fixture, &digest, "other").expect_code(12);
-    assert!(outcome.stderr.contains("all packages in the receipt of `"), "{outcome}");
-    assert_eq!(files(&fixture, "other"), [""; 0]);
+    let outcome = import(&fixture, &digest, "other").expect_code(0);
+    assert!(outcome.stderr.contains("because of the receipt of `"), "{outcome}");
+    fixture.run(["mirror", "verify", "--mirror", "other"]).expect_code(0);
 
     import(&fixture, &digest, "far").expect_code(0);
     assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
@@ -362,7 +362,7 @@ fn version_that_the_air_gapped_side_denies_is_left_out() {
     code: 0
     --- stdout
     --- stderr
-    left out what the other mirror denies: registry.example.test/acme/net 1.1.0
+    registry.example.test/acme/net 1.1.0 is denied
     nothing new; `update.tar` was not written
     ");
 

@@ -39,5 +39,6 @@ mod selection;
 #[cfg(unix)]
 mod storage;
 mod subcommands;
+mod transfer_losses;
 mod unindexed;
 mod without_catalog;

@@ -217,6 +217,7 @@ fn new_key_is_accepted_by_import_but_not_by_copy() {
     let outcome = far.run(["mirror", "copy", "--from", &from, "--to", &to]).expect_code(10);
     assert!(outcome.stderr.contains("--accept-new-keys"), "{outcome}");
 
-    transfer(&far, &from, &to);
+    let outcome = transfer(&far, &from, &to);
+    assert!(outcome.stderr.contains("accepting the new key `"), "{outcome}");
     assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
 }

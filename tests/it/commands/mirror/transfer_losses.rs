@@ -1,0 +1,244 @@
+//! Transfers after lost, late and old updates: the destination serves what the source does, or the
+//! command names the difference.
+
+use std::fs;
+
+use insta::assert_snapshot;
+
+use super::air_gap::{
+    NET, archive, expire_requests, fill, fill_with_modules, filled, installed_vpc, listed,
+    mirror_root, net,
+};
+use super::modules::{commit, registry_with_modules};
+use crate::commands::fixture::{Fixture, LINUX};
+use crate::support::archive::zh;
+use crate::support::repository::git;
+use crate::support::{Outcome, tree};
+
+/// How a mirror reaches `far`.
+#[derive(Debug, Clone, Copy)]
+enum Method {
+    Copy,
+    Export,
+    /// With the receipt that the source wrote after its previous export.
+    OneWayDelta,
+}
+
+fn mirror(fixture: &Fixture, arguments: &str) -> Outcome {
+    fixture.cx.run(format!("mirror {arguments}").split_whitespace())
+}
+
+fn import(fixture: &Fixture, file: &str, options: &str) -> Outcome {
+    let digest = zh(&fs::read(fixture.cx.work_dir().join(file)).unwrap()).replace("zh:", "sha256:");
+    mirror(fixture, &format!("import {file} --digest {digest} --mirror far {options}"))
+}
+
+fn export_delta(fixture: &Fixture, from: &str, file: &str) {
+    let has_receipt = fixture.cx.work_dir().join(format!("{from}.json")).exists();
+    let since = if has_receipt { format!("--since {from}.json") } else { String::new() };
+
+    mirror(fixture, &format!("export {file} --mirror {from} {since}")).expect_code(0);
+    mirror(fixture, &format!("receipt {from}.json --mirror {from}")).expect_code(0);
+}
+
+fn send(fixture: &Fixture, method: Method, from: &str, options: &str) -> Outcome {
+    match method {
+        Method::Copy => return mirror(fixture, &format!("copy --from {from} --to far {options}")),
+        Method::Export => {
+            mirror(fixture, &format!("export a.tar --mirror {from}")).expect_code(0);
+        }
+        Method::OneWayDelta => export_delta(fixture, from, "a.tar"),
+    }
+
+    import(fixture, "a.tar", options)
+}
+
+/// The reason for each package that a successful command with `--json` names.
+fn reasons(outcome: Outcome) -> Vec<String> {
+    let result = outcome.expect_code(0).result();
+    let rows = result["remainder"].as_array().into_iter().flatten();
+    rows.map(|row| row["reason"].as_str().unwrap().to_owned()).collect()
+}
+
+fn back_up(fixture: &Fixture) {
+    let dir = fixture.cx.work_dir();
+    tree::copy(&dir.join("near"), &dir.join("backup"));
+}
+
+/// Updates `near` with a project file that no other command sees.
+fn fill_with_rules(fixture: &Fixture, rules: &str) {
+    let project_file = fixture.cx.write("provender.hcl", rules);
+    fill(fixture);
+    fs::remove_file(project_file).unwrap();
+}
+
+#[test]
+fn import_names_a_lost_delta_until_it_arrives() {
+    let fixture = filled();
+    export_delta(&fixture, "near", "first.tar");
+    fixture.registry.publish(&net(["1.0.0", "1.1.0", "1.2.0"]));
+    fill(&fixture);
+    export_delta(&fixture, "near", "second.tar");
+
+    let outcome = import(&fixture, "second.tar", "").expect_code(0);
+    assert!(outcome.stderr.contains("warning: the mirror lacks 2 packages"), "{outcome}");
+    assert_snapshot!(outcome.stdout, @"
+    registry.example.test/acme/net 1.0.0, 1.1.0 for linux_amd64 are neither in the export nor in the mirror
+    mirrored 1 package (1.3 KiB)
+    ");
+
+    import(&fixture, "first.tar", "").expect_code(0);
+    assert_eq!(reasons(import(&fixture, "second.tar", "--json")), [""; 0]);
+    assert_eq!(listed(&fixture, "far"), ["1.0.0", "1.1.0", "1.2.0"]);
+}
+
+#[test]
+fn repository_waits_for_the_bundle_of_a_lost_delta() {
+    let fixture = registry_with_modules();
+    fill_with_modules(&fixture);
+    send(&fixture, Method::OneWayDelta, "near", "").expect_code(0);
+
+    for name in ["two", "three"] {
+        fs::write(fixture.cx.path("vpc/main.tf"), format!("# {name}\n")).unwrap();
+        commit(&fixture.cx.path("vpc"));
+        mirror_root(&fixture);
+        export_delta(&fixture, "near", name);
+    }
+
+    assert_eq!(reasons(import(&fixture, "three", "--json")), ["not_exported"]);
+    assert_eq!(installed_vpc(&fixture), "# one\n");
+
+    for name in ["two", "three"] {
+        assert_eq!(reasons(import(&fixture, name, "--json")), [""; 0]);
+    }
+    assert_eq!(installed_vpc(&fixture), "# three\n");
+}
+
+#[test]
+fn later_allow_lifts_a_denial_and_a_backup_does_not() {
+    for method in [Method::Copy, Method::Export, Method::OneWayDelta] {
+        let fixture = filled();
+        let decide = |action: &str| {
+            fill_with_rules(&fixture, &format!("{action} \"{NET}@1.1.0\" {{}}\n"));
+            send(&fixture, method, "near", "").expect_code(0);
+            listed(&fixture, "far")
+        };
+
+        assert_eq!(decide("deny"), ["1.0.0"], "{method:?}");
+        assert_eq!(decide("allow"), ["1.0.0", "1.1.0"], "{method:?}");
+        back_up(&fixture);
+        assert_eq!(decide("deny"), ["1.0.0"], "{method:?}");
+
+        assert_eq!(reasons(send(&fixture, method, "backup", "--json")), ["denied"], "{method:?}");
+        assert_eq!(listed(&fixture, "far"), ["1.0.0"], "{method:?}");
+    }
+}
+
+#[test]
+fn denials_of_every_kind_of_module_are_transferred_and_lifted() {
+    for method in [Method::Copy, Method::OneWayDelta] {
+        let fixture = registry_with_modules();
+        fill_with_modules(&fixture);
+        back_up(&fixture);
+
+        // The first denial arrives before the packages, and the second after them.
+        for _ in 0..2 {
+            fill_with_rules(&fixture, &format!("deny \"**\" {{}}\nallow \"{NET}\" {{}}\n"));
+            send(&fixture, method, "near", "").expect_code(0);
+            mirror(&fixture, "verify --mirror far").expect_code(0);
+
+            let outcome = send(&fixture, Method::Copy, "backup", "").expect_code(0);
+            for name in ["acme/app/any", "/vpc", "a.zip"] {
+                assert!(outcome.stdout.contains(name), "{method:?}: {outcome}");
+            }
+
+            fill_with_rules(&fixture, "allow \"**\" {}\n");
+            assert_eq!(reasons(send(&fixture, method, "near", "--json")), [""; 0], "{method:?}");
+            assert_eq!(installed_vpc(&fixture), "# one\n");
+        }
+    }
+}
+
+#[test]
+fn backup_does_not_reset_a_branch_that_moved_without_new_commits() {
+    let fixture = registry_with_modules();
+    fill_with_modules(&fixture);
+
+    let dir = fixture.cx.path("vpc");
+    git(&dir, &["checkout", "--quiet", "-b", "feature"]);
+    fs::write(dir.join("main.tf"), "# two\n").unwrap();
+    commit(&dir);
+    git(&dir, &["checkout", "--quiet", "main"]);
+    mirror_root(&fixture);
+    back_up(&fixture);
+
+    git(&dir, &["merge", "--quiet", "feature"]);
+    mirror_root(&fixture);
+    send(&fixture, Method::Copy, "near", "").expect_code(0);
+
+    for method in [Method::Copy, Method::Export] {
+        assert_eq!(reasons(send(&fixture, method, "backup", "--json")), ["superseded"]);
+        assert_eq!(installed_vpc(&fixture), "# two\n");
+    }
+
+    // Only the origin can move it backwards.
+    git(&dir, &["reset", "--quiet", "--hard", "v1"]);
+    mirror_root(&fixture);
+    send(&fixture, Method::Export, "near", "").expect_code(0);
+    assert_eq!(installed_vpc(&fixture), "# one\n");
+}
+
+#[test]
+fn hinted_command_restores_pruned_versions() {
+    for command in ["copy", "import", "export"] {
+        let fixture = filled();
+        expire_requests(&fixture, "near");
+        send(&fixture, Method::Export, "near", "").expect_code(0);
+        let prune = || mirror(&fixture, "prune --mirror far --yes --allow-empty").expect_code(0);
+        prune();
+        mirror(&fixture, "receipt far.json --mirror far").expect_code(0);
+
+        let output = match command {
+            "copy" => send(&fixture, Method::Copy, "near", "").stdout,
+            "import" => import(&fixture, "a.tar", "").stdout,
+            _ => mirror(&fixture, "export a.tar --since far.json --mirror near").stderr,
+        };
+        let line = "1.0.0, 1.1.0 are pruned; to undo that, run provender mirror ";
+        let output = output.replace('`', "");
+        let (_, hint) = output.split_once(line).expect(&output);
+
+        mirror(&fixture, hint.lines().next().unwrap()).expect_code(0);
+        import(&fixture, "a.tar", "").expect_code(0);
+        prune();
+        assert_eq!(listed(&fixture, "far"), ["1.0.0", "1.1.0"], "{command}");
+    }
+}
+
+#[test]
+fn unsigned_version_needs_an_option_and_blocks_no_other() {
+    for method in [Method::Copy, Method::Export] {
+        let fixture = filled();
+        mirror(&fixture, &format!("{NET}@1.0.0 --to far --platform {LINUX}")).expect_code(0);
+
+        let package = fs::read(fixture.cx.work_dir().join(archive("near", "1.1.0"))).unwrap();
+        fixture.cx.write(&archive("plain", "2.0.0"), package);
+        mirror(&fixture, "copy --from plain --to near --accept-new-keys").expect_code(0);
+
+        let refused = send(&fixture, method, "near", "").expect_code(10);
+        assert!(refused.stderr.contains("`--accept-new-keys`"), "{refused}");
+        assert_eq!(listed(&fixture, "far"), ["1.0.0", "1.1.0"]);
+
+        for options in ["--accept-new-keys", ""] {
+            send(&fixture, method, "near", options).expect_code(0);
+            assert_eq!(listed(&fixture, "far"), ["1.0.0", "1.1.0", "2.0.0"]);
+        }
+    }
+}
+
+#[test]
+fn copy_names_what_its_options_leave_out() {
+    let fixture = filled();
+
+    let outcome = send(&fixture, Method::Copy, "near", "--platform darwin_arm64 --json");
+    assert_eq!(reasons(outcome), ["filtered"; 2]);
+}
