@@ -32,6 +32,7 @@ mod oci;
 mod old_releases;
 mod policy;
 pub(super) mod prune;
+mod remainder;
 mod reported;
 #[cfg(unix)]
 mod repositories;

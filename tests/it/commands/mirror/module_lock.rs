@@ -138,6 +138,20 @@ fn a_tag_that_moved_before_it_was_mirrored_leaves_no_repository() {
 }
 
 #[test]
+fn check_fails_once_an_unlocked_branch_has_moved() {
+    let fixture = registry_with_modules();
+    let url = repository(&fixture, "net", &[("main.tf", "")]);
+    fixture.cx.write("root/main.tf", call("net", &format!("{url}?ref=main")));
+    mirror(&fixture, &[]).expect_code(0);
+
+    git(&fixture.cx.path("net"), &["commit", "--quiet", "--allow-empty", "-m", "x"]);
+    mirror(&fixture, &["--check"]).expect_code(11);
+
+    mirror(&fixture, &[]).expect_code(0);
+    mirror(&fixture, &["--check"]).expect_code(0);
+}
+
+#[test]
 fn locked_branch_is_fetched_again_only_for_a_new_commit() {
     let fixture = registry_with_modules();
     let url = repository(&fixture, "net", &[("main.tf", "")]);

@@ -63,6 +63,19 @@ fn platforms(oci: &TestOciRegistry, version: &str) -> Vec<String> {
 }
 
 #[test]
+fn denial_that_the_registry_remembers_is_named_and_fails_nothing() {
+    let (fixture, oci) = fixture(["1.0.0", "1.1.0"]);
+    let file = fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.1.0\" {{}}\n"));
+    mirror(&fixture, &oci.url("m"), &[]).expect_code(0);
+    fs::remove_file(file).unwrap();
+
+    for options in [&[][..], &["--check"]] {
+        let outcome = mirror(&fixture, &oci.url("m"), options).expect_code(0);
+        assert!(outcome.stdout.contains("1.1.0 is denied"), "{outcome}");
+    }
+}
+
+#[test]
 fn opentofu_finds_the_packages_of_the_publisher() {
     let (fixture, oci) = fixture(["1.0.0", "1.1.0+b1"]);
 

@@ -265,3 +265,18 @@ fn signers_are_remembered_when_everything_was_deleted() {
     fixture.mirror(["--offline", "--from", "disk", NET]).expect_code(10);
     assert_eq!(archive_count(&fixture), 0);
 }
+
+#[test]
+fn prune_without_root_modules_warns_about_downloaded_versions() {
+    let fixture = outdated();
+    let warns = |outcome: Outcome| outcome.expect_code(0).stderr.contains("clients with a cache");
+    assert!(!warns(prune(&fixture, ["--dry-run"])));
+
+    let catalog = fixture.cx.work_dir().join(format!("mirror/catalogs/providers/{NET}.json"));
+    change(&catalog, |catalog| catalog["entries"][0]["used"] = json!("2020-01-01T00:00:00Z"));
+    fixture.root_in("root", [("acme/net", "1.2.0")]);
+
+    assert!(!warns(prune(&fixture, ["--dry-run", "--root", "root"])));
+    assert!(warns(prune(&fixture, ["--dry-run"])));
+    assert!(warns(prune(&fixture, ["--yes"])));
+}

@@ -268,6 +268,20 @@ fn prune_removes_adopted_versions_only_on_request() {
 }
 
 #[test]
+fn prune_keeps_adopted_versions_whose_signatures_were_fetched() {
+    let fixture = mirrored();
+    strip_to_terraform_layout(&fixture);
+    fixture.mirror([NET, "--all-versions"]).expect_code(0);
+    fixture.run(["mirror", "copy", "--from", "mirror", "--to", "copy"]).expect_code(0);
+
+    for mirror in ["mirror", "copy"] {
+        let outcome = fixture.run(["mirror", "prune", mirror, "--unused-for", "0d", "--yes"]);
+        let outcome = outcome.expect_code(0);
+        assert!(outcome.stderr.contains("keeping 2 adopted versions"), "{outcome}");
+    }
+}
+
+#[test]
 fn later_additions_of_the_tool_are_adopted_even_if_they_were_pruned() {
     let fixture = scripted();
     fixture.mirror([NET]).expect_code(0);
