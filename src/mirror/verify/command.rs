@@ -219,7 +219,7 @@ impl<'a> Verifier<'a> {
         };
 
         let report = request.add_groups(self.context, mirror, &wanted.all).await?;
-        Ok(report.summary.errors().cloned().collect())
+        Ok(report.summary.errors().chain(report.remainder.errors()).cloned().collect())
     }
 
     /// Returns the errors of the repairs that failed. A catalog may name any origin, so these are

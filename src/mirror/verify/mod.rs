@@ -5,6 +5,7 @@
 //!   of the packages and the signatures. `uncataloged` covers the rest of a directory.
 //! - `fix` applies the `repairs` that `run` has collected.
 //! - `roots` requires what is wanted, and `selection` finds the provider packages among that.
+//!   `unusable` has the exceptions.
 //! - `lock_files` compares lock files with what a mirror serves, and `lock_catalogs` with its
 //!   catalogs.
 
@@ -20,6 +21,7 @@ mod roots;
 mod run;
 mod selection;
 mod uncataloged;
+mod unusable;
 
 pub(crate) use hashes::ArchiveHashes;
 

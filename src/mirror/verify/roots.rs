@@ -9,16 +9,18 @@ use std::ops::Range;
 use provender_foundation::address::{ModuleSource, PackageId, Platform};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Scope, with_causes};
 use provender_foundation::version::ModuleConstraints;
-use provender_packages::context::{MirrorLocation, Purpose};
+use provender_packages::context::{MirrorLocation, Purpose, RunContext};
 use provender_packages::report::{
     Action, Finding, FindingKind, FindingSubject, ModuleOutcome, ModuleSubject, Summary,
 };
 use provender_project::{CachedSupplier, CallPackage, NamedRoot, ParsedLockFile, ResolvedCall};
 
 use crate::modules::{MirroredModules, ModuleOptions, ModuleRun};
+use crate::source::MirrorReader;
 use crate::verify::selection::StoredProviders;
+use crate::verify::unusable::{has_only_unusable, note_unusable};
 use crate::wanted::{NamedPackages, TargetGroup, TargetGroups, Wanted, WantedOptions};
-use crate::{MirrorContext, Targets};
+use crate::{CatalogId, EntryId, MirrorContext, Targets};
 
 const VERB: &str = "verify";
 
@@ -76,7 +78,9 @@ impl CheckedNeeds {
 
         let options =
             WantedOptions { providers_only: targets.providers_only, ..WantedOptions::new(VERB) };
-        let named = NamedPackages::new(group, options)?;
+        let reader = &context.mirrors().reader(&sources, location);
+        let mut named = NamedPackages::new(group, options)?;
+        remove_unusable_modules(&mut named, &group.context, reader).await;
         let wanted = Box::pin(Wanted::find(group, named, options, run)).await;
 
         self.summary.failures.extend(wanted.gap_errors(options));
@@ -85,7 +89,6 @@ impl CheckedNeeds {
         }
         self.add_named_modules(wanted.modules);
 
-        let reader = &context.mirrors().reader(&sources, location);
         let stored = StoredProviders { check, group, source: &*clients.source, reader };
         let selected = stored.select(&wanted.providers).await;
         self.findings.extend(selected.findings);
@@ -156,6 +159,28 @@ impl CheckedNeeds {
         }
 
         self.summary.modules.push(outcome);
+    }
+}
+
+async fn remove_unusable_modules(
+    named: &mut NamedPackages,
+    context: &RunContext<'_>,
+    reader: &MirrorReader,
+) {
+    for module in std::mem::take(&mut named.modules) {
+        let constraints = module.request.constraints.clone().unwrap_or_default();
+        let is_match = |id: &EntryId| match id {
+            EntryId::Module(version) => constraints.allows(version),
+            EntryId::Provider(_) | EntryId::Source => false,
+        };
+
+        // An unreadable catalog is reported when the module is read.
+        let catalog = reader.catalog(&CatalogId::Module(module.request.addr.clone())).await;
+        if catalog.is_ok_and(|catalog| has_only_unusable(context, &catalog, is_match)) {
+            note_unusable(context, &module.request.addr.to_string());
+        } else {
+            named.modules.push(module);
+        }
     }
 }
 

@@ -10,10 +10,10 @@ use futures_util::{StreamExt, stream};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr, parse_packed_name};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
-use provender_foundation::version::Version;
+use provender_foundation::version::{Prereleases, Version};
 use provender_packages::provider::{
-    MissingPlatformPolicy, PackageSource, PlatformChoice, ProviderRequirement, VersionCandidates,
-    VersionChoice,
+    MissingPlatformPolicy, Necessity, PackageSource, PlatformChoice, ProviderRequirement,
+    VersionCandidates, VersionChoice,
 };
 use provender_packages::report::{Finding, FindingKind, FindingSubject};
 use provender_protocols::signature::Shasums;
@@ -21,8 +21,9 @@ use provender_protocols::signature::Shasums;
 use crate::catalog::ProviderRelease;
 use crate::source::MirrorReader;
 use crate::verify::roots::WantedCheck;
+use crate::verify::unusable::{has_only_unusable, note_unusable};
 use crate::wanted::{TargetGroup, WantedPlatforms};
-use crate::{Catalog, CatalogId, Contents};
+use crate::{Catalog, CatalogId, Contents, EntryId};
 
 /// The providers of a mirror, as one group sees them.
 pub(super) struct StoredProviders<'a> {
@@ -69,7 +70,7 @@ impl StoredProviders<'_> {
         let mut releases = BTreeSet::new();
         for (ProviderRequirement { addr, .. }, result) in requirements.iter().zip(results) {
             match result {
-                Ok(version) => _ = releases.insert((addr, version)),
+                Ok(version) => releases.extend(version.map(|version| (addr, version))),
                 Err(error) if error.exit_code() == ExitCode::NotFound => {
                     let subject =
                         FindingSubject { addr: Some(addr.clone()), ..FindingSubject::default() };
@@ -86,19 +87,41 @@ impl StoredProviders<'_> {
         releases
     }
 
-    async fn select_version(&self, required: &ProviderRequirement) -> Result<Version, Diagnostic> {
+    /// `None` if the mirror may lack the provider.
+    async fn select_version(
+        &self,
+        required: &ProviderRequirement,
+    ) -> Result<Option<Version>, Diagnostic> {
         let ProviderRequirement { addr, constraints, choice, previous, .. } = required;
+        if required.necessity != Necessity::Required && self.is_unusable(required).await {
+            let context = &self.group.context;
+            note_unusable(context, &addr.to_string());
+            return Ok(None);
+        }
+
         let exact = match choice {
             VersionChoice::Exactly(version) => Some(version.clone()),
             VersionChoice::Newest | VersionChoice::Latest(_) => constraints.exact_version(),
         };
-        if let Some(version) = exact {
-            return Ok(version);
+        if exact.is_some() {
+            return Ok(exact);
         }
 
         let stored = self.source.available_versions(addr).await?;
         let candidates = VersionCandidates::new(self.source, addr, &stored, previous.as_ref());
-        candidates.select_newest(constraints).await
+        candidates.select_newest(constraints).await.map(Some)
+    }
+
+    async fn is_unusable(&self, required: &ProviderRequirement) -> bool {
+        let ProviderRequirement { addr, constraints, .. } = required;
+        let rules = &self.source.policy().rules;
+        let is_match = |id: &EntryId| match id {
+            EntryId::Provider(version) => constraints.allows(version, Prereleases::ExactOnly),
+            EntryId::Module(_) | EntryId::Source => false,
+        };
+
+        constraints.exact_version().is_some_and(|exact| rules.check_provider(addr, &exact).is_err())
+            || has_only_unusable(&self.group.context, &*self.catalog(addr).await, is_match)
     }
 
     /// If the mirror cannot be listed, only the wanted providers show which platforms it has.

@@ -1,0 +1,39 @@
+//! Recognises the named packages that `mirror` leaves out without failing, so that `mirror verify`
+//! does not require them.
+
+use jiff::Timestamp;
+
+use provender_packages::context::RunContext;
+
+use crate::catalog::ReservationState;
+use crate::policy::{check_denied, is_old_enough};
+use crate::{Catalog, Entry, EntryId, Status};
+
+/// Whether `catalog` knows versions that `is_match` accepts, and each is denied, held back or
+/// deleted.
+pub(super) fn has_only_unusable(
+    context: &RunContext<'_>,
+    catalog: &Catalog,
+    is_match: impl Fn(&EntryId) -> bool,
+) -> bool {
+    let policy = context.policy();
+    let is_unusable = |entry: &Entry| {
+        let is_held_back = matches!(entry.status, Status::HeldBack { .. })
+            && !is_old_enough(entry, Timestamp::now());
+
+        is_held_back
+            || catalog.is_deleted(&entry.id())
+            || check_denied(catalog, &entry.id(), &policy.rules).is_err()
+    };
+
+    let known = catalog.entries().chain(catalog.reserved_entries(ReservationState::Deleted));
+    let mut matching = known.filter(|entry| is_match(&entry.id())).peekable();
+    matching.peek().is_some() && matching.all(is_unusable)
+}
+
+/// Says that a package is not required.
+pub(super) fn note_unusable(context: &RunContext<'_>, name: &str) {
+    context.note(&format!(
+        "note: skipped `{name}`, whose known matching versions are denied, held back or deleted"
+    ));
+}
