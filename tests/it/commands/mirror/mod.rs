@@ -42,4 +42,6 @@ mod storage;
 mod subcommands;
 mod transfer_losses;
 mod unindexed;
+#[cfg(unix)]
+mod wanted;
 mod without_catalog;
