@@ -8,7 +8,7 @@ use tokio::sync::Semaphore;
 
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
-use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
 use provender_foundation::version::Version;
 use provender_packages::provider::{
     CachedFetcher, PackageMeta, ProviderRequirement, VersionChoice, WorkerSlot,
@@ -40,6 +40,12 @@ impl<'a> HashesByVersion<'a> {
         }
 
         Self { locked, mirrored: Mutex::default(), hasher }
+    }
+
+    /// Whether a lock file lacks the `digest` of a package, so that only an `h1:` can match. That
+    /// has to be computed, because a reported one verifies nothing.
+    pub(super) fn needs_h1(&self, id: &PackageId, digest: Sha256Digest) -> bool {
+        self.locks(id).iter().any(|locked| !locked.contains(&PackageHash::zh(digest)))
     }
 
     /// Records the `hashes` of a mirrored package, if a lock file has its version.

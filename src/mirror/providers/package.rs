@@ -336,7 +336,10 @@ impl Run<'_> {
 
     /// The `h1:` that `tofu` would take from the registry, so that the package need not be unpacked.
     fn reported_h1<'m>(&self, meta: &'m PackageMeta) -> Option<&'m PackageHash> {
-        if self.context.fetcher.enforcement == GpgEnforcement::Lenient && meta.is_from_registry() {
+        if self.context.fetcher.enforcement == GpgEnforcement::Lenient
+            && meta.is_from_registry()
+            && !self.locked.needs_h1(&meta.id, meta.announced_digest()?)
+        {
             meta.reported_h1()
         } else {
             None

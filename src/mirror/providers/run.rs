@@ -426,9 +426,12 @@ impl<'a> Run<'a> {
         !must_ask && is_verified && self.is_acceptable(provider, id)
     }
 
-    /// Whether the catalog's verdict and signer for a package meet the rules of this run.
+    /// Whether the catalog's hash, verdict and signer for a package meet the rules of this run.
     pub(super) fn is_acceptable(&self, provider: &Provider, id: &PackageId) -> bool {
         let Some((release, package)) = find_package(&provider.catalog, id) else { return false };
+        if package.h1_reported && self.locked.needs_h1(id, package.sha256) {
+            return false;
+        }
 
         let key = release
             .checksums

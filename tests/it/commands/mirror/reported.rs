@@ -126,6 +126,23 @@ fn reported_hash_does_not_stand_for_the_package() {
 }
 
 #[test]
+fn mirror_computes_the_hash_that_a_lock_file_depends_on() {
+    let fixture = mirrored(net());
+    let is_reported = |mirror: &str| {
+        fixture.cx.read(&format!("{mirror}/catalogs/providers/{NET}.json")).contains("h1_reported")
+    };
+    assert!(is_reported("mirror"));
+
+    locked(&fixture, "a", "lock");
+    write_entry(&fixture, "a", &fixture.registry.h1("acme/net", "1.0.0", LINUX));
+
+    for mirror in ["mirror", "new"] {
+        fixture.run(["mirror", "--root", "a", "--platform", LINUX, "--to", mirror]).expect_code(0);
+        assert!(!is_reported(mirror), "{mirror}");
+    }
+}
+
+#[test]
 fn report_that_contradicts_the_package_is_left_out() {
     let fixture = mirrored(net());
     edit_reported(&fixture, "mirror", |reported| reported[LINUX]["package_size"] = json!(1));
