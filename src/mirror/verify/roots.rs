@@ -8,7 +8,7 @@ use std::ops::Range;
 
 use provender_foundation::address::{ModuleSource, PackageId, Platform};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Scope, with_causes};
-use provender_foundation::version::ModuleConstraints;
+use provender_foundation::version::{ModuleConstraints, ModuleVersion};
 use provender_packages::context::{MirrorLocation, Purpose, RunContext};
 use provender_packages::report::{
     Action, Finding, FindingKind, FindingSubject, ModuleOutcome, ModuleSubject, Summary,
@@ -105,9 +105,7 @@ impl CheckedNeeds {
 
     fn add_named_modules(&mut self, modules: MirroredModules) {
         let unselected = modules.unselected.into_iter().map(|(module, error)| {
-            let constraints = module.request.constraints.filter(ModuleConstraints::is_exact);
-            let version = constraints
-                .and_then(|exact| exact.to_string().trim_start_matches(['=', ' ']).parse().ok());
+            let version = exact_version(module.request.constraints.as_ref());
             let addr = module.request.addr.to_string();
             ModuleOutcome::new(&addr, &addr, version.as_ref(), Action::Failed).failed(error)
         });
@@ -125,8 +123,9 @@ impl CheckedNeeds {
     }
 
     fn add_module(&mut self, root: &NamedRoot, module: &ResolvedCall) {
-        let outcome =
-            ModuleOutcome::for_call(&module.call, module.version.as_ref(), Action::Failed);
+        let version =
+            module.version.clone().or_else(|| exact_version(module.call.constraints.as_ref()));
+        let outcome = ModuleOutcome::for_call(&module.call, version.as_ref(), Action::Failed);
         let mut outcome = ModuleOutcome { root: root.name.clone(), ..outcome };
 
         let ModuleOutcome { key, source, .. } = &outcome;
@@ -182,6 +181,12 @@ async fn remove_unusable_modules(
             named.modules.push(module);
         }
     }
+}
+
+/// The version that constraints name, which is missing if the mirror has no match.
+fn exact_version(constraints: Option<&ModuleConstraints>) -> Option<ModuleVersion> {
+    let exact = constraints.filter(|constraints| constraints.is_exact())?;
+    exact.to_string().trim_start_matches(['=', ' ']).parse().ok()
 }
 
 fn subject(ModuleOutcome { key, source, version, .. }: &ModuleOutcome) -> FindingSubject {

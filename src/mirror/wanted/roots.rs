@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use provender_configuration::lockfile::{Locks, no_lock_file};
+use provender_configuration::lockfile::Locks;
 use provender_foundation::address::{ModuleRequest, ModuleSource};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint, with_causes};
 use provender_foundation::version::{Prereleases, VersionConstraints};
@@ -79,11 +79,6 @@ impl<'g> Wanted<'g> {
         context: &RunContext<'_>,
         file: &LockFileLocation,
     ) -> Result<(), Diagnostic> {
-        // Elsewhere a missing file means that nothing is locked, but the user named this one.
-        if !file.path.exists() {
-            return Err(no_lock_file(&file.path));
-        }
-
         let written = read_lock_file(&file.path, file.read_root.as_ref(), context.tool)?;
         let mut locks = Locks::default();
 

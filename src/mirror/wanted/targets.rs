@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use provender_configuration::lockfile::MODULE_LOCK_NAME;
+use provender_configuration::lockfile::{MODULE_LOCK_NAME, no_lock_file};
 use provender_configuration::{DiscoveredRootModule, ToolChoice};
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
 use provender_foundation::fs::{normalize_path, real_path};
@@ -223,6 +223,11 @@ impl<'a> TargetGroups<'a> {
         files: &[PathBuf],
     ) -> Result<(), Diagnostic> {
         for file in named_lock_files(context, files) {
+            // Elsewhere a missing file means that nothing is locked, but the user named this one.
+            if !file.path.exists() {
+                return Err(no_lock_file(&file.path));
+            }
+
             let dir = file.path.parent().unwrap_or(&file.path);
             let tool = ToolChoice { tool: file.tool, ..context.tool_choice() };
             self.update(&context.for_root(dir, tool)?, |group| group.lock_files.push(file.clone()));
