@@ -82,6 +82,12 @@ impl Remainder {
         self.insert(name.into(), Explanation::Excused { excuse, detail: None });
     }
 
+    /// Excuses a repository for which an export leaves out bundles that the mirror lacks.
+    pub(crate) fn excuse_commits(&mut self, name: PackageName) {
+        let detail = Some("missing commits".to_owned());
+        self.insert(name, Explanation::Excused { excuse: Excuse::NotExported, detail });
+    }
+
     /// Excuses a version that is denied, held back or pruned. Does nothing for a listed one.
     pub fn excuse_status(&mut self, name: impl Into<PackageName>, status: &Status) {
         let excuse = match status {

@@ -217,7 +217,7 @@ fn warn_about_lacking(remainder: &Remainder, receipt: &ReceiptLabel, location: &
     let packages = pluralize(lacking.packages.len(), "package");
     let command = hint!(["mirror", "receipt", "receipt.json", "--mirror", location]);
     tracing::warn!(
-        "the mirror lacks {packages} that the export leaves out because of {receipt}; run {command} and export again with that receipt, or export without `--since`"
+        "the mirror lacks {packages} that the export leaves out because of {receipt}; import the earlier export that is missing, then this one again; otherwise export without `--since`, or with a new receipt from {command}"
     );
 }
 

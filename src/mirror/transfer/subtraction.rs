@@ -62,8 +62,12 @@ impl Subtraction<'_> {
             remainder.excuse(PackageName { platform, ..name.clone() }, Excuse::External);
         }
 
+        let is_repository = matches!(entry.contents, Contents::Repository(_));
         for file in entry.files(&self.source.id) {
-            if let Some(excuse) = (self.omission)(&file) {
+            let omission = (self.omission)(&file);
+            if is_repository && omission == Some(Excuse::NotExported) {
+                remainder.excuse_commits(name.clone());
+            } else if let Some(excuse) = omission {
                 remainder.excuse(self.package_name(&file), excuse);
             } else if let Some(stored) = stored {
                 remainder.excuse_status(name.clone(), &stored.status);

@@ -24,8 +24,7 @@ use crate::verify::catalog::signers;
 use crate::verify::repairs::{Repair, Repairs};
 use crate::verify::uncataloged::cataloged_dirs;
 
-const AIR_GAP_HINT: &str =
-    "in an air gap, the next receipt asks for this package, and the next import restores it";
+const AIR_GAP_HINT: &str = "in an air gap, import an export that has this package: one made without `--since`, or with a new receipt of this mirror";
 
 impl Repair {
     /// Says how to restore each published version that lacks an intact package.

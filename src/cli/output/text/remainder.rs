@@ -74,7 +74,7 @@ fn predicate(excuse: Excuse, pronoun: &str, detail: Option<&str>) -> String {
         Excuse::Unrunnable => "built for a protocol that neither tool can run".to_owned(),
         Excuse::Unpublished => "not published".to_owned(),
         Excuse::External => "external: listed, but stored outside the mirror".to_owned(),
-        Excuse::NotExported => "neither in the export nor in the mirror".to_owned(),
+        Excuse::NotExported => format!("waiting for an earlier export{}", detail(" with ")),
         Excuse::Superseded => "older in the source, so the newer branches stay".to_owned(),
         Excuse::Local => "on a local disk and not mirrored; clients need the same path".to_owned(),
     }

@@ -82,8 +82,9 @@ fn import_names_a_lost_delta_until_it_arrives() {
 
     let outcome = import(&fixture, "second.tar", "").expect_code(0);
     assert!(outcome.stderr.contains("warning: the mirror lacks 2 packages"), "{outcome}");
+    assert!(outcome.stderr.contains("; import the earlier export"), "{outcome}");
     assert_snapshot!(outcome.stdout, @"
-    registry.example.test/acme/net 1.0.0, 1.1.0 for linux_amd64 are neither in the export nor in the mirror
+    registry.example.test/acme/net 1.0.0, 1.1.0 for linux_amd64 are waiting for an earlier export
     mirrored 1 package (1.3 KiB)
     ");
 
@@ -105,6 +106,8 @@ fn repository_waits_for_the_bundle_of_a_lost_delta() {
         export_delta(&fixture, "near", name);
     }
 
+    let outcome = import(&fixture, "three", "");
+    assert!(outcome.stdout.contains("earlier export with missing commits"), "{outcome}");
     assert_eq!(reasons(import(&fixture, "three", "--json")), ["not_exported"]);
     assert_eq!(installed_vpc(&fixture), "# one\n");
 

@@ -295,7 +295,7 @@ fn offline_fix_deletes_damaged_packages_so_that_they_are_mirrored_again() {
 
     let outcome = verify(&fixture, &["--fix", "--offline", "--no-cache"]);
     assert!(outcome.stderr.contains("deleted the damaged package"), "{outcome}");
-    assert!(outcome.stderr.contains("the next receipt asks for this package"), "{outcome}");
+    assert!(outcome.stderr.contains("import an export that has this package"), "{outcome}");
     assert!(outcome.code == 12 && !outcome.stderr.contains(hint), "{outcome}");
     assert_eq!(problems(&verify(&fixture, &["--json"])), ["missing 1.0.0 linux_amd64"]);
 
