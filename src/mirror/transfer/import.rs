@@ -191,6 +191,10 @@ impl Importer<'_> {
 
         let (summary, remainder) = self.finish(pass, addition, Action::Mirrored);
         summary.packages.iter().for_each(|outcome| self.reporter.on_finish(outcome));
+        for module in summary.modules.iter().filter(|module| module.action == Action::Mirrored) {
+            self.reporter.on_module_change(module);
+        }
+
         Ok((summary, remainder))
     }
 

@@ -140,7 +140,7 @@ fn verification_line(verification: &VerifyReport) -> String {
         parts.push(format!("fixed {}", pluralize(fixed, "problem")));
     }
     if remaining > 0 {
-        parts.push(pluralize(remaining, "problem"));
+        parts.push(pluralize(remaining, if fixed > 0 { "remaining problem" } else { "problem" }));
     }
 
     let failures = ErrorReport::deduplicate(summary.errors()).len()

@@ -121,15 +121,15 @@ impl Report for ExportReport {
         };
 
         let packages = pluralize(contents.provider_packages, "package");
-        let counts = match (contents.provider_packages, contents.modules) {
-            (_, 0) => packages,
-            (0, modules) => pluralize(modules, "module"),
-            (_, modules) => format!("{packages} and {}", pluralize(modules, "module")),
+        let modules = pluralize(contents.modules, "module");
+        let size = format_bytes(contents.bytes);
+        let description = match (contents.provider_packages, contents.modules) {
+            (0, 0) => "catalog changes, such as denials; import it as usual".to_owned(),
+            (_, 0) => format!("{packages} ({size})"),
+            (0, _) => format!("{modules} ({size})"),
+            (_, _) => format!("{packages} and {modules} ({size})"),
         };
-        printer.note_result([format!(
-            "wrote `{file}` with {counts} ({})",
-            format_bytes(contents.bytes)
-        )]);
+        printer.note_result([format!("wrote `{file}` with {description}")]);
         printer.output(digest.as_str());
     }
 

@@ -245,3 +245,28 @@ fn copy_names_what_its_options_leave_out() {
     let outcome = send(&fixture, Method::Copy, "near", "--platform darwin_arm64 --json");
     assert_eq!(reasons(outcome), ["filtered"; 2]);
 }
+
+#[test]
+fn export_of_only_a_denial_asks_to_be_imported() {
+    let fixture = filled();
+    export_delta(&fixture, "near", "first.tar");
+    fill_with_rules(&fixture, &format!("deny \"{NET}@1.1.0\" {{}}\n"));
+
+    let outcome = mirror(&fixture, "export a.tar --mirror near --since near.json").expect_code(0);
+    assert!(outcome.stderr.contains("with catalog changes"), "{outcome}");
+}
+
+#[test]
+fn transfer_names_the_modules_that_it_adds() {
+    for method in [Method::Copy, Method::Export] {
+        let fixture = registry_with_modules();
+        fill_with_modules(&fixture);
+
+        for is_new in [true, false] {
+            let text = send(&fixture, method, "near", "").expect_code(0).to_string();
+            let is_named =
+                text.lines().any(|line| line.starts_with("+ module") && line.contains("vpc"));
+            assert_eq!(is_named, is_new, "{text}");
+        }
+    }
+}
