@@ -1,5 +1,6 @@
 //! `mirror [ADDRESS…]`: adds providers and modules to a mirror.
 
+use std::collections::BTreeSet;
 use std::slice;
 
 use provender_configuration::has_configuration;
@@ -8,8 +9,8 @@ use provender_foundation::version::Prereleases;
 use provender_packages::context::RunContext;
 use provender_packages::provider::VersionLimit;
 use provender_packages::report::{Action, ModuleOutcome, Summary};
-use provender_project::ResolvedCall;
-use provender_settings::PROJECT_FILE_NAME;
+use provender_project::{NamedRoot, ResolvedCall};
+use provender_settings::{PROJECT_FILE_NAME, ReleaseName, display_path_in_repository};
 
 use crate::add::destination::{PackageSelection, ProviderWriter, reads_registries};
 use crate::add::update::Update;
@@ -145,6 +146,9 @@ impl AddRequest<'_> {
             providers.summary.failures.extend(absent);
         }
 
+        for error in &mut providers.summary.failures {
+            *error = with_locking_roots(error, &group.roots, &wanted);
+        }
         update.add_providers(providers);
 
         if self.destination.mode == UpdateMode::Apply
@@ -176,6 +180,25 @@ impl AddRequest<'_> {
             ..ModuleOptions::new(context.tool, context.settings.jobs, context.temp_dir())
         }
     }
+}
+
+/// If `error` refuses a locked release, makes its hints select the root modules that lock it.
+fn with_locking_roots(error: &Diagnostic, roots: &[NamedRoot], wanted: &Wanted<'_>) -> Diagnostic {
+    let message = error.to_string();
+
+    let mut dirs = BTreeSet::new();
+    for required in &wanted.providers {
+        if let Some(locked) = &required.previous
+            && message
+                .starts_with(&format!("{} is ", ReleaseName::provider(&required.addr, locked)))
+        {
+            dirs.extend(required.by.clone());
+        }
+    }
+
+    let locking =
+        roots.iter().filter(|root| dirs.contains(&display_path_in_repository(&root.module.dir)));
+    error.clone().about_roots(locking.filter_map(|root| root.name.as_ref()))
 }
 
 /// The modules on this machine's disk, and those that the options leave out.

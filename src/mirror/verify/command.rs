@@ -191,6 +191,11 @@ impl<'a> Verifier<'a> {
 
         let mut report =
             verify_mirrored(&check, LockFileSet::new(found.locks), found.packages).await;
+        for finding in &mut report.findings {
+            finding.needs_manual_fix |=
+                finding.package().is_some_and(|id| found.denied.contains(&id));
+        }
+
         report.findings.extend(found.findings);
         report.summary.merge(found.summary);
         Ok(report)

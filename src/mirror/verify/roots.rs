@@ -18,7 +18,7 @@ use provender_project::{CachedSupplier, CallPackage, NamedRoot, ParsedLockFile, 
 use crate::modules::{MirroredModules, ModuleOptions, ModuleRun};
 use crate::source::MirrorReader;
 use crate::verify::selection::StoredProviders;
-use crate::verify::unusable::{has_only_unusable, note_unusable};
+use crate::verify::unusable::{has_only_unusable, note_unusable, report_denial};
 use crate::wanted::{NamedPackages, TargetGroup, TargetGroups, Wanted, WantedOptions};
 use crate::{CatalogId, EntryId, MirrorContext, Targets};
 
@@ -39,6 +39,8 @@ pub(super) struct CheckedNeeds {
     pub(super) locks: Vec<ParsedLockFile>,
     /// Each with the part of `locks` of every group that wants it.
     pub(super) packages: BTreeMap<PackageId, Vec<Range<usize>>>,
+    /// Those of `packages` that `--fix` cannot add.
+    pub(super) denied: BTreeSet<PackageId>,
     pub(super) findings: Vec<Finding>,
     pub(super) summary: Summary,
 }
@@ -85,7 +87,13 @@ impl CheckedNeeds {
 
         self.summary.failures.extend(wanted.gap_errors(options));
         if !options.providers_only {
-            wanted.calls.iter().for_each(|(root, call)| self.add_module(root, call));
+            for (root, call) in &wanted.calls {
+                let is_denied = match failed_entry(call) {
+                    Some((id, entry)) => report_denial(&group.context, reader, &id, &entry).await,
+                    None => false,
+                };
+                self.add_module(root, call, is_denied);
+            }
         }
         self.add_named_modules(wanted.modules);
 
@@ -97,6 +105,12 @@ impl CheckedNeeds {
         let first = self.locks.len();
         self.locks.extend(wanted.locks);
         for id in selected.packages {
+            let catalog = CatalogId::Provider(id.addr.clone());
+            let entry = EntryId::Provider(id.version.clone());
+            if report_denial(&group.context, reader, &catalog, &entry).await {
+                self.denied.insert(id.clone());
+            }
+
             self.packages.entry(id).or_default().push(first..self.locks.len());
         }
 
@@ -122,9 +136,8 @@ impl CheckedNeeds {
         self.summary.failures.extend(modules.failures);
     }
 
-    fn add_module(&mut self, root: &NamedRoot, module: &ResolvedCall) {
-        let version =
-            module.version.clone().or_else(|| exact_version(module.call.constraints.as_ref()));
+    fn add_module(&mut self, root: &NamedRoot, module: &ResolvedCall, is_denied: bool) {
+        let version = called_version(module);
         let outcome = ModuleOutcome::for_call(&module.call, version.as_ref(), Action::Failed);
         let mut outcome = ModuleOutcome { root: root.name.clone(), ..outcome };
 
@@ -147,7 +160,8 @@ impl CheckedNeeds {
                 self.findings.push(finding(FindingKind::Mismatch).because(mismatch).manual());
             }
             CallPackage::Failed { error, .. } if error.exit_code() == ExitCode::NotFound => {
-                self.findings.push(finding(FindingKind::Missing).because(reason(error)));
+                let missing = finding(FindingKind::Missing).because(reason(error));
+                self.findings.push(Finding { needs_manual_fix: is_denied, ..missing });
             }
             // Another call of the same package has reported the reason.
             CallPackage::Failed { error, .. } if is_repeated(error) => {}
@@ -181,6 +195,19 @@ async fn remove_unusable_modules(
             named.modules.push(module);
         }
     }
+}
+
+/// Where a mirror stores the package of a call that has failed.
+fn failed_entry(module: &ResolvedCall) -> Option<(CatalogId, EntryId)> {
+    module.package.error()?;
+
+    let ModuleSource::Registry(source) = &module.call.source else { return None };
+    let version = called_version(module)?.normalized();
+    Some((CatalogId::Module(source.addr.clone()), EntryId::Module(version)))
+}
+
+fn called_version(module: &ResolvedCall) -> Option<ModuleVersion> {
+    module.version.clone().or_else(|| exact_version(module.call.constraints.as_ref()))
 }
 
 /// The version that constraints name, which is missing if the mirror has no match.

@@ -215,3 +215,36 @@ fn lock_without_checksums_tells_a_replaced_release_from_another_platform() {
         assert!(outcome.stderr.contains("error: none of the hashes"), "{outcome}");
     }
 }
+
+#[test]
+fn hints_for_a_denied_locked_version_name_what_repairs_it() {
+    let fixture = Fixture::standard();
+    fixture.root_in("prod", [("acme/net", ">= 1.0.0")]);
+    fixture.root_in("test", [("acme/net", "1.0.0")]);
+    run(&fixture, &format!("lock -r --platform {LINUX}")).expect_code(0);
+    fixture.mirror(["-r"]).expect_code(0);
+    fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@2.0.0\" {{}}\n"));
+
+    let upgrade = format!("lock --root prod --upgrade {HOST}/acme/net");
+    let outcome = fixture.mirror(["-r"]).expect_code(12);
+    assert!(outcome.stderr.contains(&upgrade), "{outcome}");
+
+    let outcome = run(&fixture, "mirror verify mirror -r").expect_code(11);
+    assert!(!outcome.stderr.contains("--fix"), "{outcome}");
+
+    run(&fixture, &upgrade).expect_code(0);
+    fixture.mirror(["-r"]).expect_code(0);
+}
+
+#[test]
+fn verify_does_not_advise_fix_for_a_denied_module() {
+    let fixture = registry_with_modules();
+    fixture.cx.write("prod/main.tf", format!("module \"m\" {{ source = \"{}\" }}\n", app()));
+    run(&fixture, &format!("lock -r --platform {LINUX}")).expect_code(0);
+    fixture.mirror(["-r"]).expect_code(0);
+    fixture.cx.write("provender.hcl", format!("deny \"{}\" {{}}\n", app()));
+    fixture.mirror(["-r"]).expect_code(12);
+
+    let outcome = run(&fixture, "mirror verify mirror -r").expect_code(11);
+    assert!(!outcome.stderr.contains("--fix"), "{outcome}");
+}
