@@ -332,6 +332,17 @@ pub fn age_limit(catalog: &CatalogId, id: &EntryId, rules: &ReleaseRules) -> Opt
     }
 }
 
+/// Whether a client with these rules passes over an entry because of its release date.
+pub(crate) fn is_too_new(
+    catalog: &CatalogId,
+    entry: &Entry,
+    rules: &ReleaseRules,
+    now: Timestamp,
+) -> bool {
+    let limit = age_limit(catalog, &entry.id(), rules);
+    limit.and_then(|limit| limit.block_reason(entry.released()?, now)).is_some()
+}
+
 /// Gives each entry the status that its rule asks for. Returns the changes.
 pub(super) fn apply_rules(catalog: &mut Catalog, rules: &ReleaseRules) -> Vec<PolicyOutcome> {
     let change = |entry: &Entry| {

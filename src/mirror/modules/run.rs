@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, LocalBoxFuture};
+use jiff::Timestamp;
 
 use provender_foundation::address::ModuleAddr;
 use provender_foundation::diagnostic::Diagnostic;
@@ -25,8 +26,8 @@ use crate::modules::packages::{CallTrees, ModulePackages};
 use crate::modules::reader::stored_package;
 use crate::modules::request::{ModuleMirrorRequirement, ModuleOptions};
 use crate::modules::writer::ModuleWriter;
-use crate::policy::refused_releases;
-use crate::{CatalogId, Entry, EntryId, Mirror, Status};
+use crate::policy::{is_too_new, refused_releases};
+use crate::{CatalogId, Entry, EntryId, Mirror};
 
 /// The results of a run, apart from the [`Needs`] of its root modules.
 #[derive(Default)]
@@ -60,24 +61,26 @@ pub(super) enum Access<'r> {
 }
 
 /// Which versions in a mirror a run without access to registries can select.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum OfferedVersions {
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum OfferedVersions<'r> {
     Listed,
     ListedOrPruned,
+    /// The listed versions that are old enough for these rules.
+    OldEnough(&'r ReleaseRules),
 }
 
 /// The versions in a mirror.
 #[derive(Clone, Copy)]
 pub(super) struct StoredVersions<'m> {
     mirror: &'m Mirror,
-    offered: OfferedVersions,
+    offered: OfferedVersions<'m>,
 }
 
 impl<'r> ModuleRun<'r> {
     pub(crate) fn new(
         origins: &'r ModuleResolver,
         mirror: &'r Mirror,
-        offered: OfferedVersions,
+        offered: OfferedVersions<'r>,
         reporter: &'r dyn Reporter,
         options: &'r ModuleOptions,
     ) -> Self {
@@ -234,9 +237,16 @@ impl CallTrees for StoringSupplier<'_, '_> {
     }
 }
 
-impl OfferedVersions {
-    fn includes(self, status: &Status) -> bool {
-        status.is_listed() || (self == Self::ListedOrPruned && status.is_pruned())
+impl OfferedVersions<'_> {
+    fn includes(self, catalog: &CatalogId, entry: &Entry) -> bool {
+        let is_listed = entry.status.is_listed();
+        match self {
+            Self::Listed => is_listed,
+            Self::ListedOrPruned => is_listed || entry.status.is_pruned(),
+            Self::OldEnough(rules) => {
+                is_listed && !is_too_new(catalog, entry, rules, Timestamp::now())
+            }
+        }
     }
 }
 
@@ -264,7 +274,7 @@ impl MirroredVersions for StoredVersions<'_> {
                 .map_err(|error| error.to_string())?
                 .catalog;
 
-            let is_usable = |entry: &&Entry| self.offered.includes(&entry.status);
+            let is_usable = |entry: &&Entry| self.offered.includes(&catalog.id, entry);
             let versions =
                 catalog.entries().filter(is_usable).filter_map(|entry| match entry.id() {
                     EntryId::Module(version) => {

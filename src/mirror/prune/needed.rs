@@ -57,6 +57,15 @@ impl PackagesToKeep {
 
             require_complete(&wanted, targets)?;
             needed.add_unknown_calls(&wanted);
+
+            // With a minimum age, calls select older versions, which have their own needs.
+            let rules = &group.context.policy().rules;
+            if rules.can_block() {
+                let older = needed.add(group, mirror, OfferedVersions::OldEnough(rules)).await?;
+                if let Some(error) = unreadable_modules(&older).into_iter().next() {
+                    return Err(error);
+                }
+            }
         }
 
         Ok(needed)
@@ -77,7 +86,7 @@ impl PackagesToKeep {
         &mut self,
         group: &'g TargetGroup<'_>,
         mirror: &Mirror,
-        offered: OfferedVersions,
+        offered: OfferedVersions<'_>,
     ) -> Result<Wanted<'g>, Diagnostic> {
         let context = &group.context;
         let origins = offline_resolver(context);
@@ -109,15 +118,19 @@ impl PackagesToKeep {
 
 /// Fails with the first reason for which more may be wanted.
 fn require_complete(wanted: &Wanted<'_>, targets: Targets<'_>) -> Result<(), Diagnostic> {
-    // A mirror need not have all modules. But one that it has and cannot read may need anything.
-    let mut errors = module_errors(wanted);
-    errors.retain(|error| error.exit_code() != ExitCode::NotFound);
-
+    let mut errors = unreadable_modules(wanted);
     errors.extend(wanted.gaps.iter().filter_map(|gap| match gap {
         Gap::Packages(error) | Gap::Providers(error) => Some(error.clone()),
         Gap::Modules(error) => (!targets.providers_only).then(|| error.clone()),
     }));
     errors.into_iter().next().map_or(Ok(()), Err)
+}
+
+/// A mirror need not have all modules. But one that it has and cannot read may need anything.
+fn unreadable_modules(wanted: &Wanted<'_>) -> Vec<Diagnostic> {
+    let mut errors = module_errors(wanted);
+    errors.retain(|error| error.exit_code() != ExitCode::NotFound);
+    errors
 }
 
 /// Why the packages of modules were not available.

@@ -9,7 +9,7 @@ use jiff::{SignedDuration, Timestamp};
 use provender_foundation::version::{Prereleases, Version};
 use provender_packages::provider::{ProviderRequirement, ReleasePolicy, VersionChoice};
 
-use crate::policy::is_old_enough;
+use crate::policy::{is_old_enough, is_too_new};
 use crate::prune::needed::PackagesToKeep;
 use crate::{Catalog, CatalogId, Entry, EntryId, EntryOrigin, Status};
 
@@ -107,19 +107,34 @@ impl Retention {
             let matching =
                 matching.filter(|version| policy.rules.check_provider(addr, version).is_ok());
 
-            match &requirement.choice {
-                VersionChoice::Exactly(version) => vec![version.clone()],
-                VersionChoice::Newest => matching.take(1).cloned().collect(),
-                VersionChoice::Latest(latest) => {
-                    let mut quota = latest.quota();
-                    matching.filter(|version| quota.try_take(*version)).cloned().collect()
-                }
-            }
+            // A client may or may not apply the age rules.
+            let matching: Vec<_> = matching.collect();
+            let old_enough = matching.iter().copied().filter(|&version| {
+                let entry = catalog.get(&EntryId::Provider(version.clone()));
+                entry.is_some_and(|entry| !is_too_new(&catalog.id, entry, &policy.rules, self.now))
+            });
+
+            let choice = &requirement.choice;
+            [choose(choice, matching.iter().copied()), choose(choice, old_enough)].concat()
         };
 
         let requirements =
             self.needed.providers.iter().filter(|(provider, _)| provider.addr == *addr);
         requirements.flat_map(select).map(EntryId::Provider).collect()
+    }
+}
+
+fn choose<'v>(
+    choice: &VersionChoice,
+    newest_first: impl Iterator<Item = &'v Version>,
+) -> Vec<Version> {
+    match choice {
+        VersionChoice::Exactly(version) => vec![version.clone()],
+        VersionChoice::Newest => newest_first.take(1).cloned().collect(),
+        VersionChoice::Latest(latest) => {
+            let mut quota = latest.quota();
+            newest_first.filter(|version| quota.try_take(*version)).cloned().collect()
+        }
     }
 }
 

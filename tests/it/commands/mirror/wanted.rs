@@ -1,5 +1,7 @@
 //! `mirror`, `mirror verify` and `mirror prune` agree on project files, platforms and gaps.
 
+use serde_json::{Value, json};
+
 use super::modules::{app, registry_with_modules};
 use super::prune::{expire_requests, prune};
 use crate::commands::fixture::{Fixture, HOST, LINUX};
@@ -247,4 +249,59 @@ fn verify_does_not_advise_fix_for_a_denied_module() {
 
     let outcome = run(&fixture, "mirror verify mirror -r").expect_code(11);
     assert!(!outcome.stderr.contains("--fix"), "{outcome}");
+}
+
+fn base() -> String {
+    format!("{HOST}/acme/base/any")
+}
+
+/// A mirror with all versions of a provider and a module, and a root module with a minimum age.
+/// Version 1.0.0 of each is old, and the others have the date `released`.
+fn with_release_dates(released: Option<&str>) -> Fixture {
+    let fixture = registry_with_modules();
+    fixture.registry.publish(&ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0"));
+    fixture.mirror([&format!("{HOST}/acme/net"), &base(), "--all-versions"]).expect_code(0);
+    expire_requests(&fixture);
+
+    for (kind, addr) in [("provider", format!("{HOST}/acme/net")), ("module", base())] {
+        let path = format!("mirror/catalogs/{kind}s/{addr}.json");
+        let mut catalog: Value = serde_json::from_str(&fixture.cx.read(&path)).unwrap();
+        for entry in catalog["entries"].as_array_mut().unwrap() {
+            let release = &mut entry["contents"][kind];
+            let is_old = release["version"] == "1.0.0";
+            release["released"] =
+                json!(if is_old { Some("2020-01-01T00:00:00Z") } else { released });
+        }
+        fixture.cx.write(&path, catalog.to_string());
+    }
+
+    fixture.root_in("provider", [("acme/net", ">= 1.0.0")]);
+    fixture.cx.write("module/main.tf", format!("module \"m\" {{ source = \"{}\" }}\n", base()));
+    fixture.cx.write("provender.hcl", "min_age = \"7d\"\n");
+    fixture
+}
+
+#[test]
+fn prune_keeps_what_a_minimum_age_selects() {
+    for (released, is_removed) in [("2021-01-01T00:00:00Z", true), ("2999-01-01T00:00:00Z", false)]
+    {
+        let fixture = with_release_dates(Some(released));
+
+        for (root, addr) in [("provider", format!("{HOST}/acme/net ")), ("module", base())] {
+            let outcome = prune(&fixture, ["--root", root, "--dry-run"]).expect_code(0);
+            let is_oldest = |line: &str| line.contains(&addr) && line.contains(" 1.0.0 ");
+            assert_eq!(outcome.stdout.lines().any(is_oldest), is_removed, "{outcome}");
+        }
+    }
+}
+
+#[test]
+fn client_says_that_the_mirror_has_no_release_date() {
+    let fixture = with_release_dates(None);
+
+    for root in ["provider", "module"] {
+        let outcome =
+            run(&fixture, &format!("lock --root {root} --mirror mirror --platform {LINUX}"));
+        assert!(outcome.stderr.contains("have no date"), "{outcome}");
+    }
 }
