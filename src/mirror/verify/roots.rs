@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use provender_foundation::address::{ModuleSource, PackageId, Platform};
+use provender_foundation::address::{Getter, ModuleSource, PackageId, Platform};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Scope, with_causes};
 use provender_foundation::version::{ModuleConstraints, ModuleVersion};
 use provender_packages::context::{MirrorLocation, Purpose, RunContext};
@@ -14,8 +14,11 @@ use provender_packages::report::{
     Action, Finding, FindingKind, FindingSubject, ModuleOutcome, ModuleSubject, Summary,
 };
 use provender_project::{CachedSupplier, CallPackage, NamedRoot, ParsedLockFile, ResolvedCall};
+use provender_protocols::git::GitSource;
+use provender_protocols::registry::SpecifiedModule;
 
-use crate::modules::{MirroredModules, ModuleOptions, ModuleRun};
+use crate::git::source_id;
+use crate::modules::{MirroredModules, ModuleOptions, ModuleRun, archive_id};
 use crate::source::MirrorReader;
 use crate::verify::selection::StoredProviders;
 use crate::verify::unusable::{has_only_unusable, note_unusable, report_denial};
@@ -201,9 +204,20 @@ async fn remove_unusable_modules(
 fn failed_entry(module: &ResolvedCall) -> Option<(CatalogId, EntryId)> {
     module.package.error()?;
 
-    let ModuleSource::Registry(source) = &module.call.source else { return None };
-    let version = called_version(module)?.normalized();
-    Some((CatalogId::Module(source.addr.clone()), EntryId::Module(version)))
+    match &module.call.source {
+        ModuleSource::Local(_) => None,
+        ModuleSource::Registry(source) => {
+            let version = called_version(module)?.normalized();
+            Some((CatalogId::Module(source.addr.clone()), EntryId::Module(version)))
+        }
+        ModuleSource::Remote(source) if source.getter() == Getter::Git => {
+            let source =
+                SpecifiedModule { module: source.clone(), specified_by: module.call.origin.into() };
+            let (id, _) = source_id(&GitSource::from_module(&source).ok()?).ok()?;
+            Some((id, EntryId::Source))
+        }
+        ModuleSource::Remote(source) => Some((archive_id(source.url())?, EntryId::Source)),
+    }
 }
 
 fn called_version(module: &ResolvedCall) -> Option<ModuleVersion> {
