@@ -116,7 +116,25 @@ impl PolicyRun {
             let mut snapshot = mirror.read(&id).await?;
             self.change(&mut snapshot, |catalog| apply_rules(catalog, &policy.rules)).await?;
         }
+
+        Box::pin(self.deny_unindexed()).await?;
         Ok(true)
+    }
+
+    /// Gives the denied versions that no catalog has an entry, so that transfers carry the denial.
+    async fn deny_unindexed(&mut self) -> Result<(), Diagnostic> {
+        let packages = self.mirror.unindexed_packages().await;
+        let releases: BTreeSet<_> =
+            packages.into_iter().map(|package| (package.id.addr, package.id.version)).collect();
+
+        for (addr, version) in releases {
+            if let Err(denied) = self.policy.rules.check_provider(&addr, &version) {
+                let (id, entry) = skipped_entry(&denied);
+                self.record_skipped(&id, &[entry]).await?;
+            }
+        }
+
+        Ok(())
     }
 
     /// The versions that selection has passed over. Catalogs with new packages are included, because

@@ -32,7 +32,7 @@ pub(crate) struct SourceMirror {
     mirror: Mirror,
     inventory: Inventory,
     filter: CopyFilter,
-    /// No catalog can record the denial of an unindexed package.
+    /// For the unindexed packages whose denial no run of `mirror` has recorded yet.
     rules: ReleaseRules,
     temp_dir: PathBuf,
     /// The packages of the catalogs read so far that no index lists.

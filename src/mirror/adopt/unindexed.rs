@@ -42,6 +42,12 @@ pub(super) enum Search {
 }
 
 impl Mirror {
+    /// The unindexed packages of all providers that can be searched. Transfers report the others.
+    pub(crate) async fn unindexed_packages(&self) -> Vec<UnindexedPackage> {
+        let (surveys, _) = Box::pin(self.survey_all()).await;
+        surveys.into_iter().flat_map(|survey| survey.unindexed).collect()
+    }
+
     /// Adds the packages that neither the catalog nor an index has to `survey`.
     pub(super) async fn add_unindexed(
         &self,

@@ -198,3 +198,22 @@ fn source_that_is_no_mirror_is_an_error() {
     }
     run(&fixture.cx, "mirror receipt --mirror mirror").expect_code(0);
 }
+
+#[test]
+fn denial_of_an_unpacked_provider_is_transferred_and_lifted() {
+    let fixture = Fixture::standard();
+    let succeed = |line: &str| run(&fixture.cx, line).expect_code(0);
+    add_unpacked(&fixture, OWN, "1.0.0", 7);
+    import(&fixture, &succeed(EXPORT));
+
+    for (block, is_listed) in [("deny", false), ("allow", true)] {
+        succeed("mirror receipt receipt.json --mirror inside");
+        fixture.cx.write("provender.hcl", format!("{block} \"{OWN}@1.0.0\" {{}}\n"));
+        fixture.mirror([NET]).expect_code(0);
+        fixture.cx.write("provender.hcl", "");
+
+        import(&fixture, &succeed(&format!("{EXPORT} --since receipt.json")));
+        let index = fixture.cx.work_dir().join(format!("inside/{OWN}/1.0.0.json"));
+        assert_eq!(index.exists(), is_listed, "{block}");
+    }
+}
