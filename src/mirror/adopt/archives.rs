@@ -187,7 +187,7 @@ impl Mirror {
     }
 
     /// Hashes a package that no index lists. An unpacked one is packed in `temp_dir`.
-    pub(super) async fn read_unindexed(
+    pub(crate) async fn read_unindexed(
         &self,
         found: &UnindexedPackage,
         temp_dir: &Path,

@@ -145,6 +145,10 @@ impl Run<'_> {
             return Ok(finished(addition, Action::Kept));
         }
 
+        if may_keep && let Some(outcome) = self.keep_unindexed(job).await? {
+            return Ok((outcome, None));
+        }
+
         let skips = self.context.options.missing_platform == MissingPlatformPolicy::Skip;
         if skips && error.is_missing_platform() {
             return Ok((PackageOutcome::new(job.id.clone(), Action::Skipped, None, None), None));
@@ -191,10 +195,7 @@ impl Run<'_> {
 
     /// Lists an archive that only another program verified, if unsigned packages are allowed.
     async fn adopt_unverified(&self, job: &Job) -> Result<Option<Addition>, Diagnostic> {
-        let is_allowed = job.state == FileState::Stray
-            && job.provider.trust.check_signer(&job.id.addr, None).is_ok()
-            && self.context.fetcher.accepts(&Verdict::Unauthenticated);
-        if !is_allowed {
+        if job.state != FileState::Stray || !self.accepts_unsigned(job) {
             return Ok(None);
         }
 

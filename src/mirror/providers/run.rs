@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use tracing::Instrument;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr, Tool, parse_packed_name};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, hint};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::Prereleases;
@@ -32,6 +32,7 @@ use crate::providers::batch::{
     Addition, BatchContext, CatalogBatch, Requests, find_package, record_requests,
 };
 use crate::providers::locks::HashesByVersion;
+use crate::providers::unindexed::UnindexedPackages;
 use crate::trust::{NewKeyPolicy, TrustPolicy, check_consistency};
 use crate::{
     Catalog, CatalogId, CatalogSnapshot, Contents, Entry, EntryId, IndexCheck, Mirror, MirrorPath,
@@ -101,6 +102,8 @@ pub(crate) struct MirroredProviders {
 pub(super) struct Run<'a> {
     pub(crate) context: &'a ProviderMirror<'a>,
     pub(crate) locked: &'a HashesByVersion<'a>,
+    /// `None` if the packages have to end up in the catalog.
+    pub(super) unindexed: Option<&'a UnindexedPackages<'a>>,
     /// The keys with which registries have signed the packages that were accepted.
     pub(crate) signers: Mutex<KnownSigners>,
     summary: Mutex<Summary>,
@@ -158,10 +161,14 @@ impl ProviderMirror<'_> {
         let may_download = self.options.mode == WriteMode::Write;
         let locked = HashesByVersion::new(requirements, may_download.then_some(hasher));
 
-        let selected = resolution.packages.clone();
+        let mut selected = resolution.packages.clone();
         let unrunnable = std::mem::take(&mut resolution.unsupported);
         let optional = std::mem::take(&mut resolution.optional);
-        let (summary, signers) = Run::new(self, &locked).run(resolution).await;
+
+        let unindexed = UnindexedPackages::new(temp_dir);
+        let run = Run { unindexed: Some(&unindexed), ..Run::new(self, &locked) };
+        let (summary, signers) = run.run(resolution).await;
+        selected.retain(|id| !unindexed.is_kept(id));
 
         let mut summary = Summary { optional, ..summary };
         summary.suggest_denials();
@@ -202,7 +209,13 @@ impl ProviderMirror<'_> {
 
 impl<'a> Run<'a> {
     fn new(context: &'a ProviderMirror<'a>, locked: &'a HashesByVersion<'a>) -> Self {
-        Self { context, locked, signers: Mutex::default(), summary: Mutex::default() }
+        Self {
+            context,
+            locked,
+            unindexed: None,
+            signers: Mutex::default(),
+            summary: Mutex::default(),
+        }
     }
 
     async fn run(self, mut resolution: Resolution) -> (Summary, KnownSigners) {
@@ -544,9 +557,9 @@ impl<'a> Run<'a> {
                 let take = |left: usize| left.checked_sub(1);
                 let may_ask = sizes_left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take);
                 if may_ask.is_ok() {
-                    let outcome = self.preview_download(job.id).await;
+                    let outcome = self.preview_download(job).await;
                     // Otherwise `--check` would fail for ever with many unpublished packages.
-                    if outcome.action == Action::Skipped {
+                    if matches!(outcome.action, Action::Skipped | Action::Kept) {
                         sizes_left.fetch_add(1, Ordering::Relaxed);
                     }
                     outcome
@@ -560,8 +573,15 @@ impl<'a> Run<'a> {
         stream::iter(requested).for_each_concurrent(self.context.options.jobs, preview).await;
     }
 
-    async fn preview_download(&self, id: PackageId) -> PackageOutcome {
+    async fn preview_download(&self, job: Job) -> PackageOutcome {
+        let id = job.id.clone();
         let meta = self.context.source.package_meta(&id).instrument(package_span(&id)).await;
+        if meta.as_ref().is_err_and(|error| error.exit_code() != ExitCode::Verification)
+            && let Some(kept) = Box::pin(self.keep_unindexed(&job)).await.transpose()
+        {
+            return kept.unwrap_or_else(|error| PackageOutcome::failed("mirror", id, error));
+        }
+
         let size = match meta {
             Ok(meta) => self.context.fetcher.announced_size(&meta).await,
             Err(SourceError::Unsupported(error)) => {

@@ -217,3 +217,34 @@ fn denial_of_an_unpacked_provider_is_transferred_and_lifted() {
         assert_eq!(index.exists(), is_listed, "{block}");
     }
 }
+
+fn add_archive(fixture: &Fixture, dir: &str, version: &str) {
+    let zip = archive::zip(&archive::release_entries("cmdb", version, "5", 7));
+    fixture.cx.write(&format!("{dir}/terraform-provider-cmdb_{version}_{LINUX}.zip"), &zip);
+}
+
+#[test]
+fn package_that_no_registry_has_counts_as_present() {
+    let fixture = Fixture::standard();
+    let succeed = |line: &str| run(&fixture.cx, line).expect_code(0);
+    let own = "registry.example.test/acme/cmdb";
+    add_unpacked(&fixture, own, "1.0.0", 7);
+    add_archive(&fixture, &format!("mirror/{own}"), "2.0.0");
+    import(&fixture, &succeed(EXPORT));
+
+    for dir in ["mirror", "inside"] {
+        let line = |version: &str| {
+            let block = format!("provider \"{own}\" {{\n  version = \"{version}\"\n}}\n");
+            fixture.cx.write(".terraform.lock.hcl", block);
+            format!("mirror --lock .terraform.lock.hcl --platform {LINUX} --to {dir}")
+        };
+
+        for version in ["1.0.0", "2.0.0"] {
+            succeed(&line(version));
+            succeed(&format!("{} --check", line(version)));
+        }
+
+        succeed(&format!("mirror verify --mirror {dir}"));
+        run(&fixture.cx, &line("3.0.0")).expect_code(12);
+    }
+}
