@@ -25,7 +25,7 @@ use crate::catalog::ProviderPackage;
 use crate::policy::find_rule;
 use crate::remainder::{Excuse, PackageName, Remainder};
 use crate::transfer::CopyFilter;
-use crate::{Catalog, CatalogId, Entry, EntryId, Mirror, PackageFile};
+use crate::{Catalog, CatalogId, Entry, EntryId, Mirror, MirrorPath, PackageFile};
 
 /// A mirror whose packages count as adopted if no catalog has them. It is never written.
 pub(crate) struct SourceMirror {
@@ -112,6 +112,11 @@ impl SourceMirror {
 
         self.excuse_external(&survey, &catalog);
         Ok(Arc::new(catalog.without_external()))
+    }
+
+    /// Where a package of the catalogs read so far is, if no index lists it.
+    pub(crate) fn unindexed_path(&self, file: &PackageFile) -> Option<MirrorPath> {
+        Some(self.unindexed.lock().get(&file.package_id()?)?.path.clone())
     }
 
     /// The verified archive of a package that no index lists; `None` for all other packages.

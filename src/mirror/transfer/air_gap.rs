@@ -58,7 +58,7 @@ pub async fn receipt(
     let location = context.required_mirror(request.mirror, MirrorAccess::Read, "--mirror")?;
     let mirror = open_mirror(context, &location).await?;
 
-    let receipt = Receipt::from_mirror(&mirror, context.settings.jobs).await?;
+    let receipt = Receipt::from_mirror(&mirror, context).await?;
     let packages = receipt.count_packages();
     let Some(file) = request.file else {
         return Ok(ReceiptReport { file: None, packages, receipt: Some(receipt) });

@@ -54,13 +54,13 @@ pub(super) async fn write_export(
     let mut writer = run_blocking(move || ExportWriter::create(target)).await?;
 
     let mut selection = ExportContents::default();
-    let empty = CatalogReceipt::default();
     let read = |id| async move { mirror.read_for_transfer(&id).await };
     let mut catalogs = stream::iter(mirror.ids()).map(read).buffered(jobs);
     while let Some(stored) = catalogs.try_next().await? {
         stored.check_understood()?;
 
-        let inventory = since.and_then(|receipt| receipt.inventory(&stored.id)).unwrap_or(&empty);
+        let inventory =
+            &since.map(|receipt| receipt.inventory(mirror, &stored)).unwrap_or_default();
         let catalog = outgoing(&stored, Timestamp::now(), |_| true);
         selection.add(&catalog, inventory, pruned);
         selection.add_reservations(&catalog, inventory, since);

@@ -11,10 +11,13 @@ use serde::{Deserialize, Serialize};
 
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::canonicalize;
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json::JsonError;
+use provender_packages::context::RunContext;
 use provender_settings::format_utc_minute;
 
+use crate::adopt::SourceMirror;
 use crate::catalog::{KEPT_TAG_PREFIX, Reservation, ReservationState};
 use crate::{
     Catalog, CatalogId, Contents, Entry, EntryId, EntryOrigin, Excuse, IndexCheck, Mirror,
@@ -34,6 +37,10 @@ pub struct Receipt {
     #[serde(flatten)]
     pub(super) label: ReceiptLabel,
     catalogs: BTreeMap<CatalogId, CatalogReceipt>,
+    /// The packages that no index lists, by path. They count only for exports of the same mirror:
+    /// a destination does not serve them, and an interrupted import leaves such archives.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    unindexed: BTreeMap<String, Sha256Digest>,
 }
 
 /// Names a receipt in messages.
@@ -95,8 +102,11 @@ impl Receipt {
     /// The largest receipt that is read, in bytes (promise 8).
     pub(crate) const MAX_LEN: u64 = 256 << 20;
 
-    /// Leaves out packages that are missing or have the wrong size. Reads none of them.
-    pub(crate) async fn from_mirror(mirror: &Mirror, jobs: usize) -> Result<Self, Diagnostic> {
+    /// Leaves out packages that are missing or have the wrong size. Reads only unindexed ones.
+    pub(crate) async fn from_mirror(
+        mirror: &Mirror,
+        context: &RunContext<'_>,
+    ) -> Result<Self, Diagnostic> {
         let inventories = mirror.read_all().await?.map(|snapshot| async move {
             let catalog = snapshot?.catalog;
             Ok::<_, Diagnostic>((
@@ -104,13 +114,11 @@ impl Receipt {
                 CatalogReceipt::observe(mirror, &catalog).await?,
             ))
         });
-        let catalogs = inventories.buffer_unordered(jobs).try_collect().await?;
+        let catalogs = inventories.buffer_unordered(context.settings.jobs).try_collect().await?;
+        let unindexed = Box::pin(hash_unindexed(mirror, context)).await;
 
-        // Do not shorten the path, because the receipt is read in another working directory.
-        let dir = mirror.backend().local_dir().map(|dir| dir.display().to_string());
-        let location = dir.unwrap_or_else(|| mirror.backend().location());
-        let label = ReceiptLabel { mirror: location, created: Timestamp::now() };
-        Ok(Self { format: FORMAT, label, catalogs })
+        let label = ReceiptLabel { mirror: full_location(mirror), created: Timestamp::now() };
+        Ok(Self { format: FORMAT, label, catalogs, unindexed })
     }
 
     /// Parses the JSON that [`Self::render`] writes.
@@ -134,12 +142,60 @@ impl Receipt {
     /// The number of packages.
     pub(crate) fn count_packages(&self) -> usize {
         let entries = self.catalogs.values().flat_map(|inventory| inventory.0.values());
-        entries.map(|entry| entry.packages.len()).sum()
+        entries.map(|entry| entry.packages.len()).sum::<usize>() + self.unindexed.len()
     }
 
-    pub(super) fn inventory(&self, id: &CatalogId) -> Option<&CatalogReceipt> {
-        self.catalogs.get(id)
+    /// What an export of `source` can assume that the other side has of `catalog`.
+    pub(super) fn inventory(&self, source: &SourceMirror, catalog: &Catalog) -> CatalogReceipt {
+        let mut inventory = self.catalogs.get(&catalog.id).cloned().unwrap_or_default();
+        if self.unindexed.is_empty() || !self.describes(source) {
+            return inventory;
+        }
+
+        let is_sent = |file: &PackageFile| {
+            let path = source.unindexed_path(file);
+            path.is_some_and(|path| self.unindexed.get(path.as_str()) == Some(&file.sha256))
+        };
+        for (version, sent) in CatalogReceipt::new(catalog, true, is_sent).0 {
+            if let Some(stored) = inventory.0.get_mut(&version) {
+                stored.packages.extend(sent.packages);
+            } else if !sent.packages.is_empty() {
+                inventory.0.insert(version, sent);
+            }
+        }
+
+        inventory
     }
+
+    fn describes(&self, mirror: &Mirror) -> bool {
+        let resolve = |location: &str| canonicalize(location).unwrap_or_else(|_| location.into());
+        resolve(&self.label.mirror) == resolve(&full_location(mirror))
+    }
+}
+
+/// Does not shorten a path, because a receipt is read in another working directory.
+fn full_location(mirror: &Mirror) -> String {
+    let dir = mirror.backend().local_dir().map(|dir| dir.display().to_string());
+    dir.unwrap_or_else(|| mirror.backend().location())
+}
+
+/// Leaves out the denied and the invalid packages, as an export does.
+async fn hash_unindexed(
+    mirror: &Mirror,
+    context: &RunContext<'_>,
+) -> BTreeMap<String, Sha256Digest> {
+    let policy = context.policy();
+
+    let mut digests = BTreeMap::new();
+    for found in mirror.unindexed_packages().await {
+        if policy.rules.check_provider(&found.id.addr, &found.id.version).is_ok()
+            && let Ok(package) = mirror.read_unindexed(&found, &context.temp_dir()).await
+        {
+            digests.insert(found.path.to_string(), package.sha256);
+        }
+    }
+
+    digests
 }
 
 impl fmt::Display for ReceiptLabel {

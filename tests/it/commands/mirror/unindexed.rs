@@ -248,3 +248,23 @@ fn package_that_no_registry_has_counts_as_present() {
         run(&fixture.cx, &line("3.0.0")).expect_code(12);
     }
 }
+
+#[test]
+fn unindexed_packages_count_only_in_the_receipt_of_the_source() {
+    let fixture = Fixture::standard();
+    let succeed = |line: &str| run(&fixture.cx, line).expect_code(0);
+    let delta = || succeed(&format!("{EXPORT} --since receipt.json --json")).result();
+    add_unpacked(&fixture, OWN, "1.0.0", 7);
+    for dir in ["mirror", "inside"] {
+        add_archive(&fixture, &format!("{dir}/{OWN}"), "2.0.0");
+    }
+
+    succeed("mirror receipt receipt.json --mirror inside");
+    assert_eq!(delta()["packages"], 2);
+
+    succeed("mirror receipt receipt.json --mirror ./mirror");
+    assert_eq!(delta()["digest"], Value::Null);
+
+    add_unpacked(&fixture, OWN, "1.0.0", 8);
+    assert_eq!(delta()["packages"], 1);
+}
