@@ -22,8 +22,8 @@ pub(crate) struct Inventory {
     pub(crate) later_kinds: BTreeMap<String, String>,
     /// The errors for the directories of hosts and namespaces that cannot be listed.
     pub(crate) unreadable: BTreeMap<String, Diagnostic>,
-    /// The symlinks in place of such directories, for messages.
-    links: Vec<String>,
+    /// The symlinks in place of such directories, with their paths for messages.
+    pub(super) links: BTreeMap<MirrorPath, String>,
 }
 
 impl Mirror {
@@ -89,7 +89,7 @@ impl Mirror {
         let root = self.backend().list_dir(None).await?;
         let mut inventory = Inventory::default();
         for link in hosts(root.linked_dirs) {
-            inventory.links.push(self.backend().display_path(&link));
+            inventory.links.insert(link.clone(), self.backend().display_path(&link));
         }
 
         let namespaces = self.subdirectories(hosts(root.dirs), &mut inventory).await;
@@ -121,7 +121,9 @@ impl Mirror {
                 Ok(listing) => {
                     found.extend(listing.dirs.iter().filter_map(path));
                     let links = listing.linked_dirs.iter().filter_map(path);
-                    inventory.links.extend(links.map(|link| self.backend().display_path(&link)));
+                    inventory.links.extend(
+                        links.map(|link| (link.clone(), self.backend().display_path(&link))),
+                    );
                 }
                 // A mirror may share its directory, but others rarely use the name of a host.
                 Err(error) if dir.as_str().contains(['.', ':']) => {
@@ -164,7 +166,7 @@ impl Inventory {
 
     /// The tools do not enter these either (facts/providers 6.2).
     pub(super) fn warn_about_links(&self) {
-        for link in &self.links {
+        for link in self.links.values() {
             tracing::warn!("not following the symlink `{link}`");
         }
     }

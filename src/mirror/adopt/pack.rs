@@ -30,10 +30,7 @@ impl Mirror {
     ) -> Result<LocalCopy, Diagnostic> {
         let UnindexedPackage { id, layout, path, files, link } = package;
         if let Some(link) = link {
-            let link = self.backend().display_path(link);
-            return Err(ExitCode::Difference
-                .error(format!("`{link}` is a symlink or a special file"))
-                .hint("replace it with a copy of its target, or move it out of the mirror"));
+            return Err(link_error(&self.backend().display_path(link)));
         }
         if *layout == Layout::Packed {
             return self.backend().fetch(&unread_file(id, path.clone(), package.size())).await;
@@ -79,6 +76,12 @@ impl Mirror {
             .error(format!("`{path}` is not a valid package: {reason}"))
             .hint("correct it, or move it out of the mirror")
     }
+}
+
+pub(super) fn link_error(path: &str) -> Diagnostic {
+    ExitCode::Difference
+        .error(format!("`{path}` is a symlink or a special file"))
+        .hint("replace it with a copy of its target, or move it out of the mirror")
 }
 
 fn count_files(dir: &Path) -> Result<usize, DiskError> {

@@ -11,13 +11,15 @@ use parking_lot::Mutex;
 
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
-use provender_foundation::fs::sha256_file;
+use provender_foundation::fs::{canonicalize, sha256_file};
 use provender_foundation::task::run_cpu_bound;
+use provender_foundation::version::Version;
 use provender_packages::context::RunContext;
 use provender_packages::report::SilentReporter;
 use provender_settings::{ReleaseRules, RuleAction};
 
 use crate::adopt::archives::add_package;
+use crate::adopt::pack::link_error;
 use crate::adopt::survey::is_unpublished;
 use crate::adopt::{DEFAULT_JOBS, Inventory, Layout, Survey, UnindexedPackage, misplaced_hashes};
 use crate::backend::LocalCopy;
@@ -71,6 +73,14 @@ impl SourceMirror {
         for (path, error) in &inventory.unreadable {
             remainder.fail(PackageName::new(path), error.clone());
         }
+        for (link, path) in &inventory.links {
+            // A mirror may share its directory, but others rarely use the name of a host.
+            let is_host =
+                link.as_str().contains(['.', ':']) || link.as_str().starts_with("localhost");
+            if is_host && !is_alias(&mirror, &inventory, link) {
+                remainder.fail(PackageName::new(path), link_error(path));
+            }
+        }
 
         Ok(Self {
             mirror,
@@ -110,6 +120,7 @@ impl SourceMirror {
         let mut catalog = Box::pin(self.with_indexed(&survey)).await?;
         Box::pin(self.add_unindexed_packages(&survey, &mut catalog)).await;
 
+        self.fail_linked_versions(&survey, &catalog);
         self.excuse_external(&survey, &catalog);
         Ok(Arc::new(catalog.without_external()))
     }
@@ -234,6 +245,19 @@ impl SourceMirror {
         self.read_unindexed(package, &self.temp_dir).await
     }
 
+    fn fail_linked_versions(&self, survey: &Survey, catalog: &Catalog) {
+        for (version, link) in &survey.linked_versions {
+            let entry = catalog.get(&EntryId::Provider(version.clone()));
+            let is_excused = self.rules.check_provider(&survey.addr, version).is_err()
+                || entry.is_some_and(|entry| !entry.status.is_listed() || entry.has_external());
+
+            if !is_excused && !is_alias(self, &self.inventory, link) {
+                let path = self.backend().display_path(link);
+                self.remainder.lock().fail(PackageName::new(&path), link_error(&path));
+            }
+        }
+    }
+
     fn excuse_external(&self, survey: &Survey, catalog: &Catalog) {
         let listed = catalog.entries().filter(|entry| entry.status.is_listed());
 
@@ -245,4 +269,19 @@ impl SourceMirror {
             }
         }
     }
+}
+
+/// Whether `link` leads to a directory of the mirror that is transferred under its own name.
+fn is_alias(mirror: &Mirror, inventory: &Inventory, link: &MirrorPath) -> bool {
+    let Some(Ok(root)) = mirror.backend().local_dir().map(canonicalize) else { return false };
+    let Ok(target) = canonicalize(root.join(link)) else { return false };
+
+    let name = target.file_name().unwrap_or_default().to_string_lossy();
+    let is_version = name.parse::<Version>().is_ok();
+
+    let mut dirs = inventory.provider_dirs.values().flatten().map(|dir| root.join(dir));
+    target.starts_with(&root)
+        && dirs.any(|dir| {
+            dir.starts_with(&target) || (is_version && target.parent() == Some(dir.as_path()))
+        })
 }

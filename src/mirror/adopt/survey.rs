@@ -47,6 +47,8 @@ pub(crate) struct Survey {
     pub(crate) indexed_files: Vec<MirrorPath>,
     /// A warning for each directory that does not count.
     pub(super) ignored: Vec<String>,
+    /// The symlinks in place of the directories of versions.
+    pub(super) linked_versions: Vec<(Version, MirrorPath)>,
     /// Kept until the search for unindexed packages.
     pub(super) listings: BTreeMap<MirrorPath, DirListing>,
     /// Whether a stored index file differs from the one generated from the catalog.
@@ -418,6 +420,7 @@ impl Survey {
             invalid: Vec::new(),
             indexed_files: Vec::new(),
             ignored: Vec::new(),
+            linked_versions: Vec::new(),
             listings: BTreeMap::new(),
             is_stale: false,
         }

@@ -67,6 +67,9 @@ impl Mirror {
             for name in &listing.linked_dirs {
                 let link = self.backend().display_path(&dir.join(name));
                 survey.ignored.push(format!("not following the symlink `{link}`"));
+                if let Ok(version) = name.parse() {
+                    survey.linked_versions.push((version, dir.join(name)));
+                }
             }
             if survey.may_have_unindexed(&listing, search) {
                 found.extend(self.find_by_path(&survey.addr, dir).await?);

@@ -268,3 +268,27 @@ fn unindexed_packages_count_only_in_the_receipt_of_the_source() {
     add_unpacked(&fixture, OWN, "1.0.0", 8);
     assert_eq!(delta()["packages"], 1);
 }
+
+#[cfg(unix)]
+#[test]
+fn linked_directory_fails_a_transfer_unless_its_target_is_transferred() {
+    let fixture = Fixture::standard();
+    add_unpacked(&fixture, OWN, "1.0.0", 7);
+    fixture.cx.write("elsewhere/file", "");
+    let root = fixture.cx.work_dir().join("mirror");
+
+    for (name, target, code) in [
+        ("other.test", "../elsewhere", 11),
+        ("other.test", "tf.example.test", 0),
+        ("tf.example.test/acme/dns", "../../../unmounted", 11),
+        ("tf.example.test/acme/cmdb/2.0.0", "../../../../elsewhere", 11),
+        ("tf.example.test/acme/cmdb/2.0.0", "1.0.0", 0),
+    ] {
+        std::os::unix::fs::symlink(target, root.join(name)).unwrap();
+        for line in [COPY, EXPORT] {
+            let outcome = run(&fixture.cx, line).expect_code(code);
+            assert!(outcome.stderr.contains(name), "{outcome}");
+        }
+        fs::remove_file(root.join(name)).unwrap();
+    }
+}
