@@ -25,6 +25,15 @@ impl RequestError {
         Self::new(StatusCode::NOT_FOUND, "not in this mirror")
     }
 
+    /// For a provider that the mirror has, but that the registry protocol cannot offer.
+    pub(super) fn unsigned() -> Self {
+        Self::new(StatusCode::NOT_FOUND, "unsigned, so it needs a `network_mirror` block")
+    }
+
+    pub(super) fn reason(&self) -> &str {
+        &self.reason
+    }
+
     pub(super) fn bad_request(reason: &str) -> Self {
         Self::new(StatusCode::BAD_REQUEST, reason)
     }

@@ -9,6 +9,7 @@ use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::version::Version;
 use provender_mirror::catalog::ProviderRelease;
 use provender_mirror::layout::provider_archive;
+use provender_mirror::providers::find_package;
 use provender_mirror::{Catalog, CatalogId, Contents, EntryId, index};
 use provender_protocols::registry::PackageResponse;
 
@@ -70,7 +71,11 @@ fn list(stored: &CachedCatalog, format: ProviderList) -> Result<Bytes, RequestEr
         let body = match format {
             ProviderList::Registry => {
                 RequestError::unless_any_listed(catalog)?;
-                index::version_list(catalog)
+                let list = index::version_list(catalog);
+                if list.is_none() && index::mirror_index(catalog).is_some() {
+                    return Err(RequestError::unsigned());
+                }
+                list
             }
             ProviderList::NetworkMirror => index::mirror_index(catalog),
         };
@@ -125,7 +130,10 @@ pub(crate) fn package_response(
 ) -> Result<PackageResponse, RequestError> {
     let release = listed_release(catalog, &id.version)?;
     let package = release.checksummed().find(|(platform, _)| **platform == id.platform);
-    let (_, package) = package.ok_or_else(RequestError::not_found)?;
+    let (_, package) = package.ok_or_else(|| match find_package(catalog, id) {
+        Some(_) => RequestError::unsigned(),
+        None => RequestError::not_found(),
+    })?;
 
     Ok(index::package_response(catalog, release, id, package, urls))
 }

@@ -77,7 +77,7 @@ async fn respond(
     match archive {
         Err(other) if other.is_unknown_path() => {
             if let Ok(route) = &route {
-                log_miss(route, &request);
+                log_miss(route, &request, &error);
             }
             Err(error)
         }
@@ -175,13 +175,13 @@ fn redirect_to_home(state: &ServerState, uri: &Uri) -> Option<Response> {
     is_bare_prefix.then(|| Redirect::temporary(url.as_url().as_str()).into_response())
 }
 
-/// Names a missing package, so that the operator can add it.
-fn log_miss(route: &Route, request: &Parts) {
+/// Names a package that a client did not get, and why, so that the operator can act.
+fn log_miss(route: &Route, request: &Parts, error: &RequestError) {
     let is_package = route.registry_host().is_some()
         || matches!(route, Route::Unqualified(_) | Route::Git(..) | Route::Catalog(_));
 
     if is_package {
-        tracing::info!("not in this mirror: {}", request.uri.path().escape_default());
+        tracing::info!("{}: {}", error.reason(), request.uri.path().escape_default());
     }
 }
 

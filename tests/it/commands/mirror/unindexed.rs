@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use crate::commands::fixture::{Fixture, LINUX};
 use crate::commands::publish_fixture::{expect_error, run};
+use crate::support::serve::MirrorServer;
 use crate::support::{Outcome, TestBucket, archive};
 
 const OWN: &str = "tf.example.test/acme/cmdb";
@@ -291,4 +292,20 @@ fn linked_directory_fails_a_transfer_unless_its_target_is_transferred() {
         }
         fs::remove_file(root.join(name)).unwrap();
     }
+}
+
+#[test]
+fn server_logs_that_a_transferred_provider_is_unsigned() {
+    let fixture = Fixture::standard();
+    add_unpacked(&fixture, OWN, "1.0.0", 7);
+    run(&fixture.cx, COPY).expect_code(0);
+    let mut server = MirrorServer::start(&fixture.cx, "copy");
+
+    for path in ["versions", "1.0.0/download/linux/amd64"] {
+        assert_eq!(server.get(&format!("{OWN}/{path}")).status(), 404);
+    }
+
+    let log = server.stop_and_read_log();
+    assert_eq!(log.matches("unsigned, so it needs").count(), 2, "{log}");
+    assert!(!log.contains("not in this mirror"), "{log}");
 }
