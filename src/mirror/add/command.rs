@@ -56,8 +56,15 @@ pub async fn add(
     targets.note_omitted_modules(context, "mirrors");
 
     let mirror = request.destination.open(context).await?;
-    let groups = Box::pin(targets.groups(context)).await?;
-    Box::pin(request.add_groups(context, &mirror, &groups)).await
+    match Box::pin(targets.groups(context)).await {
+        Ok(groups) => Box::pin(request.add_groups(context, &mirror, &groups)).await,
+        Err(error) => {
+            // A denial must not wait until the targets are repaired.
+            let mode = request.destination.mode.write_mode();
+            Box::pin(PolicyRun::start(&mirror, context.policy(), mode)).await?;
+            Err(error)
+        }
+    }
 }
 
 fn no_targets_error(context: &RunContext<'_>) -> Diagnostic {
