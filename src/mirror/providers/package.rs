@@ -299,8 +299,8 @@ impl Run<'_> {
 
         let package = &addition.package;
         let hashes = [PackageHash::zh(package.sha256), package.h1.clone(), h1_directory];
-        self.locked.compare(&job.id, &hashes);
         source.policy().check_package(meta, &hashes)?;
+        self.locked.compare(&job.id, &hashes);
 
         addition.package.foreign_name = foreign_name(job).cloned();
         if self.has_own_build(job, meta) {
