@@ -2235,7 +2235,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror)
-            opts="-r -j -C -q -v -h -V --mirror --to --require-signature --accept-new-keys --replace --keys --expired-keys --dry-run --check --recursive --root --lock --exclude --var --var-file --allow-env --latest --all-versions --platform --include-prereleases --from --missing-platform --providers-only --lock-file --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version list verify prune delete copy export import receipt settings"
+            opts="-r -j -C -q -v -h -V --mirror --to --require-signature --accept-new-keys --replace --keys --expired-keys --dry-run --check --recursive --root --lock --exclude --platform --missing-platform --providers-only --var --var-file --allow-env --latest --all-versions --include-prereleases --from --lock-file --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version list verify prune delete copy export import receipt settings"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2269,6 +2269,14 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --platform)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --missing-platform)
+                    COMPREPLY=($(compgen -W "error skip" -- "${cur}"))
+                    return 0
+                    ;;
                 --var)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -2285,16 +2293,8 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --platform)
-                    COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
                 --from)
                     COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
-                --missing-platform)
-                    COMPREPLY=($(compgen -W "error skip" -- "${cur}"))
                     return 0
                     ;;
                 --lock-file)
@@ -2365,7 +2365,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror__subcmd__copy)
-            opts="-j -C -q -v -h -V --from --mirror --to --require-signature --accept-new-keys --replace --keys --expired-keys --dry-run --check --platform --providers-only --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
+            opts="-j -C -q -v -h -V --from --mirror --to --require-signature --accept-new-keys --replace --keys --expired-keys --dry-run --check --platform --providers-only --restore-pruned --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2505,7 +2505,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror__subcmd__export)
-            opts="-j -C -q -v -h -V --since --mirror --jobs --ca-file --client-cert --client-key --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
+            opts="-j -C -q -v -h -V --since --mirror --restore-pruned --jobs --ca-file --client-cert --client-key --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2571,7 +2571,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror__subcmd__import)
-            opts="-j -C -q -v -h -V --digest --mirror --replace --expired-keys --dry-run --check --jobs --ca-file --client-cert --client-key --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
+            opts="-j -C -q -v -h -V --digest --mirror --replace --accept-new-keys --restore-pruned --expired-keys --dry-run --check --jobs --ca-file --client-cert --client-key --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2695,7 +2695,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror__subcmd__prune)
-            opts="-y -r -j -C -q -v -h -V --mirror --exclude --var --var-file --allow-env --unused-for --grace --include-adopted --yes --allow-empty --dry-run --check --recursive --root --lock --jobs --ca-file --client-cert --client-key --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
+            opts="-y -r -j -C -q -v -h -V --mirror --exclude --var --var-file --allow-env --unused-for --grace --include-adopted --yes --allow-empty --dry-run --check --recursive --root --lock --providers-only --platform --missing-platform --jobs --ca-file --client-cert --client-key --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2735,6 +2735,14 @@ _provender() {
                     ;;
                 --lock)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --platform)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --missing-platform)
+                    COMPREPLY=($(compgen -W "error skip" -- "${cur}"))
                     return 0
                     ;;
                 --jobs)
@@ -2909,7 +2917,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror__subcmd__verify)
-            opts="-r -j -C -q -v -h -V --mirror --var --var-file --allow-env --platform --providers-only --require-signature --keys --fix --expired-keys --recursive --root --lock --exclude --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
+            opts="-r -j -C -q -v -h -V --mirror --var --var-file --allow-env --require-signature --keys --fix --expired-keys --recursive --root --lock --platform --missing-platform --providers-only --exclude --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2931,10 +2939,6 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --platform)
-                    COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
                 --keys)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -2949,6 +2953,14 @@ _provender() {
                     ;;
                 --lock)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --platform)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --missing-platform)
+                    COMPREPLY=($(compgen -W "error skip" -- "${cur}"))
                     return 0
                     ;;
                 --exclude)

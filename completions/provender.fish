@@ -149,14 +149,14 @@ reject\t'Reject them'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l root -d 'Mirror what the root modules in these directories require, at their locked versions' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l lock -d 'Mirror exactly the providers in these lock files, but no modules' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`, or `all` for every published one; repeatable [default: those of the project file, or else those that the mirror already has, or else the current one]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l missing-platform -d 'What to do if a version is not published for a platform [default: `skip` for the platforms that the mirror already has, otherwise `error`]' -r -f -a "error\t'Continue with the other platforms and exit with 12'
+skip\t'Continue with the other platforms and print a note'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l latest -d 'Mirror the N newest matching versions, in addition to the locked ones [default: 1]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`, or `all` for every published one; repeatable [default: those of the project file, or else those that the mirror already has, or else the current one]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l from -d 'Take provider packages from this mirror instead of their registries: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or the URL of a network mirror' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l missing-platform -d 'What to do if a version is not published for a platform [default: `skip` for the platforms that the mirror already has, otherwise `error`]' -r -f -a "error\t'Continue with the other platforms and exit with 12'
-skip\t'Continue with the other platforms and print a note'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l lock-file -d 'Set for `providers mirror`: whether lock files must match, or are ignored' -r -f -a "true\t''
 false\t''"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -181,10 +181,10 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fi
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l replace -d 'Accept releases and tags that differ from those in the mirror'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l dry-run -d 'Show what would change, and change nothing'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l check -d 'Like `--dry-run`, but exit with 11 if anything would change'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -s r -l recursive -d 'Mirror what all root modules in this directory and below require'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -s r -l recursive -d 'Mirror what the project file and all root modules require'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l providers-only -d 'Do not mirror the modules of root modules, but still the providers that they require'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l all-versions -d 'Mirror every matching version'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l include-prereleases -d 'Let version constraints match prereleases'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l providers-only -d 'Do not mirror the modules of root modules, but still the providers that they require'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l offline -d 'Do not use the network'
@@ -197,7 +197,7 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fi
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "list" -d 'List the providers and modules in a mirror'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "verify" -d 'Verify a mirror, or check that it has what lock files need'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "prune" -d 'Remove unused versions from a mirror'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "delete" -d 'Delete a published version, e.g. after a leaked secret'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "delete" -d 'Delete a published version, or the files of a denied package'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "copy" -d 'Copy everything from one mirror to another'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "export" -d 'Write a mirror into one file, to cross an air gap'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "import" -d 'Verify an exported file, and add its contents to a mirror'
@@ -228,13 +228,15 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l platform -d 'Platforms that the lock files need, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file, or else the current one]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l keys -d 'File that lists the signing keys of providers, written by `provender mirror --keys FILE`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
 warn\t'Accept them with a warning'
 reject\t'Reject them'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l root -d 'Check that the mirror has what the root modules in these directories need' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l lock -d 'Check that the mirror has the providers in these lock files' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`, or `all` for every published one; repeatable [default: those of the project file, or else those that the mirror already has, or else the current one]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l missing-platform -d 'What to do if a version is not published for a platform [default: `skip` for the platforms that the mirror already has, otherwise `error`]' -r -f -a "error\t'Continue with the other platforms and exit with 12'
+skip\t'Continue with the other platforms and print a note'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
@@ -252,10 +254,10 @@ json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l providers-only -d 'Do not require the modules of root modules'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l require-signature -d 'Report packages that have no verified signature'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l fix -d 'Repair what can be repaired, then verify again'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -s r -l recursive -d 'Check that the mirror has what all root modules in this directory and below need'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -s r -l recursive -d 'Check that the mirror has what the project file and all root modules need'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l providers-only -d 'Do not require modules'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l offline -d 'Do not use the network'
@@ -274,6 +276,9 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l grace -d 'How long to keep the files of a version that is no longer listed' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l root -d 'Keep what the root modules in these directories require' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l lock -d 'Keep the providers in these lock files' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`, or `all` for every published one; repeatable [default: those of the project file, or else those that the mirror already has, or else the current one]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l missing-platform -d 'What to do if a version is not published for a platform [default: `skip` for the platforms that the mirror already has, otherwise `error`]' -r -f -a "error\t'Continue with the other platforms and exit with 12'
+skip\t'Continue with the other platforms and print a note'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
@@ -288,12 +293,13 @@ json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l include-adopted -d 'Also remove versions that another program has added, and that no run has requested since'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l include-adopted -d 'Also remove unused versions that another program has added'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -s y -l yes -d 'Remove without asking; required without a terminal'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l allow-empty -d 'Continue even if nothing would remain in the mirror'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l dry-run -d 'Show what would change, and change nothing'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l check -d 'Like `--dry-run`, but exit with 11 if anything would change'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -s r -l recursive -d 'Keep what all root modules in this directory and below require [default: if there is a project file]'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l providers-only -d 'Remove only providers, and keep all modules'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
@@ -316,7 +322,7 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from delete" -s y -l yes -d 'Delete without asking; required without a terminal'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from delete" -l dry-run -d 'Check that the version is published, and delete nothing'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from delete" -l dry-run -d 'Check that the package is published or denied, and delete nothing'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from delete" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from delete" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from delete" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
@@ -352,6 +358,7 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l dry-run -d 'Show what would change, and change nothing'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l check -d 'Like `--dry-run`, but exit with 11 if anything would change'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l providers-only -d 'Do not copy modules'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l restore-pruned -d 'Bring back the versions that the destination has pruned'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l offline -d 'Do not use the network'
@@ -377,6 +384,7 @@ json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l restore-pruned -d 'Bring back the versions that the destination has pruned'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
@@ -404,6 +412,8 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l replace -d 'Accept releases and tags that differ from those in the mirror'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l accept-new-keys -d 'Accept unsigned versions of a provider whose key the mirror has pinned'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l restore-pruned -d 'Bring back the versions that the destination has pruned'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l dry-run -d 'Show what would change, and change nothing'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l check -d 'Like `--dry-run`, but exit with 11 if anything would change'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
@@ -1170,7 +1180,7 @@ complete -c provender -n "__fish_provender_using_subcommand help; and not __fish
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "list" -d 'List the providers and modules in a mirror'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "verify" -d 'Verify a mirror, or check that it has what lock files need'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "prune" -d 'Remove unused versions from a mirror'
-complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "delete" -d 'Delete a published version, e.g. after a leaked secret'
+complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "delete" -d 'Delete a published version, or the files of a denied package'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "copy" -d 'Copy everything from one mirror to another'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "export" -d 'Write a mirror into one file, to cross an air gap'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "import" -d 'Verify an exported file, and add its contents to a mirror'
