@@ -54,6 +54,8 @@ pub struct DocumentRequest<'a> {
     pub max_redirects: usize,
     /// How often to try again after a transient error.
     pub retry: RetryPolicy,
+    /// Added to the timeout for the whole document, if it is known to be large.
+    pub extra_timeout: Duration,
 }
 
 impl DocumentRequest<'_> {
@@ -69,6 +71,7 @@ impl DocumentRequest<'_> {
             overflow: OverflowPolicy::Fail,
             max_redirects: 10,
             retry: RetryPolicy::none(),
+            extra_timeout: Duration::ZERO,
         }
     }
 
@@ -176,7 +179,8 @@ impl Client {
             Ok(response)
         };
 
-        let timeout = self.request_timeout().map(|timeout| timeout + outgoing.upload_timeout());
+        let extra = outgoing.upload_timeout() + request.extra_timeout;
+        let timeout = self.request_timeout().map(|timeout| timeout.saturating_add(extra));
         with_timeout(timeout, &request.url, work).await
     }
 }

@@ -38,6 +38,8 @@ pub(crate) struct ApiRequest<'a> {
     pub(crate) host: &'a Hostname,
     /// Relative to the URL of the service.
     pub(crate) path: String,
+    /// Already encoded, and without the `?`.
+    pub(crate) query: Option<String>,
     /// A description of the requested document, for messages.
     pub(crate) description: String,
     /// The maximum size of the response in bytes.
@@ -89,7 +91,8 @@ impl ApiClient {
                 .context(format!("cannot find the {kind} registry of `{host}`"))
         })?;
 
-        let request_url = join_service_url(&base, &api_request.path);
+        let mut request_url = join_service_url(&base, &api_request.path);
+        request_url.set_query(api_request.query.as_deref());
         if specified_by == SpecifiedBy::User {
             self.http.access_rules().add_user_origin(&base);
         }
@@ -113,15 +116,12 @@ impl ApiClient {
         })
     }
 
-    /// The document at `url`, which comes from a response. It is not part of the API, so no token
-    /// is sent.
+    /// A document that is not part of the API, so no token is sent.
     pub(crate) async fn fetch_document(
         &self,
-        url: &Url,
+        request: DocumentRequest<'_>,
         description: &str,
-        max_size: u64,
     ) -> Result<Vec<u8>, ProviderRegistryError> {
-        let request = DocumentRequest::new(url.clone(), max_size);
         let response = self.get(request, SpecifiedBy::ThirdParty, description).await?;
         if response.status == 200 {
             response.reject_web_page().with_context(|| format!("cannot get {description}"))?;
@@ -245,14 +245,14 @@ fn unexpected_status(
         "the registry responded with status {status} for {description} (`{url}`), expected {expected}"
     );
 
-    // `provender serve` sends the reason for a denial as the body.
+    // `provender serve` sends the reason for a denial or a refused listing as the body.
     let is_text =
         response.content_type.as_deref().is_some_and(|value| value.starts_with("text/plain"));
-    if status == 410 && is_text {
+    if matches!(status, 410 | 501) && is_text {
         let reason = sanitize_server_text(String::from_utf8_lossy(&response.body).trim());
         return ExitCode::Remote
             .error(format!(
-                "the registry does not offer {description} (410 from `{url}`): {reason}"
+                "the registry does not offer {description} ({status} from `{url}`): {reason}"
             ))
             .hint("ask the registry's operator")
             .with_permanence(true);

@@ -3,6 +3,7 @@
 //! - `discovery`: [`DiscoveryClient`] finds the services of a host.
 //! - `providers`: [`ProviderRegistryClient`], for `providers.v1`.
 //! - `modules`: [`ModuleRegistryClient`], for `modules.v1`.
+//! - `listing`: [`ListingClient`] finds the names of all packages of a registry.
 //! - `network_mirror`: [`NetworkMirrorClient`], for provider network mirrors.
 //! - `api_client`: the requests and errors that both kinds of registry share.
 //!
@@ -12,6 +13,7 @@ mod api_client;
 mod blocked;
 mod deprecation;
 mod discovery;
+mod listing;
 mod modules;
 mod network_mirror;
 mod providers;
@@ -21,6 +23,9 @@ mod specified_module;
 pub use deprecation::Deprecation;
 pub use discovery::{
     DiscoveryClient, Grant, LoginService, LoginServiceError, ServiceId, ServiceUrlError, Services,
+};
+pub use listing::{
+    Listing, ListingClient, ListingEntry, ListingError, ListingPage, ListingRequest, PageMeta,
 };
 pub use modules::{
     AvailableModuleVersions, DirectArchive, ModuleDownloadResponse, ModuleLocation,

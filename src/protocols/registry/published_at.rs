@@ -45,8 +45,9 @@ impl ApiClient {
         }
 
         let description = format!("the publication date of {release}");
-        let response =
-            self.send(ApiRequest { host, path, description, max_size: MAX_RESPONSE_SIZE }).await?;
+        let request =
+            ApiRequest { host, path, query: None, description, max_size: MAX_RESPONSE_SIZE };
+        let response = self.send(request).await?;
         let time = json::from_first_value(&response.response.body)
             .map(|document: ReleaseResponse| document.published_at);
 

@@ -45,7 +45,7 @@ impl ServiceId {
     }
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum RegistryKind {
     Providers,
     Modules,
@@ -65,6 +65,14 @@ impl RegistryKind {
         match self {
             Self::Providers => "provider",
             Self::Modules => "module",
+        }
+    }
+
+    /// The plural of [`Self::noun`], which also names the service and the list in a listing.
+    pub(crate) fn plural(self) -> &'static str {
+        match self {
+            Self::Providers => "providers",
+            Self::Modules => "modules",
         }
     }
 }

@@ -307,6 +307,7 @@ impl ModuleRegistryClient {
         let request = ApiRequest {
             host: addr.hostname(),
             path: format!("{namespace}/{name}/{}/{path}", addr.target_system()),
+            query: None,
             description,
             max_size,
         };

@@ -17,7 +17,7 @@ use provender_foundation::secret::excerpt;
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::Version;
 
-use crate::http::{Client, RetryPolicy};
+use crate::http::{Client, DocumentRequest, RetryPolicy};
 use crate::registry::api_client::{ApiClient, ApiRequest, ApiResponse};
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
 use crate::registry::providers::error::{ProviderRegistryError, protocol_violation};
@@ -181,7 +181,8 @@ impl ProviderRegistryClient {
         url: &Url,
         description: &str,
     ) -> Result<Vec<u8>, ProviderRegistryError> {
-        self.api.fetch_document(url, description, Shasums::MAX_BYTES).await
+        let request = DocumentRequest::new(url.clone(), Shasums::MAX_BYTES);
+        self.api.fetch_document(request, description).await
     }
 
     async fn fetch_versions(
@@ -207,7 +208,8 @@ impl ProviderRegistryClient {
         description: String,
         max_size: u64,
     ) -> Result<ApiResponse, Diagnostic> {
-        let request = ApiRequest { host: addr.hostname(), path, description, max_size };
+        let request =
+            ApiRequest { host: addr.hostname(), path, query: None, description, max_size };
         self.api.send(request).await
     }
 

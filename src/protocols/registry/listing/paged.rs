@@ -1,0 +1,242 @@
+//! Reads the paged listing to its end, or fails (facts/listings 1.1 to 1.3).
+
+use std::collections::{BTreeSet, HashSet};
+use std::hash::{BuildHasher, RandomState};
+
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::json::{self, JsonError};
+
+use crate::registry::api_client::{ApiClient, ApiRequest, ApiResponse};
+use crate::registry::discovery::RegistryKind;
+use crate::registry::listing::client::ListingRequest;
+use crate::registry::listing::names::ListedName;
+use crate::registry::listing::page::{ListingEntry, ListingPage, PageMeta};
+
+/// The number of entries to request. A registry may send fewer, or more.
+const PAGE_LIMIT: usize = 100;
+/// A real page has less than 100 KiB, but a registry may ignore `limit` and send all its entries.
+const MAX_PAGE_SIZE: u64 = 16 << 20;
+
+/// Several times as many as a public registry has.
+const MAX_NAMES: usize = 100_000;
+const MAX_PAGES: usize = 10_000;
+/// A registry that hides entries after paging may send empty pages before the last one.
+const MAX_EMPTY_PAGES: usize = 100;
+
+/// The paged listing of a host, or of one of its namespaces.
+pub(super) struct PagedListing<'a> {
+    pub(super) api: &'a ApiClient,
+    pub(super) request: ListingRequest<'a>,
+}
+
+pub(super) struct Page {
+    meta: PageMeta,
+    entries: Vec<ListingEntry>,
+}
+
+impl PagedListing<'_> {
+    /// The first page; `None` if the host has no listing at this path.
+    pub(super) async fn first_page(&self) -> Result<Option<Page>, Diagnostic> {
+        let response = self.send(0, PAGE_LIMIT).await?;
+
+        // Many web applications respond to any unknown path with their start page.
+        let status = response.response.status;
+        let is_web_page = status == 200 && response.response.reject_web_page().is_err();
+        if is_web_page || matches!(status, 400 | 404 | 405) {
+            return Ok(None);
+        }
+
+        self.parse(&response).map(Some)
+    }
+
+    /// The names on `first` and on all pages after it.
+    ///
+    /// An offset may advance by more than a page's entries. That is harmless if the registry hides
+    /// some, but not if it caps `limit` and advances by the requested one. So gaps are requested too.
+    pub(super) async fn read_from(&self, first: Page) -> Result<BTreeSet<ListedName>, Diagnostic> {
+        let mut cursor = Cursor::default();
+        let mut names_in_gaps = BTreeSet::new();
+        let mut page = first;
+
+        loop {
+            let end = cursor.offset.saturating_add(page.entries.len());
+            let next = cursor.advance(&page).map_err(|error| self.incomplete(error))?;
+            (self.request.on_progress)(cursor.names.len());
+
+            let Some(next) = next else { break };
+            if next > end && !page.entries.is_empty() {
+                let gap = self.page(end, (next - end).min(PAGE_LIMIT)).await?;
+                names_in_gaps.extend(gap.entries.into_iter().map(ListedName::from));
+            }
+
+            page = self.page(next, PAGE_LIMIT).await?;
+        }
+
+        if !names_in_gaps.is_subset(&cursor.names) {
+            return Err(self.incomplete(PagingError::SkippedEntries));
+        }
+        Ok(cursor.names)
+    }
+
+    async fn page(&self, offset: usize, limit: usize) -> Result<Page, Diagnostic> {
+        self.parse(&self.send(offset, limit).await?)
+    }
+
+    async fn send(&self, offset: usize, limit: usize) -> Result<ApiResponse, Diagnostic> {
+        let position = if offset == 0 { String::new() } else { format!(" at offset {offset}") };
+        let request = ApiRequest {
+            host: self.request.host,
+            path: self.request.namespace.unwrap_or_default().to_owned(),
+            query: Some(format!("limit={limit}&offset={offset}")),
+            description: format!("the list of {}{position}", self.api.kind.plural()),
+            max_size: MAX_PAGE_SIZE,
+        };
+        self.api.send(request).await
+    }
+
+    fn parse(&self, response: &ApiResponse) -> Result<Page, Diagnostic> {
+        response.expect_status(&[200])?;
+
+        let page = parse_page(&response.response.body, self.api.kind);
+        page.map_err(|cause| response.malformed_error(&cause))
+    }
+
+    fn incomplete(&self, cause: PagingError) -> Diagnostic {
+        let host = self.request.host;
+        let packages = self.api.kind.plural();
+        ExitCode::Remote
+            .error(format!("the list of {packages} from `{host}` is incomplete"))
+            .caused_by(&cause)
+            .hint("report this to the registry's operator, and name each package until then")
+    }
+}
+
+fn parse_page(document: &[u8], kind: RegistryKind) -> Result<Page, JsonError> {
+    let page: ListingPage = json::from_slice(document)?;
+    let field = kind.plural();
+    let entries = match kind {
+        RegistryKind::Providers => page.providers,
+        RegistryKind::Modules => page.modules,
+    };
+    let entries = entries.ok_or_else(|| JsonError::invalid(field, &"the list is missing"))?;
+
+    if kind == RegistryKind::Modules && entries.iter().any(|entry| entry.provider.is_none()) {
+        return Err(JsonError::invalid(field, &"an entry has no `provider`"));
+    }
+    Ok(Page { meta: page.meta, entries })
+}
+
+/// Why the pages of a listing do not add up to a whole list.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+enum PagingError {
+    #[error("the offset does not advance: {offset} is followed by {next}")]
+    StuckOffset { offset: usize, next: usize },
+    #[error("the registry sent the page at offset {got} instead of {expected}")]
+    WrongOffset { got: usize, expected: usize },
+    #[error("the page at offset {offset} repeats an earlier one")]
+    RepeatedPage { offset: usize },
+    #[error("the offsets of its pages skip entries")]
+    SkippedEntries,
+    #[error("it does not end after {pages} pages")]
+    Endless { pages: usize },
+}
+
+/// The position in a listing, and what has been read before it.
+#[derive(Default)]
+struct Cursor {
+    offset: usize,
+    names: BTreeSet<ListedName>,
+    pages: usize,
+    /// The number of pages since the last entry.
+    empty_pages: usize,
+    /// These cover the versions, since one module's versions may fill several pages.
+    page_hashes: HashSet<u64>,
+    hasher: RandomState,
+}
+
+impl Cursor {
+    /// Adds the page at the current offset, and returns the next offset unless it is the last page.
+    fn advance(&mut self, page: &Page) -> Result<Option<usize>, PagingError> {
+        let offset = self.offset;
+        self.add(page)?;
+
+        let Some(next) = page.meta.next_offset else { return Ok(None) };
+        if next <= offset {
+            return Err(PagingError::StuckOffset { offset, next });
+        }
+        if self.pages >= MAX_PAGES
+            || self.empty_pages >= MAX_EMPTY_PAGES
+            || self.names.len() >= MAX_NAMES
+        {
+            return Err(PagingError::Endless { pages: self.pages });
+        }
+
+        self.offset = next;
+        Ok(Some(next))
+    }
+
+    fn add(&mut self, page: &Page) -> Result<(), PagingError> {
+        let offset = self.offset;
+        let got = page.meta.current_offset.unwrap_or(offset);
+        if got != offset {
+            return Err(PagingError::WrongOffset { got, expected: offset });
+        }
+
+        self.pages += 1;
+        if page.entries.is_empty() {
+            self.empty_pages += 1;
+            return Ok(());
+        }
+        if !self.page_hashes.insert(self.hasher.hash_one(&page.entries)) {
+            return Err(PagingError::RepeatedPage { offset });
+        }
+
+        self.empty_pages = 0;
+        self.names.extend(page.entries.iter().cloned().map(ListedName::from));
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn endless_listing_fails_with_any_page_size() {
+        for (size, pages) in [(0, MAX_EMPTY_PAGES), (1, MAX_PAGES), (100, MAX_NAMES / 100)] {
+            let entry = |number| ListingEntry {
+                namespace: "acme".to_owned(),
+                name: format!("p{number}"),
+                provider: None,
+                version: None,
+            };
+
+            let mut cursor = Cursor::default();
+            let error = (0..=MAX_PAGES).find_map(|number| {
+                let offset = number * 100;
+                let meta = PageMeta { next_offset: Some(offset + 100), ..PageMeta::default() };
+                let entries = (offset..offset + size).map(entry).collect();
+                cursor.advance(&Page { meta, entries }).err()
+            });
+
+            assert_eq!(error, Some(PagingError::Endless { pages }));
+        }
+    }
+
+    #[test]
+    fn page_needs_its_list_and_a_valid_next_offset() {
+        for (document, is_valid) in [
+            (r#"{"modules": []}"#, true),
+            (r#"{"modules": null, "meta": null}"#, true),
+            (r#"{"modules": [], "meta": {"limit": "15", "next_offset": null}}"#, true),
+            (r#"{"modules": [], "meta": {"next_offset": "15"}}"#, false),
+            (r#"{"modules": [], "meta": {"next_offset": -1}}"#, false),
+            (r#"{"modules": [{"namespace": "acme", "name": "vpc"}]}"#, false),
+            (r#"{"providers": []}"#, false),
+            (r#"{"modules": []} {"modules": []}"#, false),
+        ] {
+            let page = parse_page(document.as_bytes(), RegistryKind::Modules);
+            assert_eq!(page.is_ok(), is_valid, "{document}");
+        }
+    }
+}
