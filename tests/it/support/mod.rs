@@ -13,6 +13,7 @@
 //! | `directory` | a directory served as a plain web server would |
 //! | `archive`, `signing` | provider zips with their hashes; throw-away OpenPGP keys |
 //! | `provider`, `release`, `registry` | provider specs, their signed files, the registry |
+//! | `listing` | the paged listing of a registry |
 //! | `module`, `repository` | `module` blocks; git repositories |
 //! | `module_origins` | a registry module, an archive and a git repository |
 //! | `vectors` | registries described by the conformance vectors |
@@ -42,6 +43,7 @@ pub mod fault;
 pub mod filter;
 pub mod interactive;
 pub mod keyring_session;
+pub mod listing;
 pub mod module;
 pub mod module_origins;
 #[cfg(unix)]
