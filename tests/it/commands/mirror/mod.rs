@@ -17,6 +17,7 @@ mod delete;
 mod failures;
 pub(super) mod from;
 mod http2;
+mod listings;
 mod location;
 #[cfg(unix)]
 mod module_lock;
@@ -40,6 +41,7 @@ mod selection;
 #[cfg(unix)]
 mod storage;
 mod subcommands;
+mod tofu_index;
 mod transfer_losses;
 mod unindexed;
 #[cfg(unix)]

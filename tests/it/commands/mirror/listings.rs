@@ -1,0 +1,306 @@
+//! The paged listing behind patterns: a short list never passes for a whole one.
+
+use serde_json::json;
+
+use crate::commands::fixture::{Fixture, HOST};
+use crate::support::listing::{PAGE_SIZE, list, page, parameter};
+use crate::support::module_origins::package;
+use crate::support::{Fault, Outcome, ProviderSpec, Reply, TestRegistry, TestServer};
+
+/// A kind of package, and the two that the registry has of it.
+#[derive(Clone, Copy)]
+struct Kind {
+    name: &'static str,
+    pattern: &'static str,
+    packages: [&'static str; 2],
+}
+
+const PROVIDERS: Kind =
+    Kind { name: "providers", pattern: "acme/*", packages: ["acme/dns", "acme/net"] };
+const MODULES: Kind =
+    Kind { name: "modules", pattern: "acme/*/*", packages: ["acme/app/aws", "acme/vpc/aws"] };
+
+impl Kind {
+    fn path(self) -> String {
+        format!("/v1/{}/acme", self.name)
+    }
+
+    /// A page with only the package at `index`.
+    fn page(self, index: usize, next_offset: Option<usize>) -> Reply {
+        Reply::json(&page(self.name, &[self.packages[index]], next_offset))
+    }
+
+    fn empty_page(self, next_offset: Option<usize>) -> Reply {
+        Reply::json(&page(self.name, &[""; 0], next_offset))
+    }
+
+    fn route(self, fixture: &Fixture, at_offset: impl Fn(usize) -> Reply + Send + Sync + 'static) {
+        fixture
+            .registry
+            .route_fn(&self.path(), move |request| at_offset(parameter(request, "offset")));
+    }
+
+    fn stored(self, fixture: &Fixture) -> [bool; 2] {
+        self.packages.map(|name| is_stored(fixture, name))
+    }
+}
+
+/// A registry with the packages of both kinds, and no listing.
+pub(super) fn unlisted_registry() -> Fixture {
+    let fixture =
+        Fixture::from_builder(TestRegistry::builder().service("modules.v1", "/v1/modules/"));
+    let registry = &fixture.registry;
+
+    for name in PROVIDERS.packages {
+        registry.publish(&ProviderSpec::new(name).version("1.0.0"));
+    }
+    for name in MODULES.packages {
+        let versions = json!({ "modules": [{ "versions": [{ "version": "1.0.0" }] }] });
+        let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
+        registry.route(&format!("/v1/modules/{name}/versions"), Reply::json(&versions));
+        registry.route(&format!("/v1/modules/{name}/1.0.0/download"), location);
+        registry.route(&format!("/v1/modules/{name}/1.0.0/module.zip"), Reply::body(package("")));
+    }
+
+    fixture
+}
+
+/// Whether the mirror has a catalog for the package, on any host.
+pub(super) fn is_stored(fixture: &Fixture, name: &str) -> bool {
+    fixture.names(".").iter().any(|path| path.ends_with(&format!("/{name}.json")))
+}
+
+/// Checks for a message, wherever its lines are wrapped.
+#[track_caller]
+pub(super) fn assert_reports(outcome: &Outcome, expected: &str) {
+    let words: Vec<&str> = outcome.stderr.split_whitespace().collect();
+    assert!(words.join(" ").contains(expected), "expected: {expected}\n{outcome}");
+}
+
+fn mirror(fixture: &Fixture, pattern: &str) -> Outcome {
+    fixture.mirror([&format!("{HOST}/{pattern}")])
+}
+
+#[test]
+fn small_pages_with_an_entry_for_each_version_are_read_to_the_end() {
+    for kind in [PROVIDERS, MODULES] {
+        let fixture = unlisted_registry();
+        let [first, last] = kind.packages;
+        let versions = (0..3 * PAGE_SIZE).map(|minor| format!("{first}@0.{minor}.0"));
+        let names: Vec<String> = versions.chain([last.to_owned()]).collect();
+        list(&fixture.registry, kind.name, &names);
+
+        mirror(&fixture, kind.pattern).expect_code(0);
+
+        assert_eq!(kind.stored(&fixture), [true, true]);
+        assert_eq!(fixture.registry.requests_for(&kind.path()).len(), 4);
+    }
+}
+
+#[test]
+fn short_and_empty_pages_do_not_end_a_listing() {
+    let fixture = unlisted_registry();
+    MODULES.route(&fixture, |offset| match offset {
+        0 => MODULES.page(0, Some(100)),
+        1 | 200 => MODULES.page(1, None),
+        _ => MODULES.empty_page(Some(offset + 100)),
+    });
+
+    mirror(&fixture, MODULES.pattern).expect_code(0);
+
+    assert_eq!(MODULES.stored(&fixture), [true, true]);
+}
+
+#[test]
+fn bad_second_page_fails_the_run() {
+    for kind in [PROVIDERS, MODULES] {
+        let fixture = unlisted_registry();
+        let restarted = json!({ "meta": { "current_offset": 0 }, kind.name: [] });
+
+        for (second, code, expected) in [
+            (Reply::status(500), 13, "status 500"),
+            (Reply::status(404), 13, "status 404"),
+            (Reply::status(204), 13, "status 204"),
+            (Reply::status(401), 4, "requires credentials"),
+            (Reply::file("text/html", "<html>Sign in</html>"), 13, "a web page"),
+            (Reply::body("{\"meta\": {"), 13, "is malformed"),
+            (Reply::json(&json!({ "errors": ["busy"] })), 13, "the list is missing"),
+            (Reply::json(&restarted), 13, "offset 0 instead of 1"),
+            (kind.page(1, Some(1)), 13, "does not advance"),
+            (kind.page(1, Some(0)), 13, "does not advance"),
+            (kind.page(0, Some(2)), 13, "repeats an earlier one"),
+            (kind.page(0, None), 13, "repeats an earlier one"),
+            (Reply::body(vec![b' '; 17 << 20]).chunked(), 13, "more than the allowed"),
+        ] {
+            kind.route(&fixture, move |offset| match offset {
+                0 => kind.page(0, Some(1)),
+                _ => second.clone(),
+            });
+
+            assert_reports(&mirror(&fixture, kind.pattern).expect_code(code), expected);
+        }
+    }
+}
+
+#[test]
+fn previews_fail_for_a_truncated_page() {
+    let fixture = unlisted_registry();
+    list(&fixture.registry, "providers", &PROVIDERS.packages);
+    mirror(&fixture, "acme/*").expect_code(0);
+    fixture.registry.fault(&PROVIDERS.path(), Fault::Truncate { after: 20 });
+
+    for option in ["--check", "--dry-run"] {
+        let outcome = fixture.mirror([&format!("{HOST}/acme/*"), option]).expect_code(13);
+        assert_reports(&outcome, "no complete response");
+    }
+}
+
+#[test]
+fn endless_pages_fail_the_run() {
+    let fixture = unlisted_registry();
+    MODULES.route(&fixture, |offset| MODULES.empty_page(Some(offset + 100)));
+
+    assert_reports(&mirror(&fixture, MODULES.pattern).expect_code(13), "does not end");
+}
+
+#[test]
+fn offset_that_skips_entries_fails_the_run() {
+    let fixture = unlisted_registry();
+    PROVIDERS.route(&fixture, |offset| match offset {
+        0 | 1 => PROVIDERS.page(offset, Some(offset + 100)),
+        _ => PROVIDERS.empty_page(None),
+    });
+
+    assert_reports(&mirror(&fixture, "acme/*").expect_code(13), "skip entries");
+}
+
+#[test]
+fn host_without_a_listing_is_reported() {
+    let fixture = unlisted_registry();
+
+    for reply in [Reply::status(404), Reply::status(405), Reply::file("text/html", "<html></html>")]
+    {
+        for kind in [PROVIDERS, MODULES] {
+            fixture.registry.route(&kind.path(), reply.clone());
+
+            let outcome = mirror(&fixture, kind.pattern).expect_code(12);
+            assert_reports(&outcome, &format!("has no listing of its {}", kind.name));
+        }
+    }
+}
+
+#[test]
+fn refused_listing_shows_the_reason() {
+    let fixture = unlisted_registry();
+    let refusal = Reply::file("text/plain", "it would be incomplete").with_status(501);
+    fixture.registry.route(&PROVIDERS.path(), refusal);
+
+    assert_reports(&mirror(&fixture, "acme/*").expect_code(13), "it would be incomplete");
+}
+
+#[test]
+fn pattern_without_a_match_fails_the_run() {
+    let fixture = unlisted_registry();
+    list(&fixture.registry, "providers", &PROVIDERS.packages);
+    list(&fixture.registry, "modules", &MODULES.packages);
+
+    for pattern in ["other/*", "acme/*/azure", "other/**"] {
+        assert_reports(&mirror(&fixture, pattern).expect_code(12), "matches no");
+    }
+}
+
+#[test]
+fn listing_of_only_one_kind_is_mirrored_and_fails_the_run() {
+    for kind in [PROVIDERS, MODULES] {
+        let fixture = unlisted_registry();
+        list(&fixture.registry, kind.name, &kind.packages);
+
+        let outcome = mirror(&fixture, "acme/**").expect_code(12);
+
+        assert_eq!(kind.stored(&fixture), [true, true]);
+        assert_reports(&outcome, &format!("{HOST}/{}", kind.pattern));
+        mirror(&fixture, kind.pattern).expect_code(0);
+    }
+}
+
+#[test]
+fn namespace_that_is_not_found_is_looked_up_in_the_whole_listing() {
+    let fixture = unlisted_registry();
+    list(&fixture.registry, "providers", &PROVIDERS.packages);
+    list(&fixture.registry, "modules", &["other/app/aws"]);
+    fixture.registry.route(&PROVIDERS.path(), Reply::status(404));
+
+    mirror(&fixture, "acme/**").expect_code(0);
+
+    assert_eq!(PROVIDERS.stored(&fixture), [true, true]);
+}
+
+#[test]
+fn host_without_a_module_registry_needs_only_its_providers_listed() {
+    let fixture = Fixture::standard();
+    list(&fixture.registry, "providers", &["acme/net"]);
+
+    mirror(&fixture, "**").expect_code(0);
+
+    assert!(is_stored(&fixture, "acme/net"));
+}
+
+#[test]
+fn hostile_names_and_urls_are_never_requested() {
+    for (kind, pattern) in [(PROVIDERS, "acme/*"), (MODULES, "acme/*/aws")] {
+        let fixture = unlisted_registry();
+        let other = TestServer::empty();
+        let other_host = format!("127.0.0.1:{}", other.port());
+
+        let entries = [
+            ("acme", "\n::error::\u{1b}[2Jevil"),
+            ("acme", "../../evil"),
+            ("acme", "evil?x="),
+            ("acme", "evil@1.0.0"),
+            ("acme", "*"),
+            ("acme", ""),
+            ("evil", "net"),
+            (other_host.as_str(), "acme/evil"),
+        ]
+        .map(
+            |(namespace, name)| json!({ "namespace": namespace, "name": name, "provider": "aws" }),
+        );
+        let meta = json!({ "next_offset": entries.len(), "next_url": other.url("/evil") });
+        let first = json!({ "meta": meta, kind.name: entries });
+        kind.route(&fixture, move |offset| match offset {
+            0 => Reply::json(&first),
+            _ => kind.page(1, None),
+        });
+
+        let outcome = mirror(&fixture, pattern).expect_code(0);
+
+        assert_reports(&outcome, "ignoring 6 invalid addresses");
+        assert!(
+            !outcome.stderr.contains('\u{1b}') && !outcome.stderr.contains("\n::"),
+            "{outcome}"
+        );
+        assert_eq!(kind.stored(&fixture), [false, true]);
+        assert!(!fixture.registry.request_lines().concat().contains("evil"));
+        assert_eq!(other.connections(), 0);
+    }
+}
+
+#[test]
+fn token_goes_to_each_page_but_not_to_another_host() {
+    let mut fixture = unlisted_registry();
+    fixture.cx.env("TF_TOKEN_registry_example_test", "secret-token");
+    let other = TestServer::empty();
+    other.route("/page", PROVIDERS.page(1, None));
+    let target = other.url("/page");
+    PROVIDERS.route(&fixture, move |offset| match offset {
+        0 => PROVIDERS.page(0, Some(1)),
+        _ => Reply::redirect(&target),
+    });
+
+    fixture.mirror([&format!("{HOST}/acme/*"), "--allow-host", &other.host()]).expect_code(0);
+
+    let pages = fixture.registry.requests_for(&PROVIDERS.path());
+    let tokens: Vec<_> = pages.iter().map(|request| request.header("authorization")).collect();
+    assert_eq!(tokens, [Some("Bearer secret-token"); 2]);
+    assert_eq!(other.requests()[0].header("authorization"), None);
+}
