@@ -29,7 +29,7 @@ use crate::sign_in::login_service;
 use crate::state::ServerState;
 
 const NAMESPACES_TTL: Duration = Duration::from_secs(10);
-const MAX_CONCURRENT_READS: usize = 16;
+pub(super) const MAX_CONCURRENT_READS: usize = 16;
 
 /// The discovery document of the server, or of one `registry` in it. It needs no token, so it does
 /// not depend on what the mirror has.
@@ -97,7 +97,7 @@ async fn get_from(
 }
 
 /// The server's own names: the host of the request, and the host of the public URL.
-fn own_hosts(state: &ServerState, request: &Parts) -> Vec<Hostname> {
+pub(super) fn own_hosts(state: &ServerState, request: &Parts) -> Vec<Hostname> {
     let requested = requested_origin(request).ok();
     let urls = requested.iter().chain(&state.public_url);
 
@@ -253,7 +253,8 @@ async fn new_own_namespace(
     Ok(catalog.has_own_releases().then_some(namespace))
 }
 
-fn catalog_namespace(id: &CatalogId) -> Option<(Hostname, String)> {
+/// The host of a provider or module, and its namespace in lower case.
+pub(super) fn catalog_namespace(id: &CatalogId) -> Option<(Hostname, String)> {
     let (host, namespace) = match id {
         CatalogId::Provider(addr) => (addr.hostname(), addr.namespace()),
         CatalogId::Module(addr) => (addr.hostname(), addr.namespace()),

@@ -8,6 +8,7 @@ pub(super) mod discovery;
 mod download;
 pub(super) mod files;
 pub(super) mod git;
+pub(super) mod listing;
 pub(super) mod modules;
 pub(super) mod providers;
 pub(super) mod reply;

@@ -19,7 +19,7 @@ const JSON: &str = "application/json";
 pub(crate) enum Reply {
     /// JSON that is equal for all clients: a version list or a catalog.
     List(Bytes),
-    /// JSON with URLs, which depend on the client's token and on its address for the server.
+    /// JSON that depends on the client's token or on its address for the server.
     Metadata(Bytes),
     /// The release date of a version, if it is known.
     ReleaseDate(Option<Timestamp>),

@@ -16,7 +16,7 @@ use crate::access::{Identity, host_check};
 use crate::error::RequestError;
 use crate::monitoring::middleware::around_request;
 use crate::protocol::urls::Urls;
-use crate::protocol::{archives, discovery, files, git, modules, providers};
+use crate::protocol::{archives, discovery, files, git, listing, modules, providers};
 use crate::pull_through::pull;
 use crate::routing::request::base_url;
 use crate::routing::routes::Route;
@@ -107,6 +107,9 @@ async fn dispatch(
         }
         Route::Unqualified(route) => {
             Box::pin(discovery::get(state, route, &urls()?, request)).await?.into_response()
+        }
+        Route::Listing(route) => {
+            Box::pin(listing::get(state, route, request)).await?.into_response()
         }
         Route::Git(address, route) => {
             Box::pin(git::respond(state, address, *route, request, body)).await?

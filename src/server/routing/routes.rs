@@ -16,7 +16,7 @@ use provender_mirror::publish::wire::{HOST_PARAMETER, UPLOAD_SEGMENT};
 use provender_mirror::{CatalogId, MirrorPath};
 
 use crate::error::RequestError;
-use crate::routing::request::decode_path;
+use crate::routing::request::{decode_path, form_field};
 use crate::settings::{BaseUrl, CLI_CONFIG_PATH, GIT_CONFIG_PATH};
 
 /// Replaces `HOST` in the paths that service discovery returns. No host has this name.
@@ -25,6 +25,10 @@ pub(crate) const DEFAULT_HOST: &str = "_default";
 pub(crate) const PLATFORM_PARAMETER: &str = "platform";
 /// The query parameter for [`ChecksumsRoute::digest`].
 pub(crate) const DIGEST_PARAMETER: &str = "digest";
+/// The query parameter for the number of packages on a page of a listing.
+pub(crate) const LIMIT_PARAMETER: &str = "limit";
+/// The query parameter for the start of a page of a listing.
+pub(crate) const OFFSET_PARAMETER: &str = "offset";
 
 /// A parsed request. A URL without a route may still be the original URL of a module archive.
 #[derive(Debug)]
@@ -44,6 +48,8 @@ pub(crate) enum Route {
     Module(ModuleAddr, ModuleRoute),
     /// A provider or module whose `HOST` is [`DEFAULT_HOST`].
     Unqualified(UnqualifiedRoute),
+    /// `[modules/]HOST/[NAMESPACE]`
+    Listing(ListingRoute),
     /// `git/HOST/PATH/…`, with `HOST/PATH` as the client has spelled it.
     Git(String, GitRoute),
     /// `…/catalog.json`, for `provender`.
@@ -148,6 +154,16 @@ pub(crate) struct UnqualifiedRoute {
     rest: String,
 }
 
+/// A request for the names of a registry's providers or modules.
+#[derive(Debug)]
+pub(crate) struct ListingRoute {
+    pub(crate) service: Service,
+    /// `None` for [`DEFAULT_HOST`].
+    pub(crate) host: Option<Hostname>,
+    /// In lower case. `None` for the whole registry.
+    pub(crate) namespace: Option<String>,
+}
+
 /// The services that discovery offers.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Service {
@@ -197,7 +213,10 @@ impl Route {
             PULL_PATH => PullTarget::from_query(query)
                 .map(Self::Pull)
                 .ok_or_else(|| RequestError::bad_request("the query is invalid")),
-            path => Self::from_path(path, query).ok_or_else(RequestError::not_found),
+            path => match ListingRoute::parse(path, uri) {
+                Some(route) => Ok(Self::Listing(route)),
+                None => Self::from_path(path, query).ok_or_else(RequestError::not_found),
+            },
         }
     }
 
@@ -283,13 +302,16 @@ impl Route {
         matches!(self, Self::Page(_) | Self::CliConfig)
     }
 
-    /// The registry of a provider or module route; `None` for all other routes.
+    /// The registry of a provider, a module or a listing; `None` for all other routes.
     pub(crate) fn registry_host(&self) -> Option<&Hostname> {
         if let Self::Provider(addr, _) = self {
             return Some(addr.hostname());
         }
         if let Self::Module(addr, _) = self {
             return Some(addr.hostname());
+        }
+        if let Self::Listing(route) = self {
+            return route.host.as_ref();
         }
 
         None
@@ -417,6 +439,39 @@ impl UnqualifiedRoute {
     }
 }
 
+impl ListingRoute {
+    /// `path` is the decoded path of `uri`.
+    fn parse(path: &str, uri: &Uri) -> Option<Self> {
+        let segments: Vec<&str> = path.split('/').collect();
+        let (service, host, rest) = match segments.as_slice() {
+            ["modules", host, rest @ ..] if *host == DEFAULT_HOST || host.contains('.') => {
+                (Service::Modules, *host, rest)
+            }
+            [host, rest @ ..] => (Service::Providers, *host, rest),
+            [] => return None,
+        };
+
+        let namespace = match rest {
+            [] => None,
+            [namespace] if !namespace.contains('.') => Some(namespace.to_lowercase()),
+            _ => return None,
+        };
+        if host == DEFAULT_HOST {
+            return Some(Self { service, host: None, namespace });
+        }
+
+        // `/vpc.zip` and `/files/vpc?archive=zip` start with valid hosts, but are URLs of archives.
+        let is_listing = match uri.query() {
+            Some(query) => [LIMIT_PARAMETER, OFFSET_PARAMETER]
+                .iter()
+                .any(|name| form_field(query.as_bytes(), name).is_some()),
+            None => host.contains(['.', ':']) && (namespace.is_some() || uri.path().ends_with('/')),
+        };
+
+        is_listing.then_some(Self { service, host: Some(parse_host(host)?), namespace })
+    }
+}
+
 impl Service {
     /// The directory of the service for `host`, with a final `/`.
     pub(crate) fn path(self, host: &str) -> String {
@@ -486,6 +541,11 @@ mod tests {
             ("/b%C3%BCcher.test/acme/net/index.json", Some("xn--bcher-kva.test")),
             ("/modules/a.test/acme/vpc/aws/1.2.0/module.zip", plain),
             ("/a.test/my_org/opentofu-net/versions", plain),
+            ("/a.test/", plain),
+            ("/a.test?limit=1", plain),
+            ("/modules/a.test/acme", plain),
+            ("/localhost/acme?offset=0", Some("localhost")),
+            ("/modules/_default/", None),
             ("/git/acme/net/versions", Some("git")),
             ("/modules/acme/net/1.0.0/download/linux/arm", Some("modules")),
             ("/modules/_default/acme/vpc/aws/versions", None),
@@ -494,6 +554,19 @@ mod tests {
         ] {
             let route = parse(path).expect(path);
             assert_eq!(route.registry_host().map(Hostname::for_comparison), expected, "{path}");
+        }
+    }
+
+    #[test]
+    fn urls_of_archives_are_not_listings() {
+        for path in [
+            "/vpc.zip",
+            "/modules/vpc.zip",
+            "/v1.0/vpc.zip",
+            "/v1.0/vpc?archive=zip",
+            "/v1.0/?terraform-get=1",
+        ] {
+            assert!(parse(path).is_none(), "{path}");
         }
     }
 

@@ -25,6 +25,7 @@ use crate::error::RequestError;
 use crate::protocol::discovery::is_publishing;
 use crate::protocol::reply::{Reply, to_json};
 use crate::routing::routes::parse_host;
+use crate::settings::is_public_registry;
 use crate::state::ServerState;
 use crate::upload::receive::receive;
 
@@ -58,6 +59,11 @@ impl ServerState {
         catalog.id.may_have_own_releases()
             && self.is_own_name(host)
             && (catalog.has_own_releases() || is_publishing(self).boxed().await.unwrap_or(true))
+    }
+
+    /// Whether [`Self::is_origin_of`] holds for every catalog of `host`.
+    pub(super) async fn is_origin_of_host(&self, host: &Hostname) -> Result<bool, RequestError> {
+        Ok(!is_public_registry(host) && self.is_own_name(host) && is_publishing(self).await?)
     }
 }
 

@@ -1,6 +1,7 @@
 //! `provender serve` and `provender mirror settings`.
 
 mod access;
+mod listing;
 mod module_page;
 pub(super) mod modules;
 mod open_packages;
