@@ -15,7 +15,7 @@ mod plan;
 mod repository;
 mod tags;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
@@ -42,6 +42,8 @@ pub(crate) struct OciBackend {
     client: OciClient,
     scratch: TransferDir,
     with_config: Mutex<BTreeSet<OciRepository>>,
+    /// The path of each catalog by its tag. A tag is the digest of a name, so its path never changes.
+    paths_by_tag: Mutex<BTreeMap<String, MirrorPath>>,
     /// Orders the writers of one process.
     swap_guard: Mutex<()>,
 }
@@ -59,6 +61,7 @@ impl OciBackend {
             client,
             scratch,
             with_config: Mutex::default(),
+            paths_by_tag: Mutex::default(),
             swap_guard: Mutex::default(),
         })
     }
@@ -69,6 +72,20 @@ impl OciBackend {
 
     fn catalogs(&self) -> Repository<'_> {
         self.repository(self.location.catalogs().clone())
+    }
+
+    async fn catalog_path(&self, tag: String) -> Result<Option<MirrorPath>, Diagnostic> {
+        if let Some(path) = self.paths_by_tag.lock().await.get(&tag) {
+            return Ok(Some(path.clone()));
+        }
+
+        let layer = self.catalogs().layer(&tag).await?;
+        let path = layer.and_then(|(layer, _)| MirrorPath::new(layer.name()?));
+        if let Some(path) = &path {
+            self.paths_by_tag.lock().await.insert(tag, path.clone());
+        }
+
+        Ok(path)
     }
 
     fn packages(&self, id: &CatalogId) -> Result<Repository<'_>, Diagnostic> {
@@ -141,15 +158,10 @@ impl MirrorWrite for OciBackend {
 
     fn catalog_paths(&self) -> BoxFuture<'_, Result<BTreeSet<MirrorPath>, Diagnostic>> {
         Box::pin(async move {
-            let catalogs = &self.catalogs();
-            let mut tags = catalogs.tags().await?;
+            let mut tags = self.catalogs().tags().await?;
             tags.retain(|tag| tag.starts_with(CATALOG_PREFIX));
 
-            let path = |tag: String| async move {
-                let layer = catalogs.layer(&tag).await?;
-                Ok(layer.and_then(|(layer, _)| MirrorPath::new(layer.name()?)))
-            };
-
+            let path = |tag: String| self.catalog_path(tag);
             Ok(try_map(tags, path).await?.into_iter().flatten().collect())
         })
     }
