@@ -245,6 +245,27 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
         })
     }
 
+    /// Lists only the directories that lead to `path`.
+    fn catalog_spellings<'a>(
+        &'a self,
+        path: &'a MirrorPath,
+    ) -> BoxFuture<'a, Result<BTreeSet<MirrorPath>, Diagnostic>> {
+        Box::pin(async move {
+            let mut found = BTreeSet::from([MirrorPath::new(CATALOGS_DIR).expect("a plain name")]);
+
+            for part in path.as_str().split('/').skip(1) {
+                for dir in std::mem::take(&mut found) {
+                    let listing = self.store.list_dir(Some(&dir)).await?;
+                    let names = listing.dirs.iter().chain(listing.documents.keys());
+                    let spellings = names.filter(|name| name.eq_ignore_ascii_case(part));
+                    found.extend(spellings.map(|name| dir.join(name)));
+                }
+            }
+
+            Ok(found)
+        })
+    }
+
     fn list_dir<'a>(
         &'a self,
         dir: Option<&'a MirrorPath>,

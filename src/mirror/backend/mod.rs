@@ -142,6 +142,20 @@ pub trait MirrorWrite: MirrorRead {
         })
     }
 
+    /// The paths of the catalogs that equal `path` if case is ignored.
+    ///
+    /// Fails if the storage cannot be listed.
+    fn catalog_spellings<'a>(
+        &'a self,
+        path: &'a MirrorPath,
+    ) -> BoxFuture<'a, Result<BTreeSet<MirrorPath>, Diagnostic>> {
+        Box::pin(async move {
+            let mut paths = self.catalog_paths().await?;
+            paths.retain(|other| other.as_str().eq_ignore_ascii_case(path.as_str()));
+            Ok(paths)
+        })
+    }
+
     /// The names in `dir`, or in the root. Empty if it does not exist, or the storage has no files.
     ///
     /// Fails if the storage cannot be listed.

@@ -92,10 +92,8 @@ impl ReadOnlyMirror {
     ) -> Result<Vec<CatalogId>, Diagnostic> {
         let Some(storage) = &self.storage else { return Ok(Vec::new()) };
 
-        let name = id.folded_name();
-        let mut ids = storage.catalog_ids().await?;
-        ids.retain(|other| other != id && other.folded_name() == name);
-        Ok(ids)
+        let paths = storage.catalog_spellings(&id.path()).await?;
+        Ok(paths.iter().filter_map(CatalogId::from_path).filter(|other| other != id).collect())
     }
 
     /// Like [`Self::read`], but finds an own module in any case of letters.
