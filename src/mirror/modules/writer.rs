@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 use std::sync::Arc;
 
+use futures_util::{StreamExt as _, stream};
 use parking_lot::Mutex;
 
 use provender_foundation::address::{Getter, ModuleAddr, PackageDir};
@@ -32,6 +33,9 @@ use crate::{
     Catalog, CatalogId, CatalogSnapshot, Contents, Entry, EntryId, Mirror, Overwrite, today,
 };
 
+/// How many catalogs are written at once. Each has several open files.
+const MAX_CONCURRENT_UPDATES: usize = 8;
+
 /// Adds packages to a mirror. Registry versions and archives are listed by [`Self::flush`].
 pub(crate) struct ModuleWriter<'w> {
     origins: &'w ModuleResolver,
@@ -43,7 +47,7 @@ pub(crate) struct ModuleWriter<'w> {
     pending: Mutex<BTreeMap<CatalogId, CatalogChange>>,
 }
 
-/// A package whose files can be read as long as its writer exists.
+/// A package whose files are in the scratch directory of its writer, unless it is a local one.
 pub(crate) struct StoredPackage {
     pub(crate) files: DownloadedModule,
     /// The module's directory in the package, according to the registry.
@@ -278,14 +282,16 @@ impl<'w> ModuleWriter<'w> {
         self.snapshots = SingleFlightCache::default();
         let pending = mem::take(self.pending.get_mut());
 
-        let mut failures = Vec::new();
-        if self.options.mode == WriteMode::Write {
-            for (id, change) in pending {
-                failures.extend(self.apply(&id, &change).await.err());
-            }
+        if self.options.mode == WriteMode::DryRun {
+            return Vec::new();
         }
 
-        failures
+        let writer = &*self;
+        let updates = stream::iter(pending)
+            .map(|(id, change)| async move { writer.apply(&id, &change).await });
+        let results: Vec<_> = updates.buffered(MAX_CONCURRENT_UPDATES).collect().await;
+
+        results.into_iter().filter_map(Result::err).collect()
     }
 
     async fn apply(&self, id: &CatalogId, change: &CatalogChange) -> Result<(), Diagnostic> {
