@@ -1,5 +1,7 @@
 //! Mirrors modules that are named by their addresses: walks a tree for each version, level by level.
 
+use futures_util::{StreamExt as _, stream};
+
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::{LatestVersions, ModuleVersion};
@@ -16,6 +18,10 @@ use crate::modules::request::ModuleMirrorRequirement;
 use crate::modules::run::{Access, ModuleRun};
 use crate::modules::tree::MirrorTree;
 
+/// How many versions are walked together, unless there are more jobs. Their parsed files are in
+/// memory at once, and their packages are unpacked on disk.
+const BATCH_LEN: usize = 48;
+
 pub(super) struct AddressWalk<'w, 'r> {
     run: &'w mut ModuleRun<'r>,
     trees: Vec<MirrorTree>,
@@ -31,11 +37,13 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
         modules: &[ModuleMirrorRequirement],
         offline: OfflineVersions<'_>,
     ) {
-        let ModuleRun { origins, options, .. } = *self.run;
+        let jobs = self.run.options.jobs;
+        let selecting = stream::iter(modules).map(|module| self.select_versions(module, offline));
+        let selections: Vec<_> = selecting.buffered(jobs).collect().await;
 
-        for module in modules {
-            match self.select_versions(module, offline).await {
-                Ok(selected) => self.add_trees(module, selected),
+        for (module, selection) in modules.iter().zip(selections) {
+            match selection {
+                Ok(selected) => self.add_trees(module, selected, offline).await,
                 Err(source) => {
                     let error = module_versions_error(&module.request.addr, source);
                     self.run.results.unselected.push((module.clone(), error));
@@ -43,9 +51,15 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
             }
         }
 
-        visit_modules(&mut self, origins, offline, options.jobs).await;
+        self.walk_trees(offline).await;
+    }
 
-        for mut tree in self.trees {
+    /// Walks the current trees to their ends, and keeps only their results.
+    async fn walk_trees(&mut self, offline: OfflineVersions<'_>) {
+        let ModuleRun { origins, options, .. } = *self.run;
+        Box::pin(visit_modules(self, origins, offline, options.jobs)).await;
+
+        for mut tree in std::mem::take(&mut self.trees) {
             self.run.access.scratch().redact_paths(&mut tree.walk);
 
             let results = &mut self.run.results;
@@ -53,13 +67,26 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
         }
     }
 
-    fn add_trees(&mut self, module: &ModuleMirrorRequirement, versions: Vec<ModuleVersion>) {
+    /// Adds a tree for each version, and walks each batch that is full.
+    async fn add_trees(
+        &mut self,
+        module: &ModuleMirrorRequirement,
+        versions: Vec<ModuleVersion>,
+        offline: OfflineVersions<'_>,
+    ) {
         for (index, version) in versions.into_iter().enumerate() {
             if module.except.as_ref() != Some(&version) {
                 let mut tree = MirrorTree::new(module, version, self.run.options.tool);
                 // Versions for a root module are in addition to the one that it selects.
                 tree.is_optional = index > 0 || module.required_by.is_some();
                 self.trees.push(tree);
+            }
+
+            if self.trees.len() >= BATCH_LEN.max(self.run.options.jobs) {
+                self.walk_trees(offline).await;
+                if let Access::Storage(packages, _) = &mut self.run.access {
+                    packages.discard_unpacked().await;
+                }
             }
         }
     }

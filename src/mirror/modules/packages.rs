@@ -47,6 +47,8 @@ pub(super) struct ModulePackages<'r> {
 enum PackageState {
     /// It is in the mirror.
     Present(Arc<StoredPackage>),
+    /// It is in the mirror and has been reported, but another call has to unpack it again.
+    Packed,
     /// The package has failed, or a dry run would fetch it. One of its calls reports that.
     Missing,
 }
@@ -60,7 +62,7 @@ impl PackageStates {
     /// The state for calls that lock `commit`; `None` if their package has yet to be added.
     fn get(&self, commit: Option<&CommitId>) -> Option<PackageState> {
         if let Some(state) = self.0.get(&commit.cloned()) {
-            return Some(state.clone());
+            return (!matches!(state, PackageState::Packed)).then(|| state.clone());
         }
 
         // A call without a lock must not add what the lock of another call has rejected.
@@ -74,7 +76,8 @@ impl PackageStates {
             (PackageState::Present(known), PackageState::Present(new)) => {
                 known.files.identity == new.files.identity
             }
-            (PackageState::Missing, _) | (_, PackageState::Missing) => false,
+            (PackageState::Packed, _) => true,
+            (PackageState::Missing, _) | (_, PackageState::Missing | PackageState::Packed) => false,
         });
 
         self.0.insert(commit, state);
@@ -100,6 +103,21 @@ impl<'r> ModulePackages<'r> {
     /// Lists the packages that are stored so far. Returns the failures.
     pub(super) async fn flush(&mut self) -> Vec<Diagnostic> {
         self.writer.flush().await
+    }
+
+    /// Deletes the unpacked files of registry modules. Call [`Self::flush`] first, so that later
+    /// calls find these packages in the mirror.
+    pub(super) async fn discard_unpacked(&mut self) {
+        for states in self.states.get_mut().values() {
+            for state in states.lock().await.0.values_mut() {
+                if let PackageState::Present(stored) = state
+                    && matches!(stored.entries[..], [(CatalogId::Module(_), _)])
+                {
+                    self.writer.scratch.discard_package(&stored.files.root_dir).await;
+                    *state = PackageState::Packed;
+                }
+            }
+        }
     }
 
     /// Stores the package that all `calls` need unless the mirror has it, and records their requests.

@@ -45,6 +45,19 @@ impl ScratchDir {
         Ok(dir.path().join(index.to_string()))
     }
 
+    /// Deletes the package that contains `path`, if it is in this directory. What cannot be deleted
+    /// now is deleted with the directory.
+    pub async fn discard_package(&self, path: &Path) {
+        let Some(dir) = self.dir.get().map(TempDir::path) else { return };
+        let Ok(relative) = path.strip_prefix(dir.unchecked()) else { return };
+        let Some(name) = relative.iter().next() else { return };
+
+        let package = dir.join(name);
+        if let Err(error) = run_blocking(move || fs::remove_dir_all(&package)).await {
+            tracing::info!("{error}");
+        }
+    }
+
     /// Makes messages show a package in the cache like one in this directory.
     pub(crate) fn add_cached_package(&self, dir: &Path) {
         self.cached.lock().insert(dir.to_owned());

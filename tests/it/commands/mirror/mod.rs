@@ -20,6 +20,7 @@ mod http2;
 mod listings;
 mod location;
 #[cfg(unix)]
+mod many_modules;
 mod module_lock;
 #[cfg(unix)]
 mod module_policy;
