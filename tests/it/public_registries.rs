@@ -1,6 +1,6 @@
-//! The only test that uses the internet: `provender` beside each real tool, on its public registry.
+//! The only tests that use the internet: `provender` beside each real tool, on its public registry.
 //!
-//! Run it with `cargo test --test it -- --ignored public_registries`.
+//! Run them with `cargo test --test it -- --ignored public_registries`.
 
 use std::env;
 
@@ -41,6 +41,37 @@ const MODULE_LOCK: &str = ".provender.lock.hcl";
 fn packages_are_installed_locked_mirrored_and_verified() {
     check_registry("terraform", "registry.terraform.io");
     check_registry("tofu", "registry.opentofu.org");
+}
+
+#[test]
+#[ignore = "needs the internet"]
+fn dry_run_lists_a_namespace_of_terraforms_registry() {
+    check_listing("terraform");
+}
+
+#[test]
+#[ignore = "needs the internet"]
+fn dry_run_lists_a_namespace_of_opentofus_registry() {
+    check_listing("tofu");
+}
+
+/// The listings are not part of the protocols, so a registry may change them without notice.
+fn check_listing(tool: &str) {
+    // The first namespace is small. The second takes several pages, of which little matches.
+    let cases = [
+        ("integrations/*", "integrations/github"),
+        ("cloudposse/label/*", "cloudposse/label/null"),
+    ];
+
+    for (pattern, address) in cases {
+        let context = new_checkout(tool);
+        let dry_run = ["mirror", pattern, "--to=mirror", "--platform=linux_amd64", "--dry-run"];
+        let plan = context.run(dry_run).expect_code(0).stdout;
+
+        let is_planned = plan.lines().any(|row| row.starts_with("fetch") && row.contains(address));
+        assert!(is_planned, "`{pattern}` does not select `{address}`:\n{plan}");
+        assert!(!context.work_dir().join("mirror").exists());
+    }
 }
 
 fn check_registry(tool: &str, host: &str) {
