@@ -51,6 +51,11 @@ pub struct Hostname {
 }
 
 impl Hostname {
+    /// Whether the first part of an address is a host, and not a namespace (`docs/addresses.md`).
+    pub fn looks_like(part: &str) -> bool {
+        part.contains(['.', ':']) || part == "localhost"
+    }
+
     /// The lower-case ASCII form, with `:PORT` unless the port is 443. Used for URLs, order,
     /// equality and the paths of network mirrors.
     pub fn for_comparison(&self) -> &str {

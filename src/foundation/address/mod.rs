@@ -5,6 +5,7 @@
 //!
 //! - `provider`: [`ProviderAddr`], patterns, and `ADDRESS@CONSTRAINT` arguments.
 //! - `module`: [`ModuleSource`], with registry addresses, remote sources and their shorthands.
+//! - `package_pattern`: [`PackagePattern`], which stands for many packages of one registry.
 //! - `package_id`: [`PackageId`]. `archive_name` decides which file names belong to it.
 //! - `hostname`, `platform`, `oci_repository`: the other parts of a package's location.
 //! - `tool`: [`Tool`], which selects the rules of Terraform or OpenTofu.
@@ -19,6 +20,7 @@ mod module;
 mod oci_repository;
 mod organisation;
 mod package_id;
+mod package_pattern;
 mod path_pattern;
 mod per_tool;
 mod platform;
@@ -42,6 +44,7 @@ pub use oci_repository::{
 };
 pub use organisation::Organisation;
 pub use package_id::{PackageId, parse_packed_name};
+pub use package_pattern::{PackagePattern, PatternRequest};
 pub use path_pattern::PathPattern;
 pub use per_tool::PerTool;
 pub use platform::Platform;

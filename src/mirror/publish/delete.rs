@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use provender_foundation::address::{ModuleAddr, ModuleRequest, ProviderAddr, Tool};
+use provender_foundation::address::{
+    ModuleAddr, ModuleRequest, PackagePattern, ProviderAddr, Tool,
+};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_foundation::version::ModuleVersion;
 use provender_packages::context::{MirrorAccess, MirrorLocation};
@@ -118,6 +120,7 @@ async fn find_candidates(
     }
 
     if found.is_empty() {
+        PackagePattern::reject(text)?;
         return Err(ExitCode::Usage
             .error(format!("`{text}` is neither one version nor a source in the mirror"))
             .hint(ADDRESS_HINT));

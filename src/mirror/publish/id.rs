@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use provender_foundation::address::{Hostname, ModuleAddr, ProviderAddr, Tool};
+use provender_foundation::address::{Hostname, ModuleAddr, PackagePattern, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::version::{ModuleVersion, Version};
 
@@ -69,6 +69,8 @@ impl FromStr for ReleaseId {
 
     /// Parses `ADDRESS@VERSION`. The version may start with `v`, as tags do.
     fn from_str(text: &str) -> Result<Self, Diagnostic> {
+        PackagePattern::reject(text)?;
+
         let invalid =
             |problem: &str| ExitCode::Usage.error(format!("`{text}` {problem}")).hint(ADDRESS_HINT);
 
@@ -106,7 +108,7 @@ impl ReleaseAddress {
 
         // Without its host, a module would pass for a provider.
         let first = address.split('/').next().unwrap_or_default();
-        let has_host = first.contains(['.', ':']) || first == "localhost";
+        let has_host = Hostname::looks_like(first);
 
         // With a host, Terraform accepts every address that OpenTofu accepts, and some more.
         match address.split('/').count() {

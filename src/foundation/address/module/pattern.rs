@@ -1,5 +1,7 @@
 //! Patterns that select modules of registries.
 
+use std::fmt;
+
 use crate::address::hostname::Hostname;
 use crate::address::module::registry::{
     ModuleAddr, is_valid_name, is_valid_target_system, namespace_error, parse_registry_host,
@@ -43,6 +45,14 @@ impl ModulePattern {
         })
     }
 
+    pub(crate) fn host(&self) -> Option<&Hostname> {
+        self.host.literal()
+    }
+
+    pub(crate) fn namespace(&self) -> Option<&str> {
+        self.namespace.literal().map(String::as_str)
+    }
+
     /// Whether each part is `*` or equals that of `addr`, ignoring case.
     pub fn matches(&self, addr: &ModuleAddr) -> bool {
         let names = [
@@ -56,6 +66,13 @@ impl ModulePattern {
         };
 
         self.host.matches(addr.hostname()) && names.into_iter().all(is_match)
+    }
+}
+
+impl fmt::Display for ModulePattern {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { host, namespace, name, target_system } = self;
+        write!(f, "{host}/{namespace}/{name}/{target_system}")
     }
 }
 

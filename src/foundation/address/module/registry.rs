@@ -63,7 +63,7 @@ impl ModuleAddr {
     pub fn looks_like(text: &str) -> bool {
         let parts: Vec<&str> = text.split('/').collect();
         match parts[..] {
-            [first, _, _] => !(first.contains(['.', ':']) || ["localhost", "*"].contains(&first)),
+            [first, _, _] => !(Hostname::looks_like(first) || first == "*"),
             [_, _, _, _] => true,
             _ => false,
         }

@@ -1,6 +1,7 @@
 //! A module on the command line: `[HOST/]NAMESPACE/NAME/SYSTEM[@CONSTRAINT]`.
 
 use crate::address::module::registry::ModuleAddr;
+use crate::address::package_pattern::PackagePattern;
 use crate::address::tool::Tool;
 use crate::diagnostic::{Diagnostic, ResultExt};
 use crate::version::ModuleConstraints;
@@ -23,6 +24,8 @@ impl ModuleRequest {
     ///
     /// Fails if the address is not that of a registry module, or the constraint is invalid.
     pub fn parse(text: &str, tool: Tool) -> Result<Self, Diagnostic> {
+        PackagePattern::reject(text)?;
+
         let (address, constraints) = match text.split_once('@') {
             Some((address, constraints)) => (address, Some(constraints)),
             None => (text, None),

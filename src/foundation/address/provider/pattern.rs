@@ -67,6 +67,14 @@ impl ProviderPattern {
         Ok(())
     }
 
+    pub(crate) fn host(&self) -> Option<&Hostname> {
+        self.host.literal()
+    }
+
+    pub(crate) fn namespace(&self) -> Option<&str> {
+        self.namespace.literal().map(String::as_str)
+    }
+
     /// Whether each part is `*` or equals that of `addr`.
     pub fn matches(&self, addr: &ProviderAddr) -> bool {
         self.host.matches(addr.hostname())
@@ -76,6 +84,13 @@ impl ProviderPattern {
 }
 
 impl<T> PatternPart<T> {
+    pub(crate) fn literal(&self) -> Option<&T> {
+        match self {
+            Self::Any => None,
+            Self::Exactly(name) => Some(name),
+        }
+    }
+
     pub(crate) fn matches<U: ?Sized>(&self, other: &U) -> bool
     where
         T: PartialEq<U>,

@@ -1,6 +1,7 @@
 //! A provider on the command line: `ADDRESS[@CONSTRAINT]` (`docs/addresses.md`).
 
 use crate::address::module::{ModuleRequest, invalid_constraint};
+use crate::address::package_pattern::PackagePattern;
 use crate::address::provider::addr::{ProviderAddr, ProviderSource};
 use crate::address::tool::Tool;
 use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
@@ -20,6 +21,8 @@ impl ProviderRequest {
     /// Fails if the address or the constraint is invalid, or if the address is that of a module or
     /// of a provider without packages.
     pub fn parse(text: &str, tool: Tool) -> Result<Self, Diagnostic> {
+        PackagePattern::reject(text)?;
+
         let (address, constraint) = match text.split_once('@') {
             Some((address, constraint)) => (address, Some(constraint)),
             None => (text, None),

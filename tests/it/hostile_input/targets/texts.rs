@@ -6,7 +6,7 @@ use std::path::Path;
 use std::str::FromStr;
 
 use provender_foundation::address::{
-    Hostname, Platform, ProviderAddr, ProviderRequest, ProviderSource, Tool,
+    Hostname, PatternRequest, Platform, ProviderAddr, ProviderRequest, ProviderSource, Tool,
 };
 use provender_foundation::diagnostic::Classify;
 use provender_foundation::fs::SafePath;
@@ -99,6 +99,7 @@ pub(super) fn addresses(input: &[u8]) {
     for tool in [Tool::Terraform, Tool::Tofu] {
         let _ = ok_or_render(ProviderSource::parse(&text, tool));
         let _ = ok_or_render(ProviderRequest::parse(&text, tool));
+        let _ = ok_or_render(PatternRequest::parse(&text, tool));
     }
 }
 
