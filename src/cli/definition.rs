@@ -148,6 +148,7 @@ pub(crate) enum Command {
     #[command(args = shared_options(Group::DOWNLOAD))]
     #[command(short_help_adds = &["check", "chdir", "tool"])]
     #[command(example = "mirror hashicorp/aws --to DIR")]
+    #[command(example = "mirror 'hashicorp/*' --latest 3 --to DIR")]
     #[command(example = "mirror --recursive --to DIR --platform linux_amd64")]
     Mirror(Box<MirrorArgs>),
     /// Serve a mirror to unmodified `terraform`, `tofu` and `git`

@@ -17,13 +17,15 @@ use crate::add::update::Update;
 use crate::modules::{ModuleOptions, ModuleRun, OfferedVersions};
 use crate::policy::PolicyRun;
 use crate::providers::mirrored_platforms;
-use crate::wanted::{NamedPackages, TargetGroup, TargetGroups, Wanted, WantedOptions};
+use crate::wanted::{
+    NameSource, NamedPackages, StoredNames, TargetGroup, TargetGroups, Wanted, WantedOptions,
+};
 use crate::{
     Destination, Excuse, LockFileRule, Mirror, MirrorContext, PackageName, Remainder, Targets,
     UpdateMode, UpdateReport,
 };
 
-const COPY_HINT: &str =
+pub(crate) const COPY_HINT: &str =
     "to copy a whole mirror, run `provender mirror copy --from SOURCE --to DEST`";
 
 /// What to add to a mirror. The source and the platforms are settings of the run.
@@ -79,7 +81,7 @@ impl AddRequest<'_> {
     /// Adds the groups of the request's targets. Fails like [`add`].
     pub(crate) async fn add_groups(
         &self,
-        context: &RunContext<'_>,
+        context: &MirrorContext<'_>,
         mirror: &Mirror,
         all: &TargetGroups<'_>,
     ) -> Result<UpdateReport, Diagnostic> {
@@ -94,6 +96,7 @@ impl AddRequest<'_> {
         let mut update = Update::from_adoption(adoption);
         update.summary.failures.extend(all.gaps.iter().cloned());
 
+        let from = context.settings.source_mirror().map(|from| StoredNames::new(context, from));
         for group in &all.groups {
             let platforms = self.targets.platforms(group, all, &mirrored);
             let selection = PackageSelection {
@@ -104,7 +107,7 @@ impl AddRequest<'_> {
 
             let policy = group.context.policy();
             policy.hide_warnings();
-            Box::pin(self.add_group(group, mirror, &selection, &mut update)).await?;
+            Box::pin(self.add_group(group, from.as_ref(), mirror, &selection, &mut update)).await?;
             update.selected.add_skipped(&policy.skipped_releases());
         }
 
@@ -118,16 +121,17 @@ impl AddRequest<'_> {
     async fn add_group(
         &self,
         group: &TargetGroup<'_>,
+        from: Option<&StoredNames<'_>>,
         mirror: &Mirror,
         selection: &PackageSelection,
         update: &mut Update,
     ) -> Result<(), Diagnostic> {
         let context = &group.context;
         let options = self.wanted_options(context);
-        let named = NamedPackages::new(group, options)?;
-        reject_modules_from_mirror(context, &named)?;
-
         let writer = ProviderWriter::new(context, self.destination, mirror)?;
+
+        let source = from.map_or(NameSource::Registries(&writer.clients), NameSource::SourceMirror);
+        let named = NamedPackages::new(group, options, source).await?;
         let reporter = context.reporter();
 
         // Modules come first, because they require further providers.
@@ -220,7 +224,7 @@ fn omitted_modules(
     }
 
     for addr in &named.filtered {
-        remainder.excuse(PackageName::new(addr.to_string()), Excuse::Filtered);
+        remainder.excuse(PackageName::new(addr), Excuse::Filtered);
     }
     if options.providers_only {
         for (_, ResolvedCall { call, version, .. }) in &wanted.calls {
@@ -251,19 +255,4 @@ fn take_module_results(wanted: &mut Wanted<'_>, options: WantedOptions) -> Summa
     }
 
     summary
-}
-
-fn reject_modules_from_mirror(
-    context: &RunContext<'_>,
-    named: &NamedPackages,
-) -> Result<(), Diagnostic> {
-    let Some(module) = named.modules.first() else { return Ok(()) };
-    if reads_registries(context) {
-        return Ok(());
-    }
-
-    let addr = module.request.addr.for_display(context.tool);
-    Err(ExitCode::Usage
-        .error(format!("`--from` can select only providers, and `{addr}` is a module"))
-        .hint(format!("remove `--from` to get modules from their registries; {COPY_HINT}")))
 }

@@ -27,12 +27,17 @@ pub(crate) struct Inventory {
 }
 
 impl Mirror {
+    pub(crate) async fn inventory(&self) -> Result<Inventory, Diagnostic> {
+        let mut inventory = self.find_provider_dirs().await?;
+        self.add_catalogs(&mut inventory).await?;
+        Ok(inventory)
+    }
+
     /// The inventory of a location that a command reads.
     ///
     /// Fails if it has no catalog, index or package, like a disk that is not mounted.
     pub(crate) async fn existing_inventory(&self) -> Result<Inventory, Diagnostic> {
-        let mut inventory = self.find_provider_dirs().await?;
-        self.add_catalogs(&mut inventory).await?;
+        let inventory = self.inventory().await?;
         if !inventory.catalogs.is_empty() || !inventory.later_kinds.is_empty() {
             return Ok(inventory);
         }

@@ -39,6 +39,8 @@ pub(crate) struct ModuleMirrorRequirement {
     /// The name of the root module that has selected `except`.
     pub(crate) required_by: Option<String>,
     pub(crate) specified_by: SpecifiedBy,
+    /// Whether a pattern has matched it, so that it may have no usable release at all.
+    pub(crate) is_matched: bool,
 }
 
 impl ModuleOptions {
@@ -59,6 +61,13 @@ impl ModuleOptions {
 impl ModuleMirrorRequirement {
     /// A module that the user names.
     pub(crate) fn new(request: ModuleRequest, limit: VersionLimit) -> Self {
-        Self { request, limit, except: None, required_by: None, specified_by: SpecifiedBy::User }
+        Self {
+            request,
+            limit,
+            except: None,
+            required_by: None,
+            specified_by: SpecifiedBy::User,
+            is_matched: false,
+        }
     }
 }

@@ -12,8 +12,10 @@ use provender_packages::report::{SilentReporter, WriteMode};
 use provender_settings::display_path_in_repository;
 
 use crate::modules::{ModuleOptions, ModuleRun, OfferedVersions};
-use crate::wanted::{Gap, NamedPackages, TargetGroup, TargetGroups, Wanted, WantedOptions};
-use crate::{CatalogId, EntryId, Mirror, Targets};
+use crate::wanted::{
+    Gap, NameSource, NamedPackages, StoredNames, TargetGroup, TargetGroups, Wanted, WantedOptions,
+};
+use crate::{CatalogId, EntryId, Mirror, MirrorContext, Targets};
 
 const VERB: &str = "read";
 
@@ -34,7 +36,7 @@ impl PackagesToKeep {
     ///
     /// Fails if any needs are unknown, because the run could remove what they select.
     pub(super) async fn find(
-        context: &RunContext<'_>,
+        context: &MirrorContext<'_>,
         location: &MirrorLocation,
         mirror: &Mirror,
         targets: Targets<'_>,
@@ -44,15 +46,17 @@ impl PackagesToKeep {
             return Err(error);
         }
 
+        let stored = StoredNames::new(context, location);
         let mut needed = Self { has_all_modules: targets.providers_only, ..Self::default() };
         for group in &groups {
             needed.has_roots |= !group.roots.is_empty();
             needed.has_lock_files |= !group.lock_files.is_empty();
 
-            let mut wanted = needed.add(group, mirror, OfferedVersions::Listed).await?;
+            let named = &named_packages(group, &stored).await?;
+            let mut wanted = needed.add(group, named, mirror, OfferedVersions::Listed).await;
             if !module_errors(&wanted).is_empty() || !wanted.modules.unselected.is_empty() {
                 // The files of a pruned version stay if a call matches nothing else.
-                wanted = needed.add(group, mirror, OfferedVersions::ListedOrPruned).await?;
+                wanted = needed.add(group, named, mirror, OfferedVersions::ListedOrPruned).await;
             }
 
             require_complete(&wanted, targets)?;
@@ -61,7 +65,8 @@ impl PackagesToKeep {
             // With a minimum age, calls select older versions, which have their own needs.
             let rules = &group.context.policy().rules;
             if rules.can_block() {
-                let older = needed.add(group, mirror, OfferedVersions::OldEnough(rules)).await?;
+                let older =
+                    needed.add(group, named, mirror, OfferedVersions::OldEnough(rules)).await;
                 if let Some(error) = unreadable_modules(&older).into_iter().next() {
                     return Err(error);
                 }
@@ -85,9 +90,10 @@ impl PackagesToKeep {
     async fn add<'g>(
         &mut self,
         group: &'g TargetGroup<'_>,
+        named: &NamedPackages,
         mirror: &Mirror,
         offered: OfferedVersions<'_>,
-    ) -> Result<Wanted<'g>, Diagnostic> {
+    ) -> Wanted<'g> {
         let context = &group.context;
         let origins = offline_resolver(context);
         let module_options = ModuleOptions {
@@ -97,13 +103,12 @@ impl PackagesToKeep {
         let run = ModuleRun::new(&origins, mirror, offered, &SilentReporter, &module_options);
 
         let options = WantedOptions::new(VERB);
-        let named = NamedPackages::new(group, options)?;
-        let mut wanted = Box::pin(Wanted::find(group, named, options, run)).await;
+        let mut wanted = Box::pin(Wanted::find(group, named.clone(), options, run)).await;
 
         let policy = context.policy();
         self.providers.extend(wanted.providers.drain(..).map(|need| (need, Arc::clone(&policy))));
         self.modules.append(&mut wanted.modules.entries);
-        Ok(wanted)
+        wanted
     }
 
     fn add_unknown_calls(&mut self, wanted: &Wanted<'_>) {
@@ -114,6 +119,20 @@ impl PackagesToKeep {
             tracing::warn!("keeping all modules, because no module lock says which `{name}` needs");
         }
     }
+}
+
+/// A mirror need not have all named packages, but a pattern without a match may have a typo.
+async fn named_packages(
+    group: &TargetGroup<'_>,
+    stored: &StoredNames<'_>,
+) -> Result<NamedPackages, Diagnostic> {
+    let options = WantedOptions::new(VERB);
+    let named = NamedPackages::new(group, options, NameSource::OwnMirror(stored)).await?;
+
+    for pattern in &named.unmatched {
+        tracing::warn!("`{pattern}` keeps nothing, because the mirror has no matching version");
+    }
+    Ok(named)
 }
 
 /// Fails with the first reason for which more may be wanted.

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use provender_foundation::address::{Getter, ModuleSource, PackageId, Platform};
+use provender_foundation::address::{Getter, ModuleSource, PackageId, PackagePattern, Platform};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Scope, with_causes};
 use provender_foundation::version::{ModuleConstraints, ModuleVersion};
 use provender_packages::context::{MirrorLocation, Purpose, RunContext};
@@ -22,7 +22,9 @@ use crate::modules::{MirroredModules, ModuleOptions, ModuleRun, archive_id};
 use crate::source::MirrorReader;
 use crate::verify::selection::StoredProviders;
 use crate::verify::unusable::{has_only_unusable, note_unusable, report_denial};
-use crate::wanted::{NamedPackages, TargetGroup, TargetGroups, Wanted, WantedOptions};
+use crate::wanted::{
+    NameSource, NamedPackages, StoredNames, TargetGroup, TargetGroups, Wanted, WantedOptions,
+};
 use crate::{CatalogId, EntryId, MirrorContext, Targets};
 
 const VERB: &str = "verify";
@@ -84,7 +86,10 @@ impl CheckedNeeds {
         let options =
             WantedOptions { providers_only: targets.providers_only, ..WantedOptions::new(VERB) };
         let reader = &context.mirrors().reader(&sources, location);
-        let mut named = NamedPackages::new(group, options)?;
+        let own = StoredNames::new(context, location);
+        let mut named = NamedPackages::new(group, options, NameSource::OwnMirror(&own)).await?;
+        self.findings.extend(named.unmatched.iter().map(unmatched_pattern));
+
         remove_unusable_modules(&mut named, &group.context, reader).await;
         let wanted = Box::pin(Wanted::find(group, named, options, run)).await;
 
@@ -176,6 +181,13 @@ impl CheckedNeeds {
 
         self.summary.modules.push(outcome);
     }
+}
+
+fn unmatched_pattern(pattern: &PackagePattern) -> Finding {
+    let subject =
+        FindingSubject { pattern: Some(pattern.to_string()), ..FindingSubject::default() };
+    Finding::new(FindingKind::Missing, subject)
+        .because("the mirror has no version that the block with this pattern selects")
 }
 
 async fn remove_unusable_modules(

@@ -3,7 +3,7 @@
 //! A locked or exact version is wanted whatever the mirror has. For an open selection, the newest
 //! stored match is enough. The publisher's checksums say which platforms a release has.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use futures_util::{StreamExt, stream};
@@ -46,9 +46,12 @@ impl StoredProviders<'_> {
         let mut selected = Selected::default();
         let releases = self.select_versions(requirements, &mut selected).await;
         let wanted = self.wanted_platforms(requirements).await;
+        let if_published =
+            WantedPlatforms { if_unpublished: MissingPlatformPolicy::Skip, ..wanted.clone() };
 
-        for (addr, version) in releases {
-            match self.release_platforms(addr, &version, &wanted).await {
+        for ((addr, version), is_only_matched) in releases {
+            let wanted = if is_only_matched { &if_published } else { &wanted };
+            match self.release_platforms(addr, &version, wanted).await {
                 Ok(platforms) => selected.packages.extend(platforms.into_iter().map(|platform| {
                     PackageId { addr: addr.clone(), version: version.clone(), platform }
                 })),
@@ -59,18 +62,25 @@ impl StoredProviders<'_> {
         selected
     }
 
+    /// Says for each release whether only patterns select it.
     async fn select_versions<'r>(
         &self,
         requirements: &'r [ProviderRequirement],
         selected: &mut Selected,
-    ) -> BTreeSet<(&'r ProviderAddr, Version)> {
+    ) -> BTreeMap<(&'r ProviderAddr, Version), bool> {
         let results = stream::iter(requirements).map(|required| self.select_version(required));
         let results: Vec<_> = results.buffered(self.group.context.settings.jobs).collect().await;
 
-        let mut releases = BTreeSet::new();
-        for (ProviderRequirement { addr, .. }, result) in requirements.iter().zip(results) {
+        let mut releases = BTreeMap::new();
+        for (ProviderRequirement { addr, necessity, .. }, result) in
+            requirements.iter().zip(results)
+        {
             match result {
-                Ok(version) => releases.extend(version.map(|version| (addr, version))),
+                Ok(Some(version)) => {
+                    *releases.entry((addr, version)).or_insert(true) &=
+                        *necessity == Necessity::Matched;
+                }
+                Ok(None) => {}
                 Err(error) if error.exit_code() == ExitCode::NotFound => {
                     let subject =
                         FindingSubject { addr: Some(addr.clone()), ..FindingSubject::default() };

@@ -4,17 +4,22 @@
 //!
 //! - `targets` finds the root modules, lock files and project files, and splits them into groups.
 //! - `named` has the packages of a group that arguments and project files name.
+//! - `expand` finds the matches of their patterns, in a registry or in `stored_names`.
 //! - `roots` adds the needs of its root modules and lock files.
 //! - `platforms` says for which platforms.
 
+mod expand;
 mod named;
 mod platforms;
 mod roots;
+mod stored_names;
 mod targets;
 
+pub(crate) use expand::{Matches, NameSource};
 pub(crate) use named::NamedPackages;
 pub(crate) use platforms::WantedPlatforms;
 pub use roots::LockFileRule;
+pub(crate) use stored_names::StoredNames;
 pub use targets::Targets;
 pub(crate) use targets::{TargetGroup, TargetGroups};
 
@@ -46,7 +51,7 @@ pub(crate) struct Wanted<'g> {
 
 /// Why more may be wanted than is known.
 pub(crate) enum Gap {
-    /// Something cannot be read, and no lock file stands in for it.
+    /// Something cannot be read or listed, and no lock file stands in for it.
     Packages(Diagnostic),
     /// A source is unknown and not locked.
     Modules(Diagnostic),
@@ -88,8 +93,9 @@ impl<'g> Wanted<'g> {
         options: WantedOptions,
         mut run: ModuleRun<'_>,
     ) -> Self {
-        let NamedPackages { providers, mut modules, filtered: _ } = named;
-        let mut wanted = Self { providers, ..Self::default() };
+        let NamedPackages { providers, mut modules, errors, .. } = named;
+        let gaps = errors.into_iter().map(Gap::Packages).collect();
+        let mut wanted = Self { providers, gaps, ..Self::default() };
 
         for file in &group.lock_files {
             let added = wanted.add_lock_file(&group.context, file);

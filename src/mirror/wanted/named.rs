@@ -1,109 +1,299 @@
-//! The packages that are named by their addresses, in arguments and in blocks of project files.
+//! The packages that arguments and blocks of project files name, by addresses or by patterns.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
-use provender_foundation::address::{ModuleAddr, ModuleRequest, ProviderRequest};
-use provender_foundation::diagnostic::Diagnostic;
+use futures_util::{StreamExt, stream};
+
+use provender_foundation::address::{
+    ModuleRequest, PackagePattern, PatternRequest, ProviderRequest, Tool,
+};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::version::{LatestVersions, Prereleases};
 use provender_packages::context::RunContext;
+use provender_packages::module::prerelease_syntax;
 use provender_packages::provider::{Necessity, ProviderRequirement, VersionLimit};
 use provender_protocols::http::SpecifiedBy;
 use provender_settings::{LoadedProjectFile, display_path_in_repository};
 
+use crate::add::command::COPY_HINT;
+use crate::backend::MAX_CONCURRENT_REQUESTS;
 use crate::modules::ModuleMirrorRequirement;
-use crate::wanted::{TargetGroup, WantedOptions};
+use crate::wanted::{Matches, NameSource, StoredNames, TargetGroup, WantedOptions};
+use crate::{CatalogId, EntryId};
 
 /// The named packages of one group. No address enters a [`Wanted`](super::Wanted) in another way.
 #[derive(Default, Clone)]
 pub(crate) struct NamedPackages {
     pub(crate) providers: Vec<ProviderRequirement>,
     pub(crate) modules: Vec<ModuleMirrorRequirement>,
-    /// The `module` blocks that do not count, because only providers are wanted.
-    pub(crate) filtered: Vec<ModuleAddr>,
+    /// The modules and module patterns that do not count, because only providers are wanted.
+    pub(crate) filtered: Vec<String>,
+    /// See [`Matches::blocked`].
+    pub(crate) blocked: Vec<String>,
+    /// See [`Matches::built_in`].
+    pub(crate) built_in: Vec<String>,
+    /// The patterns of which [`NameSource::OwnMirror`] has nothing.
+    pub(crate) unmatched: Vec<PackagePattern>,
+    /// See [`Matches::errors`].
+    pub(crate) errors: Vec<Diagnostic>,
+}
+
+/// Collects the [`NamedPackages`] of one group.
+struct Collector<'a> {
+    context: &'a RunContext<'a>,
+    options: WantedOptions,
+    names: NameSource<'a>,
+    named: NamedPackages,
+}
+
+/// How many versions an argument or a block selects, and where it is.
+#[derive(Clone, Copy)]
+struct Selection<'a> {
+    limit: VersionLimit,
+    /// The project file; `None` for an argument.
+    file: Option<&'a Path>,
 }
 
 impl NamedPackages {
-    /// Fails if an argument is not an address.
-    pub(crate) fn new(group: &TargetGroup<'_>, options: WantedOptions) -> Result<Self, Diagnostic> {
+    /// Expands all patterns with `names`.
+    ///
+    /// Fails if an argument is neither an address nor a pattern, or is a module that the run cannot
+    /// get.
+    pub(crate) async fn new(
+        group: &TargetGroup<'_>,
+        options: WantedOptions,
+        names: NameSource<'_>,
+    ) -> Result<Self, Diagnostic> {
         let context = &group.context;
-        let mut named = Self::default();
+        let mut collector = Collector { context, options, names, named: Self::default() };
 
-        let mut providers = Vec::new();
-        for text in group.addresses {
-            if ModuleRequest::looks_like_module(text) {
-                let request = context.parse_module(text)?;
-                named.modules.push(ModuleMirrorRequirement::new(request, options.limit));
+        Box::pin(collector.add_arguments(group.addresses)).await?;
+        for project in &group.projects {
+            Box::pin(collector.add_project(project)).await;
+        }
+
+        Ok(collector.named)
+    }
+}
+
+impl Collector<'_> {
+    /// Each argument adds its versions. All are parsed before the first listing.
+    async fn add_arguments(&mut self, arguments: &[String]) -> Result<(), Diagnostic> {
+        let selection = Selection { limit: self.options.limit, file: None };
+
+        let mut patterns = Vec::new();
+        for text in arguments {
+            if PackagePattern::looks_like(text) {
+                patterns.push(self.parse_pattern(text)?);
+            } else if ModuleRequest::looks_like_module(text) {
+                let request = self.context.parse_module(text)?;
+                self.require_registry(&request.addr.for_display(self.context.tool))?;
+                self.named.modules.push(ModuleMirrorRequirement::new(request, selection.limit));
             } else {
-                providers.push(context.parse_provider(text)?);
+                self.named.providers.push(selection.provider(self.context.parse_provider(text)?));
             }
         }
-        named.providers = requirements_from_requests(providers, options.limit, None);
 
-        for project in &group.projects {
-            named.add_project(project, context, options);
+        for request in &patterns {
+            self.add_matches(request, selection, &mut BTreeSet::new()).await;
         }
-
-        Ok(named)
+        Ok(())
     }
 
-    /// The limit of `options` overrides those of the blocks.
-    fn add_project(
-        &mut self,
-        project: &LoadedProjectFile,
-        context: &RunContext<'_>,
-        options: WantedOptions,
-    ) {
-        let limit_or = |latest| match options.limit {
-            VersionLimit::Default => VersionLimit::Latest(latest),
-            VersionLimit::Latest(_) => options.limit,
-        };
+    /// Narrows `**` if only providers are wanted.
+    fn parse_pattern(&mut self, text: &str) -> Result<PatternRequest, Diagnostic> {
+        let mut request = PatternRequest::parse(text, self.context.tool)?;
+
+        match (request.pattern.providers(), request.pattern.modules()) {
+            (None, _) => self.require_registry(text)?,
+            (Some(providers), Some(modules)) if self.options.providers_only => {
+                self.named.filtered.push(modules.to_string());
+                request.pattern = providers;
+            }
+            (Some(_), _) => {}
+        }
+
+        Ok(request)
+    }
+
+    fn require_registry(&self, module: &str) -> Result<(), Diagnostic> {
+        if !matches!(self.names, NameSource::SourceMirror(_)) {
+            return Ok(());
+        }
+
+        Err(ExitCode::Usage
+            .error(format!("`--from` can select only providers, and `{module}` is a module"))
+            .hint(format!("remove `--from` to get modules from their registries; {COPY_HINT}")))
+    }
+
+    /// One block decides for each package: that with its address, or else the last matching one.
+    async fn add_project(&mut self, project: &LoadedProjectFile) {
+        let mut decided = self.add_exact_blocks(project);
+
+        for (request, latest) in project.file.patterns(self.context.tool).into_iter().rev() {
+            if self.options.providers_only && request.pattern.providers().is_none() {
+                self.named.filtered.push(request.pattern.to_string());
+            } else {
+                let selection = self.block_selection(project, latest);
+                self.add_matches(request, selection, &mut decided).await;
+            }
+        }
+    }
+
+    /// Returns the folded names of the packages.
+    fn add_exact_blocks(&mut self, project: &LoadedProjectFile) -> BTreeSet<String> {
+        let context = self.context;
+        let mut names = BTreeSet::new();
 
         for (addr, block) in project.file.providers(context.tool) {
             context.warn_if_tool_is_assumed(addr.hostname());
+            names.insert(CatalogId::Provider(addr.clone()).folded_name());
 
             let request =
                 ProviderRequest { addr: addr.clone(), constraints: block.constraints.clone() };
-            self.providers.extend(requirements_from_requests(
-                vec![request],
-                limit_or(block.latest),
-                Some(&project.path),
-            ));
+            let selection = self.block_selection(project, block.latest);
+            self.named.providers.push(selection.provider(request));
         }
 
         for (addr, block) in project.file.modules(context.tool) {
-            if options.providers_only {
-                self.filtered.push(addr.clone());
+            if self.options.providers_only {
+                self.named.filtered.push(addr.to_string());
                 continue;
             }
 
             context.warn_if_tool_is_assumed(addr.hostname());
+            names.insert(CatalogId::Module(addr.clone()).folded_name());
 
             let request =
                 ModuleRequest { addr: addr.clone(), constraints: Some(block.constraints.clone()) };
-            self.modules.push(ModuleMirrorRequirement::new(request, limit_or(block.latest)));
+            let limit = self.block_selection(project, block.latest).limit;
+            self.named.modules.push(ModuleMirrorRequirement::new(request, limit));
+        }
+
+        names
+    }
+
+    /// The limit of the options overrides that of the block.
+    fn block_selection<'p>(
+        &self,
+        project: &'p LoadedProjectFile,
+        latest: LatestVersions,
+    ) -> Selection<'p> {
+        let limit = match self.options.limit {
+            VersionLimit::Default => VersionLimit::Latest(latest),
+            VersionLimit::Latest(_) => self.options.limit,
+        };
+        Selection { limit, file: Some(&project.path) }
+    }
+
+    /// Adds the matches whose folded names are not yet in `decided`.
+    async fn add_matches(
+        &mut self,
+        request: &PatternRequest,
+        selection: Selection<'_>,
+        decided: &mut BTreeSet<String>,
+    ) {
+        self.context.warn_if_tool_is_assumed(request.pattern.host());
+
+        let Matches { providers, modules, blocked, built_in, errors } =
+            self.names.expand(self.context, &request.pattern).await;
+        self.named.blocked.extend(blocked);
+        self.named.built_in.extend(built_in);
+        self.named.errors.extend(errors);
+
+        let providers = providers.into_iter().map(CatalogId::Provider);
+        let all = providers.chain(modules.into_iter().map(CatalogId::Module));
+        let (mut ids, overridden): (Vec<_>, Vec<_>) =
+            all.partition(|id| decided.insert(id.folded_name()));
+
+        if let NameSource::OwnMirror(names) = self.names {
+            ids = self.with_known_versions(names, request, &ids).await;
+            if ids.is_empty() && overridden.is_empty() && self.named.errors.is_empty() {
+                self.named.unmatched.push(request.pattern.clone());
+            }
+        }
+
+        for id in ids {
+            self.add_match(id, request, selection);
+        }
+    }
+
+    /// Leaves out the matches of which the mirror knows no requested version. Only their registry
+    /// can tell whether they have one.
+    async fn with_known_versions(
+        &mut self,
+        names: &StoredNames<'_>,
+        request: &PatternRequest,
+        ids: &[CatalogId],
+    ) -> Vec<CatalogId> {
+        let results = stream::iter(ids).map(|id| names.versions(id));
+        let results: Vec<_> = results.buffered(MAX_CONCURRENT_REQUESTS).collect().await;
+
+        let tool = self.context.tool;
+        let mut known = Vec::new();
+        for (id, result) in ids.iter().zip(results) {
+            match result {
+                Ok(versions) if versions.iter().any(|entry| is_requested(request, entry, tool)) => {
+                    known.push(id.clone());
+                }
+                Ok(_) => {}
+                Err(error) => self.named.errors.push(error),
+            }
+        }
+
+        known
+    }
+
+    fn add_match(&mut self, id: CatalogId, request: &PatternRequest, selection: Selection<'_>) {
+        match id {
+            CatalogId::Provider(addr) => {
+                let constraints = request.provider_constraints.clone();
+                self.named.providers.push(ProviderRequirement {
+                    necessity: Necessity::Matched,
+                    ..selection.provider(ProviderRequest { addr, constraints })
+                });
+            }
+            CatalogId::Module(addr) => {
+                let constraints = Some(request.module_constraints.clone());
+                let request = ModuleRequest { addr, constraints };
+                self.named.modules.push(ModuleMirrorRequirement {
+                    is_matched: true,
+                    ..ModuleMirrorRequirement::new(request, selection.limit)
+                });
+            }
+            CatalogId::Repository(_) | CatalogId::Archive(_) => {}
         }
     }
 }
 
-/// The requirements for addresses on the command line, or in the project file `by`.
-fn requirements_from_requests(
-    requests: Vec<ProviderRequest>,
-    limit: VersionLimit,
-    by: Option<&Path>,
-) -> Vec<ProviderRequirement> {
-    let necessity = |request: &ProviderRequest| {
-        let is_named_version = by.is_none() && request.constraints.exact_version().is_some();
-        if is_named_version { Necessity::Required } else { Necessity::IfUsable }
-    };
+impl Selection<'_> {
+    fn provider(self, request: ProviderRequest) -> ProviderRequirement {
+        let is_named_version = self.file.is_none() && request.constraints.exact_version().is_some();
 
-    let requirement = |request: ProviderRequest| ProviderRequirement {
-        necessity: necessity(&request),
-        addr: request.addr,
-        constraints: request.constraints,
-        choice: limit.choice(),
-        previous: None,
-        locked: Vec::new(),
-        by: by.map(display_path_in_repository),
-        host_by: SpecifiedBy::User,
-    };
-    requests.into_iter().map(requirement).collect()
+        ProviderRequirement {
+            necessity: if is_named_version { Necessity::Required } else { Necessity::IfUsable },
+            addr: request.addr,
+            constraints: request.constraints,
+            choice: self.limit.choice(),
+            previous: None,
+            locked: Vec::new(),
+            by: self.file.map(display_path_in_repository),
+            host_by: SpecifiedBy::User,
+        }
+    }
+}
+
+fn is_requested(request: &PatternRequest, entry: &EntryId, tool: Tool) -> bool {
+    match entry {
+        EntryId::Provider(version) => {
+            request.provider_constraints.allows(version, Prereleases::ExactOnly)
+        }
+        EntryId::Module(version) => {
+            let constraints = &request.module_constraints;
+            constraints.allows(version)
+                && constraints.is_selectable(version, prerelease_syntax(tool))
+        }
+        EntryId::Source => false,
+    }
 }

@@ -148,6 +148,7 @@ impl WantedOptions {
             except: version.clone(),
             required_by: Some(by.to_owned()),
             specified_by: SpecifiedBy::from(call.origin),
+            is_matched: false,
         })
     }
 }

@@ -19,7 +19,7 @@ use provender_settings::{LoadedProjectFile, ProjectFiles, home_dir};
 /// file, the project file and all root modules count. Paths are relative to `--chdir`.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Targets<'a> {
-    /// Providers and modules, as `ADDRESS[@CONSTRAINT]`.
+    /// Providers and modules, as `ADDRESS[@CONSTRAINT]` or `PATTERN[@CONSTRAINT]`.
     pub addresses: &'a [String],
     pub roots: &'a [PathBuf],
     /// Whether the project file and all root modules in `--chdir` and below count.

@@ -11,6 +11,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::RootedPath;
 use provender_protocols::git::{GitClient, LfsPointers, secrets_in_address};
 use provender_protocols::http::{AccessRules, AllowedHosts, Client, RetryPolicy};
+use provender_protocols::registry::ListingClient;
 use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
 use provender_settings::{CliConfig, environment, home_dir, netrc_passwords};
 
@@ -37,6 +38,8 @@ pub struct Clients {
     /// The tools' plugin cache, if configured.
     pub plugin_cache: Option<PluginCache>,
     pub modules: ModuleResolver,
+    /// `None` if offline.
+    pub listing: Option<ListingClient>,
     package_retry: RetryPolicy,
     pub expired_keys: ExpiredKeyPolicy,
     enforcement: GpgEnforcement,
@@ -88,6 +91,7 @@ impl RunContext<'_> {
             dev_overrides: dev_overrides(sources.dev_overrides(), self.environment, sources.tool),
             plugin_cache: self.plugin_cache(&sources.config, sources.tool),
             modules: ModuleResolver { policy, ..self.module_resolver(sources, modules) },
+            listing: self.is_online().then(|| sources.listing()),
             http: if uses_netrc { sources.http.clone() } else { sources.http.without_netrc() },
             package_retry: RetryPolicy::for_packages(&self.settings.retry),
             expired_keys: self.expired_keys(sources.tool),

@@ -13,7 +13,8 @@ use provender_protocols::credentials::Credentials;
 use provender_protocols::git::UrlRewrites;
 use provender_protocols::http::{Client, DownloadPurpose, RetryPolicy};
 use provender_protocols::registry::{
-    DiscoveryClient, ModuleRegistryClient, NetworkMirrorClient, ProviderRegistryClient,
+    DiscoveryClient, ListingClient, ModuleRegistryClient, NetworkMirrorClient,
+    ProviderRegistryClient,
 };
 use provender_protocols::signature::{
     ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, KnownSigners, RevokedKeys,
@@ -194,6 +195,10 @@ impl PackageSources {
 
         let discovery = Arc::clone(&self.discovery);
         Some(ModuleRegistryClient::new(self.http.clone(), discovery, self.retry))
+    }
+
+    pub(super) fn listing(&self) -> ListingClient {
+        ListingClient::new(&self.http, &self.discovery, self.retry)
     }
 
     fn registries(&self) -> Box<dyn PackageSource> {

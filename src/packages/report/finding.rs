@@ -31,6 +31,8 @@ pub struct Finding {
 pub struct FindingSubject {
     pub module: Option<ModuleSubject>,
     pub addr: Option<ProviderAddr>,
+    /// A pattern without a match, in place of an address.
+    pub pattern: Option<String>,
     pub version: Option<Version>,
     pub platform: Option<Platform>,
 }
@@ -229,11 +231,11 @@ impl FindingSubject {
         self.module.as_ref().map(|module| &module.key).filter(|key| !key.is_empty())
     }
 
-    /// The address of the provider, or the source of the module.
+    /// The address of the provider, the source of the module, or the pattern.
     pub fn address(&self) -> Option<String> {
         let module = self.module.as_ref();
         let source = module.map(|module| module.source.clone());
-        self.addr.as_ref().map(ToString::to_string).or(source)
+        self.addr.as_ref().map(ToString::to_string).or(source).or_else(|| self.pattern.clone())
     }
 
     /// The version of the provider or module, as text.

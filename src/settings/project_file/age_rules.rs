@@ -10,10 +10,19 @@ use crate::project_file::release_pattern::ReleasePattern;
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct AgeRules {
     pub(crate) min_age: Option<Duration>,
-    /// Minimum ages for specific packages, in the order of the file. The last match wins.
-    pub(crate) min_age_overrides: Vec<(ReleasePattern, Duration)>,
+    /// Minimum ages for specific packages, in the order of the file.
+    pub(crate) min_age_overrides: Vec<AgeOverride>,
     /// Later releases are too new.
     pub(crate) not_after: Option<Timestamp>,
+}
+
+/// The `min_age` of a `provider` or `module` block.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct AgeOverride {
+    pub(super) releases: ReleasePattern,
+    /// Whether the label is an address without `*`.
+    pub(super) is_exact: bool,
+    pub(super) min_age: Duration,
 }
 
 /// The minimum age and the cutoff date that apply to one release.
@@ -31,9 +40,10 @@ impl AgeRules {
 
     /// The limit for a release; `None` if it may have any age.
     pub(super) fn limit(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<AgeLimit> {
-        let matching = self.min_age_overrides.iter().rfind(|(releases, _)| is_match(releases));
-        let (min_age, scope) = match matching {
-            Some((_, min_age)) => (*min_age, AgeScope::SomePackages),
+        // An exact label wins, and among equals the last one.
+        let matching = self.min_age_overrides.iter().filter(|block| is_match(&block.releases));
+        let (min_age, scope) = match matching.max_by_key(|block| block.is_exact) {
+            Some(block) => (block.min_age, AgeScope::SomePackages),
             None => (self.min_age.unwrap_or_default(), AgeScope::All),
         };
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::address::{
-    DirPattern, ModuleAddr, PerTool, Platform, ProviderAddr, Tool,
+    DirPattern, ModuleAddr, PatternRequest, PerTool, Platform, ProviderAddr, Tool,
 };
 use provender_foundation::version::{LatestVersions, ModuleConstraints, VersionConstraints};
 
@@ -27,6 +27,7 @@ pub struct ProjectFile {
     pub rules: ReleaseRules,
     pub(super) providers: Vec<MirrorEntry<ProviderAddr, VersionConstraints>>,
     pub(super) modules: Vec<MirrorEntry<ModuleAddr, ModuleConstraints>>,
+    pub(super) patterns: Vec<(PerTool<PatternRequest>, LatestVersions)>,
 }
 
 /// A `provider` or `module` block: versions to mirror in addition to those that root modules
@@ -42,7 +43,13 @@ pub struct MirrorEntry<A, C> {
 impl ProjectFile {
     /// Whether the file names packages to mirror.
     pub fn has_mirror_entries(&self) -> bool {
-        !(self.providers.is_empty() && self.modules.is_empty())
+        !(self.providers.is_empty() && self.modules.is_empty() && self.patterns.is_empty())
+    }
+
+    /// The blocks that select versions and have `*` in their labels, in the order of the file.
+    pub fn patterns(&self, tool: Tool) -> Vec<(&PatternRequest, LatestVersions)> {
+        let blocks = self.patterns.iter();
+        blocks.filter_map(|(request, latest)| Some((request.get(tool)?, *latest))).collect()
     }
 
     /// The mirror entries for providers, by their addresses for `tool`.

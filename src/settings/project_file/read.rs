@@ -15,8 +15,8 @@ use jiff::civil::{Date, time};
 use jiff::tz::Offset;
 
 use provender_foundation::address::{
-    DirPattern, ModuleAddr, ModulePattern, PathPattern, PerTool, ProviderAddr, ProviderPattern,
-    Tool,
+    DirPattern, ModuleAddr, ModulePattern, PackagePattern, PathPattern, PerTool, ProviderAddr,
+    ProviderPattern, Tool,
 };
 use provender_foundation::diagnostic::Classify;
 use provender_foundation::hcl::{
@@ -25,6 +25,7 @@ use provender_foundation::hcl::{
 use provender_foundation::version::{LatestVersions, VersionGrouping};
 
 use crate::duration::parse_duration;
+use crate::project_file::age_rules::AgeOverride;
 use crate::project_file::file::{MirrorEntry, ProjectFile};
 use crate::project_file::release_pattern::ReleasePattern;
 use crate::project_file::release_rules::{ReleaseRules, Rule, RuleAction};
@@ -38,8 +39,9 @@ const ARGUMENTS: [&str; 7] =
 const BLOCKS: [&str; 5] = ["provider", "module", "allow", "deny", "deprecate"];
 const PACKAGE_ARGUMENTS: [&str; 4] = ["versions", "latest", "per", "min_age"];
 
-const WILDCARD_MESSAGE: &str =
-    "an address with `*` can only have `min_age`, because registries do not list what it matches";
+const ANY_HOST_MESSAGE: &str = "a block with `*` for the host can only have `min_age`";
+const ANY_PACKAGE_MESSAGE: &str =
+    "this label cannot have `**`; write `provider \"HOST/*/*\"` or `module \"HOST/*/*/*\"`";
 
 impl ProjectFile {
     /// Parses the text of a project file. `path` is only used in messages.
@@ -81,13 +83,12 @@ struct PackageArguments<C> {
     min_age: Option<Duration>,
 }
 
-impl<C: Default> PackageArguments<C> {
-    fn into_mirror_entry<A>(self, addr: PerTool<A>) -> MirrorEntry<A, C> {
-        let latest = LatestVersions {
+impl<C> PackageArguments<C> {
+    fn latest(&self) -> LatestVersions {
+        LatestVersions {
             count: self.count.unwrap_or(NonZeroUsize::MIN),
             per: self.per.unwrap_or_default(),
-        };
-        MirrorEntry { addr, constraints: self.constraints.unwrap_or_default(), latest }
+        }
     }
 
     /// Whether the block selects versions to mirror, rather than only setting `min_age`.
@@ -148,8 +149,9 @@ impl Reader<'_> {
     }
 
     /// Reads a `provider` or `module` block. Records its `min_age` for all packages that the label
-    /// matches, and returns its mirror entry if the block selects versions to mirror.
-    fn read_package<A, P, C>(
+    /// matches. If the block selects versions to mirror, records its pattern, or returns the mirror
+    /// entry for its address.
+    fn read_package<A, P: Clone, C>(
         &mut self,
         block: &Block<'_>,
         pattern: impl Fn(&str, Tool) -> Result<P, HclMessage>,
@@ -160,22 +162,43 @@ impl Reader<'_> {
         C: FromStr<Err: Classify> + Default,
     {
         let arguments = self.read_package_arguments(block);
-        let pattern = self.label(block, |text| PerTool::parse(|tool| pattern(text, tool)))?;
-        if let Some(age) = arguments.min_age {
-            self.rules.age.min_age_overrides.push((releases(pattern, C::default()), age));
-        }
+        let pattern = self.label(block, |text| {
+            if text.contains("**") {
+                return Err(ANY_PACKAGE_MESSAGE.into());
+            }
+            PerTool::parse(|tool| pattern(text, tool))
+        })?;
+        let is_exact = !block.labels.iter().any(|label| PackagePattern::looks_like(label));
 
+        if let Some(min_age) = arguments.min_age {
+            let releases = releases(pattern.clone(), C::default());
+            self.rules.age.min_age_overrides.push(AgeOverride { releases, is_exact, min_age });
+        }
         if !arguments.is_mirror_entry() {
             return None;
         }
 
-        let addr = self.label(block, |text| {
-            if text.contains('*') {
-                return Err(WILDCARD_MESSAGE.into());
-            }
-            PerTool::parse(|tool| addr(text, tool))
-        })?;
-        Some(arguments.into_mirror_entry(addr))
+        let latest = arguments.latest();
+        let constraints = arguments.constraints.unwrap_or_default();
+        if !is_exact {
+            self.add_pattern(block, &releases(pattern, constraints), latest);
+            return None;
+        }
+
+        let addr = self.label(block, |text| PerTool::parse(|tool| addr(text, tool)))?;
+        Some(MirrorEntry { addr, constraints, latest })
+    }
+
+    fn add_pattern(
+        &mut self,
+        block: &Block<'_>,
+        releases: &ReleasePattern,
+        latest: LatestVersions,
+    ) {
+        match PerTool::parse(|tool| releases.to_request(tool).ok_or(ANY_HOST_MESSAGE)) {
+            Ok(request) => self.file.patterns.push((request, latest)),
+            Err(message) => self.problems.add(block.labels_offset, message),
+        }
     }
 
     /// The only label of a block, as `read` accepts it.

@@ -4,7 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::address::{
-    ModuleAddr, ModulePattern, PathPattern, PerTool, ProviderAddr, ProviderPattern,
+    ModuleAddr, ModulePattern, PackagePattern, PathPattern, PatternRequest, PerTool, ProviderAddr,
+    ProviderPattern, Tool,
 };
 use provender_foundation::version::{
     ModuleConstraints, ModuleVersion, Prereleases, Version, VersionConstraints,
@@ -46,6 +47,21 @@ impl ReleasePattern {
             .any(|(_, known)| known.as_ref().is_none_or(|versions| versions.iter().any(allows)));
         let is_typo = !is_met && !allows(&Version::new(u64::MAX, 0, 0));
         is_typo.then(|| "published version".to_owned())
+    }
+
+    /// The releases as `tool` requests them from one registry; `None` if the pattern names none.
+    pub(super) fn to_request(&self, tool: Tool) -> Option<PatternRequest> {
+        match self {
+            Self::Provider(pattern, constraints) => Some(PatternRequest {
+                provider_constraints: constraints.clone(),
+                ..PatternRequest::new(PackagePattern::for_providers(pattern.get(tool)?.clone())?)
+            }),
+            Self::Module(pattern, constraints) => Some(PatternRequest {
+                module_constraints: constraints.clone(),
+                ..PatternRequest::new(PackagePattern::for_modules(pattern.get(tool)?.clone())?)
+            }),
+            Self::Path(_) => None,
+        }
     }
 
     /// Whether the address matches, whatever the version.

@@ -103,7 +103,7 @@ impl ReleaseRules {
 
     /// Whether any release could be denied or too new.
     pub fn can_block(&self) -> bool {
-        let overrides = self.age.min_age_overrides.iter().map(|(_, min_age)| min_age);
+        let overrides = self.age.min_age_overrides.iter().map(|block| &block.min_age);
 
         self.can_deny()
             || self.age.not_after.is_some()

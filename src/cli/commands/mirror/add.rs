@@ -20,7 +20,11 @@ use crate::session::{CommandOptions, Session};
 #[derive(Debug, Args)]
 pub(super) struct AddArgs {
     /// Providers `[HOST/]NAMESPACE/TYPE[@CONSTRAINT]` and modules
-    /// `[HOST/]NAMESPACE/NAME/SYSTEM[@CONSTRAINT]` to mirror
+    /// `[HOST/]NAMESPACE/NAME/SYSTEM[@CONSTRAINT]` to mirror; `*` matches any name
+    ///
+    /// A pattern has `*` for whole parts of an address, except for the host. `HOST/**` and
+    /// `HOST/NAMESPACE/**` match both providers and modules. In a public registry, a pattern must
+    /// name its namespace. Quote patterns, so that the shell does not expand them.
     ///
     /// `--root` and `--lock` take all values up to the next option, as in `--root envs/*`. Write
     /// addresses before them, or after `--`.

@@ -12,9 +12,10 @@ const ADDRESSES: &str = "addresses";
 /// How many wrong, missing or exchanged letters make a word a mistyped subcommand.
 const MAX_TYPOS: usize = 2;
 
-/// Accepts only an address with a namespace, so that `prnue` is not taken for `hashicorp/prnue`.
+/// Accepts only a pattern or an address with a namespace, so that `prnue` is not taken for
+/// `hashicorp/prnue`.
 pub(super) fn parse_address(text: &str) -> Result<String, &'static str> {
-    if text.contains('/') {
+    if text.contains(['/', '*']) {
         Ok(text.to_owned())
     } else {
         Err("expected a subcommand, or an address with its namespace")

@@ -31,6 +31,8 @@ pub enum Necessity {
     Required,
     /// It is left out if each matching version is denied, too new, or runs in neither tool.
     IfUsable,
+    /// A pattern has matched it, so it may have no usable release at all.
+    Matched,
     /// Like `IfUsable`, and only an extra version of a module requires it. `hint` says how to leave
     /// that version out.
     ForExtraModule {
@@ -43,7 +45,7 @@ impl Necessity {
     pub(crate) fn hint(&self) -> Option<&str> {
         match self {
             Self::ForExtraModule { hint } => Some(hint),
-            Self::Required | Self::IfUsable => None,
+            Self::Required | Self::IfUsable | Self::Matched => None,
         }
     }
 }

@@ -113,10 +113,11 @@ deny  "*/*/*/google" {}
 }
 
 #[test]
-fn last_matching_age_limit_wins() {
+fn exact_or_else_last_matching_age_limit_wins() {
     let rules = parse(
         r#"
 min_age = "7d"
+provider "example.com/acme/dns" { min_age = "3h" }
 provider "example.com/*/*" { min_age = "2h" }
 provider "example.com/acme/*" { min_age = "0d" }
 module "example.com/*/*/*" { min_age = "1h" }
@@ -139,6 +140,7 @@ allow "example.com/evil/net@1.0.0" {}
         ("example.com/evil/net", "1.1.0", Some("2026-12-08T13:00:00Z")),
         ("example.com/evil/net", "1.0.0", None),
         ("example.com/acme/net", "1.0.0", None),
+        ("example.com/acme/dns", "1.0.0", Some("2026-12-08T14:00:00Z")),
     ] {
         let limit = rules.provider_age_limit(&addr.parse().unwrap(), &version.parse().unwrap());
         assert_eq!(until(limit).as_deref(), expected, "{addr} {version}");
@@ -162,7 +164,7 @@ dney "a/b@1.0.0" {}
 deny "a/b@x" {}
 deny "a/b" "c" {}
 deny "a/b" { raeson = "x" }
-provider "a/*" { latest = 1 }
+provider "*/*/*" { latest = 1 }
 provider "a/b" { latest = 0 }
 provider "a/b" { per = "mayor" }
 provider "a/b" {
@@ -184,7 +186,7 @@ allow "a/b@" {}
         "8: `x` is not a version constraint: `x` has a wildcard instead of a number",
         "9: a `deny` block must have one label, an address, not 2",
         "10: unknown argument `raeson`; did you mean `reason`?",
-        "11: an address with `*` can only have `min_age`, because registries do not list what it matches",
+        "11: a block with `*` for the host can only have `min_age`",
         "12: expected a whole number of at least 1 in `latest`",
         "13: expected `major` or `minor` in `per`",
         "15: unknown argument `version`; did you mean `versions`?",

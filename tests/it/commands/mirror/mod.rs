@@ -32,6 +32,7 @@ mod newer_catalogs;
 #[cfg(unix)]
 mod oci;
 mod old_releases;
+mod patterns;
 mod policy;
 pub(super) mod prune;
 mod remainder;

@@ -1,0 +1,249 @@
+//! Expands a pattern into addresses, with the listing of a registry or the names in a mirror.
+
+use std::collections::BTreeSet;
+
+use parking_lot::Mutex;
+
+use provender_foundation::address::{Hostname, ModuleAddr, PackagePattern, ProviderAddr, Tool};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::task::Waiting;
+use provender_packages::context::{Clients, RunContext};
+use provender_packages::report::pluralize;
+use provender_protocols::registry::{ListingClient, ListingError, ListingRequest};
+
+use crate::CatalogId;
+use crate::wanted::StoredNames;
+
+/// Where a command finds the matches of patterns.
+#[derive(Clone, Copy)]
+pub(crate) enum NameSource<'a> {
+    Registries(&'a Clients),
+    /// The mirror of `--from`.
+    SourceMirror(&'a StoredNames<'a>),
+    /// The mirror that is verified or pruned.
+    OwnMirror(&'a StoredNames<'a>),
+}
+
+/// The addresses that one pattern matches.
+#[derive(Debug, Default)]
+pub(crate) struct Matches {
+    pub(crate) providers: BTreeSet<ProviderAddr>,
+    pub(crate) modules: BTreeSet<ModuleAddr>,
+    /// Further matches, which their registry has blocked.
+    pub(crate) blocked: Vec<String>,
+    /// Further matches, which are part of the tools.
+    pub(crate) built_in: Vec<String>,
+    /// Why there are no matches, or may be more. A run takes the known ones, and then fails.
+    pub(crate) errors: Vec<Diagnostic>,
+}
+
+impl NameSource<'_> {
+    pub(super) async fn expand(
+        self,
+        context: &RunContext<'_>,
+        pattern: &PackagePattern,
+    ) -> Matches {
+        match self {
+            Self::Registries(clients) => Matches::from_registry(context, clients, pattern).await,
+            Self::SourceMirror(names) => {
+                let matches = Matches::from_mirror(names, pattern).await;
+                matches.finish(context, pattern, "`provender mirror list` shows what a mirror has")
+            }
+            Self::OwnMirror(names) => Matches::from_mirror(names, pattern).await,
+        }
+    }
+}
+
+impl Matches {
+    /// Lists the pattern's registry, and tells the user how much matches.
+    pub(crate) async fn from_registry(
+        context: &RunContext<'_>,
+        clients: &Clients,
+        pattern: &PackagePattern,
+    ) -> Self {
+        let mut matches = Self::default();
+        match listing_client(clients, pattern) {
+            Ok(client) => Box::pin(matches.list(client, pattern)).await,
+            Err(error) => matches.errors.push(error),
+        }
+
+        matches.finish(context, pattern, &no_match_hint(pattern))
+    }
+
+    async fn from_mirror(names: &StoredNames<'_>, pattern: &PackagePattern) -> Self {
+        let mut matches = Self::default();
+        let ids = names.ids().await.unwrap_or_else(|error| {
+            matches.errors.push(listing_error(pattern, error));
+            Vec::new()
+        });
+
+        for id in ids {
+            match id {
+                CatalogId::Provider(addr) => matches.add_provider(pattern, addr),
+                CatalogId::Module(addr) => matches.add_module(pattern, addr),
+                CatalogId::Repository(_) | CatalogId::Archive(_) => {}
+            }
+        }
+
+        matches
+    }
+
+    /// Lists each kind of package that `pattern` can match.
+    async fn list(&mut self, client: &ListingClient, pattern: &PackagePattern) {
+        let mut listed = None;
+        let mut not_offered = None;
+        for part in [pattern.providers(), pattern.modules()].into_iter().flatten() {
+            match self.list_kind(client, &part).await {
+                Ok(()) => listed = Some(part),
+                Err(ListingError::NotOffered(error)) => not_offered = Some(error),
+                Err(ListingError::Failed(error)) => self.errors.push(listing_error(pattern, error)),
+            }
+        }
+
+        // A failed discovery fails both kinds.
+        self.errors.dedup();
+
+        if listed.is_none() && self.errors.is_empty() {
+            self.errors.extend(not_offered.map(|error| listing_error(pattern, error)));
+        }
+
+        if let Some(narrower) = listed
+            && !self.is_empty()
+            && let Some(error) = self.errors.pop()
+        {
+            let hint = format!("to take only the {}s, write `{narrower}`", noun(&narrower));
+            self.errors.push(error.hint_first(hint));
+        }
+    }
+
+    /// `pattern` matches either providers or modules.
+    async fn list_kind(
+        &mut self,
+        client: &ListingClient,
+        pattern: &PackagePattern,
+    ) -> Result<(), ListingError> {
+        let host = pattern.host();
+        let text = format!("listing the {}s of {host}", noun(pattern));
+        let waiting = Mutex::new(Waiting::new(&text));
+        let on_progress =
+            &|count: usize| *waiting.lock() = Waiting::new(format!("{text}: {count}"));
+        let request = ListingRequest { host, namespace: pattern.namespace(), on_progress };
+
+        if pattern.providers().is_some() {
+            let listing = client.providers(request).await?;
+            let blocked = listing.blocked.iter().filter(|addr| pattern.matches_provider(addr));
+            self.blocked.extend(blocked.map(ToString::to_string));
+
+            for addr in listing.available {
+                self.add_provider(pattern, addr);
+            }
+        } else {
+            let listing = client.modules(request).await?;
+            let blocked = listing.blocked.iter().filter(|addr| pattern.matches_module(addr));
+            self.blocked.extend(blocked.map(ToString::to_string));
+
+            for addr in listing.available {
+                self.add_module(pattern, addr);
+            }
+        }
+
+        Ok(())
+    }
+
+    fn add_provider(&mut self, pattern: &PackagePattern, addr: ProviderAddr) {
+        if !pattern.matches_provider(&addr) {
+            return;
+        }
+
+        if is_built_in(&addr) {
+            self.built_in.push(addr.to_string());
+        } else {
+            self.providers.insert(addr);
+        }
+    }
+
+    fn add_module(&mut self, pattern: &PackagePattern, addr: ModuleAddr) {
+        if pattern.matches_module(&addr) {
+            self.modules.insert(addr);
+        }
+    }
+
+    fn is_empty(&self) -> bool {
+        self.providers.is_empty()
+            && self.modules.is_empty()
+            && self.blocked.is_empty()
+            && self.built_in.is_empty()
+    }
+
+    /// Prints the number of matches, or adds an error with `hint` if there are none.
+    fn finish(mut self, context: &RunContext<'_>, pattern: &PackagePattern, hint: &str) -> Self {
+        if self.is_empty() && self.errors.is_empty() {
+            let message = format!("`{pattern}` matches no {}", noun(pattern));
+            self.errors.push(ExitCode::NotFound.error(message).hint(hint));
+        }
+
+        let counts: Vec<_> = [(self.providers.len(), "provider"), (self.modules.len(), "module")]
+            .into_iter()
+            .filter(|(count, _)| *count > 0)
+            .map(|(count, noun)| pluralize(count, noun))
+            .collect();
+        if !counts.is_empty() {
+            context.note(&format!("found {} for `{pattern}`", counts.join(" and ")));
+        }
+
+        self
+    }
+}
+
+/// Fails if the run may not list the pattern's registry.
+fn listing_client<'c>(
+    clients: &'c Clients,
+    pattern: &PackagePattern,
+) -> Result<&'c ListingClient, Diagnostic> {
+    if is_public(pattern.host()) && pattern.namespace().is_none() {
+        return Err(ExitCode::Usage
+            .error(format!("`{pattern}` needs a namespace, because a public registry is too large"))
+            .hint("name one, as in `hashicorp/*` or `terraform-aws-modules/*/aws`")
+            .hint("to store whatever clients request, run `provender serve --pull-through`"));
+    }
+
+    clients.listing.as_ref().ok_or_else(|| {
+        ExitCode::Usage
+            .error(format!("cannot list the matches of `{pattern}` offline"))
+            .hint("remove `--offline`, or name each package")
+    })
+}
+
+fn is_public(host: &Hostname) -> bool {
+    Tool::ALL.map(Tool::default_host).contains(&host.for_comparison())
+}
+
+/// The public registries list the built-in provider under its former address (facts/listings 1.3).
+fn is_built_in(addr: &ProviderAddr) -> bool {
+    is_public(addr.hostname()) && addr.namespace() == "hashicorp" && addr.ty() == "terraform"
+}
+
+fn noun(pattern: &PackagePattern) -> &'static str {
+    match (pattern.providers(), pattern.modules()) {
+        (Some(_), None) => "provider",
+        (None, Some(_)) => "module",
+        (Some(_), Some(_)) | (None, None) => "package",
+    }
+}
+
+fn listing_error(pattern: &PackagePattern, error: Diagnostic) -> Diagnostic {
+    error.context(format!("cannot list all matches of `{pattern}`"))
+}
+
+fn no_match_hint(pattern: &PackagePattern) -> String {
+    let host = pattern.host();
+    let check = match pattern.modules() {
+        Some(_) => "check the pattern".to_owned(),
+        None => format!("check the pattern, or write `{pattern}/*` for modules"),
+    };
+
+    if is_public(host) {
+        return check;
+    }
+    format!("{check}; if the packages are private, run `provender login {host}`")
+}

@@ -1,0 +1,64 @@
+//! The names in a mirror, against which patterns are matched without a registry.
+
+use tokio::sync::OnceCell;
+
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_packages::context::MirrorLocation;
+
+use crate::adopt::Inventory;
+use crate::catalog::ReservationState;
+use crate::{CatalogId, Entry, EntryId, Mirror, MirrorContext};
+
+/// A mirror that is listed only if there is a pattern, since not every user may list it.
+pub(crate) struct StoredNames<'a> {
+    context: &'a MirrorContext<'a>,
+    location: &'a MirrorLocation,
+    listed: OnceCell<(Mirror, Inventory)>,
+}
+
+impl<'a> StoredNames<'a> {
+    pub(crate) fn new(context: &'a MirrorContext<'a>, location: &'a MirrorLocation) -> Self {
+        Self { context, location, listed: OnceCell::new() }
+    }
+
+    /// Includes the providers that another program has added.
+    ///
+    /// Fails if any part of the mirror cannot be listed.
+    pub(super) async fn ids(&self) -> Result<Vec<CatalogId>, Diagnostic> {
+        let (_, inventory) = self.listed().await?;
+        Ok(inventory.ids())
+    }
+
+    /// The versions that the mirror knows of a provider or module, whatever their status.
+    pub(super) async fn versions(&self, id: &CatalogId) -> Result<Vec<EntryId>, Diagnostic> {
+        let (mirror, inventory) = self.listed().await?;
+        let snapshot = mirror.read(id).await?;
+        let survey = mirror.survey_fully(inventory, snapshot.clone()).await?;
+        let catalog = survey.map_or(snapshot.catalog, |survey| survey.preview().into());
+
+        let deleted = catalog.reserved_entries(ReservationState::Deleted);
+        Ok(catalog.entries().chain(deleted).map(Entry::id).collect())
+    }
+
+    async fn listed(&self) -> Result<&(Mirror, Inventory), Diagnostic> {
+        self.listed.get_or_try_init(|| Box::pin(self.list())).await
+    }
+
+    async fn list(&self) -> Result<(Mirror, Inventory), Diagnostic> {
+        let Self { context, location, .. } = *self;
+        if !location.has_file_access() {
+            return Err(ExitCode::Usage
+                .error(format!("`{location}` is a URL, which cannot be listed"))
+                .hint("use the directory or bucket that it serves, or name each package"));
+        }
+
+        let http = context.http_client()?;
+        let mirror = context.mirrors().open(location, &context.shared.remote, &http).await?;
+
+        let mut inventory = mirror.inventory().await?;
+        match inventory.unreadable.pop_first() {
+            Some((_, error)) => Err(error),
+            None => Ok((mirror, inventory)),
+        }
+    }
+}
