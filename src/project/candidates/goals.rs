@@ -1,7 +1,7 @@
 //! Which dependencies the user wants to upgrade, and how far.
 
 use provender_foundation::address::{
-    ModuleSource, ProviderAddr, Tool, short_repository, split_subdir,
+    ModuleSource, PackagePattern, ProviderAddr, Tool, short_repository, split_subdir,
 };
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 
@@ -52,6 +52,7 @@ impl UpgradeGoals {
         let is_unknown =
             |address: &&String| !dependencies.iter().any(|dependency| names(address, dependency));
         let Some(address) = addresses.find(is_unknown) else { return Ok(()) };
+        PackagePattern::reject(address)?;
 
         let hint =
             match dependencies.iter().find_map(|dependency| similar_address(address, dependency)) {

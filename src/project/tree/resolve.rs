@@ -1,5 +1,6 @@
 //! Reads the graphs of root modules and selects versions, without changing any of their files.
 
+use provender_foundation::address::PackagePattern;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Scope, hint};
 use provender_packages::context::{Purpose, RunContext};
 
@@ -87,6 +88,10 @@ async fn build_trees(
 }
 
 fn not_required(address: &str, roots: &[RootContext<'_>]) -> Diagnostic {
+    if let Err(error) = PackagePattern::reject(address) {
+        return error;
+    }
+
     let error = ExitCode::NotFound.error(format!("the configuration does not require `{address}`"));
     let error = error.hint(hint!("run ", ["tree"], " to see what it requires"));
     let is_recursive = roots.iter().any(|root| root.name.is_some());

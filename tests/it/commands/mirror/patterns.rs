@@ -286,6 +286,8 @@ fn other_commands_say_that_they_take_no_pattern() {
         "install HOST/acme/* --dir out",
         "install HOST/acme/*/aws --dir out",
         "lock --upgrade HOST/acme/*",
+        "outdated HOST/acme/*",
+        "tree --invert HOST/acme/*",
         "upgrade HOST/acme/*",
         "publish HOST/acme/*/aws@1.0.0",
         "mirror delete HOST/acme/*@1.0.0 --mirror mirror",
