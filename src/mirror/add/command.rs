@@ -10,7 +10,9 @@ use provender_packages::context::RunContext;
 use provender_packages::provider::VersionLimit;
 use provender_packages::report::{Action, ModuleOutcome, Summary};
 use provender_project::{NamedRoot, ResolvedCall};
-use provender_settings::{PROJECT_FILE_NAME, ReleaseName, display_path_in_repository};
+use provender_settings::{
+    BlockedRelease, PROJECT_FILE_NAME, ReleaseName, display_path_in_repository,
+};
 
 use crate::add::destination::{PackageSelection, ProviderWriter, reads_registries};
 use crate::add::update::Update;
@@ -157,8 +159,8 @@ impl AddRequest<'_> {
             providers.summary.failures.extend(absent);
         }
 
-        for error in &mut providers.summary.failures {
-            *error = with_locking_roots(error, &group.roots, &wanted);
+        for refused in providers.refused.drain(..) {
+            update.summary.failures.push(refusal_error(refused, &group.roots, &wanted));
         }
         update.add_providers(providers);
 
@@ -193,15 +195,12 @@ impl AddRequest<'_> {
     }
 }
 
-/// If `error` refuses a locked release, makes its hints select the root modules that lock it.
-fn with_locking_roots(error: &Diagnostic, roots: &[NamedRoot], wanted: &Wanted<'_>) -> Diagnostic {
-    let message = error.to_string();
-
+/// The error for a refused release. Its hints select the root modules that lock it.
+fn refusal_error(refused: BlockedRelease, roots: &[NamedRoot], wanted: &Wanted<'_>) -> Diagnostic {
     let mut dirs = BTreeSet::new();
     for required in &wanted.providers {
         if let Some(locked) = &required.previous
-            && message
-                .starts_with(&format!("{} is ", ReleaseName::provider(&required.addr, locked)))
+            && refused.name == ReleaseName::provider(&required.addr, locked)
         {
             dirs.extend(required.by.clone());
         }
@@ -209,7 +208,7 @@ fn with_locking_roots(error: &Diagnostic, roots: &[NamedRoot], wanted: &Wanted<'
 
     let locking =
         roots.iter().filter(|root| dirs.contains(&display_path_in_repository(&root.module.dir)));
-    error.clone().about_roots(locking.filter_map(|root| root.name.as_ref()))
+    Diagnostic::from(refused).about_roots(locking.filter_map(|root| root.name.as_ref()))
 }
 
 /// The modules on this machine's disk, and those that the options leave out.

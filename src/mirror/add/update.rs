@@ -73,7 +73,7 @@ impl Update {
     }
 
     pub(super) fn add_providers(&mut self, providers: MirroredProviders) {
-        let MirroredProviders { summary, mut selected, unrunnable } = providers;
+        let MirroredProviders { summary, mut selected, unrunnable, .. } = providers;
 
         for (addr, version) in unrunnable {
             let version = Some(version.to_string());

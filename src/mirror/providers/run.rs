@@ -25,6 +25,7 @@ use provender_packages::report::{
 };
 use provender_project::PackageHasher;
 use provender_protocols::signature::{KnownSigners, Verdict};
+use provender_settings::BlockedRelease;
 
 use crate::layout::provider_archive;
 use crate::policy::{check_denied, refused_releases, warn_about_typos};
@@ -96,6 +97,8 @@ pub(crate) struct MirroredProviders {
     pub(crate) selected: BTreeSet<PackageId>,
     /// The releases that were passed over because neither tool can run them.
     pub(crate) unrunnable: Releases,
+    /// The required releases that the rules or the mirror refuse. `summary` lacks their errors.
+    pub(crate) refused: Vec<BlockedRelease>,
 }
 
 /// The state that the packages of a run share.
@@ -106,6 +109,7 @@ pub(super) struct Run<'a> {
     pub(super) unindexed: Option<&'a UnindexedPackages<'a>>,
     /// The keys with which registries have signed the packages that were accepted.
     pub(crate) signers: Mutex<KnownSigners>,
+    refused: Mutex<Vec<BlockedRelease>>,
     summary: Mutex<Summary>,
 }
 
@@ -167,7 +171,7 @@ impl ProviderMirror<'_> {
 
         let unindexed = UnindexedPackages::new(temp_dir);
         let run = Run { unindexed: Some(&unindexed), ..Run::new(self, &locked) };
-        let (summary, signers) = run.run(resolution).await;
+        let summary = run.run(resolution).await;
         selected.retain(|id| !unindexed.is_kept(id));
 
         let mut summary = Summary { optional, ..summary };
@@ -175,7 +179,9 @@ impl ProviderMirror<'_> {
 
         let source = CachedFetcher { source: self.source, fetcher: self.fetcher };
         summary.failures.extend(locked.find_errors(source, self.options.tool).await);
-        (MirroredProviders { summary, selected, unrunnable }, signers)
+
+        let refused = run.refused.into_inner();
+        (MirroredProviders { summary, selected, unrunnable, refused }, run.signers.into_inner())
     }
 
     /// Makes open selections pass over the versions that the mirror does not take, as its clients do.
@@ -199,7 +205,12 @@ impl ProviderMirror<'_> {
     /// Mirrors exactly these packages, unless the mirror has them.
     pub async fn mirror_packages(&self, packages: BTreeSet<PackageId>) -> Summary {
         let resolution = Resolution { packages, ..Resolution::default() };
-        Run::new(self, &HashesByVersion::default()).run(resolution).await.0
+        let locked = HashesByVersion::default();
+        let run = Run::new(self, &locked);
+
+        let mut summary = run.run(resolution).await;
+        summary.failures.extend(run.refused.into_inner().into_iter().map(Diagnostic::from));
+        summary
     }
 
     fn batch_context(&self) -> BatchContext<'_> {
@@ -214,12 +225,14 @@ impl<'a> Run<'a> {
             locked,
             unindexed: None,
             signers: Mutex::default(),
+            refused: Mutex::default(),
             summary: Mutex::default(),
         }
     }
 
-    async fn run(self, mut resolution: Resolution) -> (Summary, KnownSigners) {
+    async fn run(&self, mut resolution: Resolution) -> Summary {
         let ProviderOptions { mode, jobs: limit, .. } = self.context.options;
+        self.refused.lock().append(&mut resolution.refused);
         self.summary.lock().failures.append(&mut resolution.failures);
         if mode == WriteMode::Write {
             self.context.fetcher.reporter.on_plan(resolution.packages.len());
@@ -238,14 +251,14 @@ impl<'a> Run<'a> {
             WriteMode::DryRun => self.preview_jobs(jobs, &unlisted).await,
         }
 
-        let mut summary = self.summary.into_inner();
+        let mut summary = std::mem::take(&mut *self.summary.lock());
 
         // A package that the catalog rejected has two outcomes, and the failure is the later one.
         summary.packages.reverse();
         summary.sort();
         summary.packages.dedup_by(|a, b| a.id == b.id);
 
-        (summary, self.signers.into_inner())
+        summary
     }
 
     async fn plan_or_fail(
@@ -298,7 +311,7 @@ impl<'a> Run<'a> {
         requests.retain(|id, required_by| {
             let Err(mut denied) = check_denied(catalog, id, rules) else { return true };
             denied.needed_by.clone_from(required_by);
-            self.summary.lock().failures.push(denied.into());
+            self.refused.lock().push(*denied);
             false
         });
     }

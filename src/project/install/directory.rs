@@ -85,6 +85,7 @@ pub(crate) async fn install_into_directory(
         run_largest_first(resolution.packages, request.jobs, package_span, prepare, work).await;
 
     let mut summary = Summary { packages, failures: resolution.failures, ..Summary::default() };
+    summary.failures.extend(resolution.refused.into_iter().map(Into::into));
     summary.sort();
     summary
 }

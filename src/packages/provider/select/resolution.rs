@@ -7,7 +7,7 @@ use futures_util::{StreamExt, stream};
 use tracing::Instrument;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_foundation::version::{Prereleases, Version};
 use provender_protocols::registry::{AvailableVersion, AvailableVersions};
 use provender_settings::BlockedRelease;
@@ -55,6 +55,8 @@ pub struct Resolution {
     /// The releases that are selected only as older ones of many, so that the run can do without
     /// them.
     pub optional: Releases,
+    /// The required releases that the rules do not allow. Each fails the run.
+    pub refused: Vec<BlockedRelease>,
     /// Addresses without a matching version, and registries that do not respond.
     pub failures: Vec<Diagnostic>,
 }
@@ -93,6 +95,7 @@ pub async fn resolve(
         resolution.unlisted.extend(part.unlisted);
         resolution.unsupported.extend(part.unsupported);
         resolution.optional.extend(part.optional);
+        resolution.refused.extend(part.refused);
         resolution.failures.extend(part.failures);
     }
 
@@ -146,7 +149,6 @@ async fn resolve_provider(
         Arc::default()
     };
 
-    let mut refusals = Vec::new();
     let mut choices = Vec::new();
     for requirement in requirements {
         let candidates =
@@ -165,7 +167,7 @@ async fn resolve_provider(
             }
             Err(ChoiceError::Refused(mut refused)) => {
                 refused.needed_by.extend(requirement.by.clone());
-                resolution.refuse(&mut refusals, *refused);
+                resolution.refuse(*refused);
             }
             Err(ChoiceError::Other(error)) => resolution.fail(error, &[requirement]),
         }
@@ -185,16 +187,11 @@ impl Resolution {
         self.failures.push(error.with_hints(hints.unwrap_or_default()));
     }
 
-    /// Reports a refused version once, with every root module or file that needs it. `earlier` has
-    /// the refusals so far, each with the index of its failure.
-    fn refuse(&mut self, earlier: &mut Vec<(usize, BlockedRelease)>, mut refused: BlockedRelease) {
-        if let Some((index, known)) = earlier.iter_mut().find(|(_, known)| known.is_same(&refused))
-        {
-            known.needed_by.append(&mut refused.needed_by);
-            self.failures[*index] = known.to_diagnostic();
-        } else {
-            self.failures.push(refused.to_diagnostic());
-            earlier.push((self.failures.len() - 1, refused));
+    /// Records a refused version once, with every root module or file that needs it.
+    fn refuse(&mut self, mut refused: BlockedRelease) {
+        match self.refused.iter_mut().find(|known| known.is_same(&refused)) {
+            Some(known) => known.needed_by.append(&mut refused.needed_by),
+            None => self.refused.push(refused),
         }
     }
 
