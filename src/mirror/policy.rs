@@ -214,16 +214,27 @@ pub(crate) fn check_denied(
         .map_or(Ok(()), |reason| Err(BlockedRelease::new(name, reason)))
 }
 
-/// The versions that a mirror does not take: those that it denies, and those that it has deleted.
-pub(crate) fn refused_releases(catalog: &Catalog, rules: &ReleaseRules) -> Vec<BlockedRelease> {
-    let denied =
-        catalog.entries().filter_map(|entry| check_denied(catalog, &entry.id(), rules).err());
-    let deleted = catalog.reserved_entries(ReservationState::Deleted).filter_map(|entry| {
-        let reason = mirror_denial(Some("it was deleted".to_owned()));
-        Some(BlockedRelease::new(release_name(&catalog.id, &entry.id())?, reason))
-    });
+/// Fails if a mirror does not take a version, because it has deleted or denies it.
+pub(crate) fn check_refused(
+    catalog: &Catalog,
+    id: &EntryId,
+    rules: &ReleaseRules,
+) -> Result<(), Box<BlockedRelease>> {
+    if catalog.is_deleted(id)
+        && let Some(name) = release_name(&catalog.id, id)
+    {
+        return Err(BlockedRelease::new(name, BlockReason::Deleted));
+    }
 
-    denied.chain(deleted).map(|release| *release).collect()
+    check_denied(catalog, id, rules)
+}
+
+/// The versions that a mirror does not take.
+pub(crate) fn refused_releases(catalog: &Catalog, rules: &ReleaseRules) -> Vec<BlockedRelease> {
+    let known = catalog.entries().chain(catalog.reserved_entries(ReservationState::Deleted));
+    let refused = known.filter_map(|entry| check_refused(catalog, &entry.id(), rules).err());
+
+    refused.map(|release| *release).collect()
 }
 
 fn release_name(catalog: &CatalogId, id: &EntryId) -> Option<ReleaseName> {
@@ -253,11 +264,7 @@ fn stored_denial(catalog: &Catalog, id: &EntryId, rules: &ReleaseRules) -> Optio
         return None;
     }
 
-    Some(mirror_denial(reason.clone()))
-}
-
-fn mirror_denial(reason: Option<String>) -> BlockReason {
-    BlockReason::Denied { reason, file: "in this mirror".to_owned() }
+    Some(BlockReason::Denied { reason: reason.clone(), file: "in this mirror".to_owned() })
 }
 
 /// Warns about `allow` and `deny` blocks that match nothing. `offered` has all versions of the
@@ -465,6 +472,7 @@ pub(crate) fn skipped_entry(release: &BlockedRelease) -> (CatalogId, Entry) {
 
     let status = match &release.reason {
         BlockReason::Denied { reason, .. } => Status::Denied { reason: reason.clone() },
+        BlockReason::Deleted => Status::Denied { reason: None },
         BlockReason::TooNew { .. } | BlockReason::AfterCutoff { .. } => {
             Status::HeldBack { until: release.until() }
         }

@@ -28,7 +28,7 @@ use crate::modules::download::{Download, Downloader};
 use crate::modules::expected::ExpectedModule;
 use crate::modules::reader::{archive_id, checksum, stored_package, unpack_checked};
 use crate::modules::request::ModuleOptions;
-use crate::policy::{check_denied, check_denied_source};
+use crate::policy::{check_denied_source, check_refused};
 use crate::{
     Catalog, CatalogId, CatalogSnapshot, Contents, Entry, EntryId, Mirror, Overwrite, today,
 };
@@ -108,7 +108,7 @@ impl<'w> ModuleWriter<'w> {
             .snapshots
             .get_or_try_init(catalog.clone(), async || self.mirror.read_for_update(&catalog).await);
         let catalog = Arc::clone(&snapshot.await?.catalog);
-        check_denied(&catalog, &entry, &self.origins.policy.rules)?;
+        check_refused(&catalog, &entry, &self.origins.policy.rules)?;
         check_denied_source(&catalog, &self.origins.policy.rules)?;
 
         let stored = self.add_file(package, &catalog, &entry, expected).await?;

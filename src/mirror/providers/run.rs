@@ -28,7 +28,7 @@ use provender_protocols::signature::{KnownSigners, Verdict};
 use provender_settings::BlockedRelease;
 
 use crate::layout::provider_archive;
-use crate::policy::{check_denied, refused_releases, warn_about_typos};
+use crate::policy::{check_refused, refused_releases, warn_about_typos};
 use crate::providers::batch::{
     Addition, BatchContext, CatalogBatch, Requests, find_package, record_requests,
 };
@@ -283,7 +283,7 @@ impl<'a> Run<'a> {
     ) -> Result<Vec<Job>, Diagnostic> {
         let ProviderMirror { mirror, trust, options, .. } = self.context;
         let mut snapshot = mirror.read_for_update(&CatalogId::Provider(addr.clone())).await?;
-        self.remove_denied(&snapshot.catalog, &mut requests);
+        self.remove_refused(&snapshot.catalog, &mut requests);
         ids.retain(|id| requests.contains_key(&EntryId::Provider(id.version.clone())));
 
         let (plan, damaged) = self.observe(&mut snapshot, &requests).await?;
@@ -306,10 +306,10 @@ impl<'a> Run<'a> {
         Ok(jobs)
     }
 
-    fn remove_denied(&self, catalog: &Catalog, requests: &mut Requests) {
+    fn remove_refused(&self, catalog: &Catalog, requests: &mut Requests) {
         let rules = &self.context.source.policy().rules;
         requests.retain(|id, required_by| {
-            let Err(mut denied) = check_denied(catalog, id, rules) else { return true };
+            let Err(mut denied) = check_refused(catalog, id, rules) else { return true };
             denied.needed_by.clone_from(required_by);
             self.refused.lock().push(*denied);
             false

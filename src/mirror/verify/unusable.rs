@@ -7,7 +7,7 @@ use provender_packages::context::RunContext;
 use provender_settings::RuleAction;
 
 use crate::catalog::ReservationState;
-use crate::policy::{check_denied, find_rule, is_old_enough};
+use crate::policy::{check_refused, find_rule, is_old_enough};
 use crate::source::MirrorReader;
 use crate::{Catalog, CatalogId, Entry, EntryId, Status};
 
@@ -23,9 +23,7 @@ pub(super) fn has_only_unusable(
         let is_held_back = matches!(entry.status, Status::HeldBack { .. })
             && !is_old_enough(entry, Timestamp::now());
 
-        is_held_back
-            || catalog.is_deleted(&entry.id())
-            || check_denied(catalog, &entry.id(), &policy.rules).is_err()
+        is_held_back || check_refused(catalog, &entry.id(), &policy.rules).is_err()
     };
 
     let known = catalog.entries().chain(catalog.reserved_entries(ReservationState::Deleted));

@@ -71,6 +71,8 @@ pub enum BlockReason {
         /// The path of the project file.
         file: String,
     },
+    /// `mirror delete` has removed an own release from the destination. No rule allows it again.
+    Deleted,
     /// Younger than the minimum age.
     TooNew { until: Timestamp, scope: AgeScope },
     /// Released after `not_after`.
@@ -96,9 +98,9 @@ impl BlockedRelease {
         self.name == other.name && self.reason == other.reason
     }
 
-    /// Whether a `deny` block matches, as opposed to an age rule.
+    /// Whether it is denied or deleted, as opposed to held back by an age rule.
     pub fn is_denied(&self) -> bool {
-        matches!(self.reason, BlockReason::Denied { .. })
+        matches!(self.reason, BlockReason::Denied { .. } | BlockReason::Deleted)
     }
 
     /// When it reaches the minimum age. `None` if waiting does not unblock it.
@@ -122,7 +124,7 @@ impl BlockReason {
     pub fn until(&self) -> Option<Timestamp> {
         match self {
             Self::TooNew { until, .. } => Some(*until),
-            Self::Denied { .. } | Self::AfterCutoff { .. } => None,
+            Self::Denied { .. } | Self::Deleted | Self::AfterCutoff { .. } => None,
         }
     }
 }
@@ -147,6 +149,7 @@ impl fmt::Display for BlockReason {
                 write!(f, "denied: {explanation} ({file})")
             }
             Self::Denied { reason: None, file } => write!(f, "denied ({file})"),
+            Self::Deleted => f.write_str("deleted from this mirror, and cannot be added again"),
             Self::TooNew { until, .. } => {
                 write!(f, "held back until {}, because it is too new", format_utc_minute(*until))
             }
@@ -180,6 +183,10 @@ impl Classify for BlockedRelease {
                 ),
                 hint!("to use it anyway, add {allow} to the end of the project file"),
             ],
+            BlockReason::Deleted => vec![hint!(
+                "ask for another version; if a lock file has this one, run ",
+                ["lock", "--upgrade", addr]
+            )],
             BlockReason::TooNew { scope: AgeScope::All, .. } => vec![hint!(
                 "to use it now, add {allow} to the project file, or pass `--min-age 0d`"
             )],

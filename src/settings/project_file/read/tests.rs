@@ -130,7 +130,9 @@ allow "example.com/evil/net@1.0.0" {}
     let released = "2026-12-08T11:00:00Z".parse().unwrap();
     let until = |limit: Option<AgeLimit>| match limit?.block_reason(released, now)? {
         BlockReason::TooNew { until, .. } => Some(until.to_string()),
-        other @ (BlockReason::Denied { .. } | BlockReason::AfterCutoff { .. }) => {
+        other @ (BlockReason::Denied { .. }
+        | BlockReason::Deleted
+        | BlockReason::AfterCutoff { .. }) => {
             panic!("{other:?}")
         }
     };

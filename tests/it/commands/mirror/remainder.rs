@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::modules::{app, registry_with_modules};
 use super::policy::{NET, deny, mirrored, remove_project_file};
-use crate::commands::fixture::{Fixture, LINUX};
+use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::commands::module_fixture::file;
 use crate::support::archive::zip;
 use crate::support::module::call;
@@ -134,5 +134,26 @@ fn hint_leaves_out_an_old_module_whose_needs_cannot_be_met() {
 
         fixture.cx.write("provender.hcl", block + "\n");
         fixture.mirror([&app(), "--all-versions"]).expect_code(0);
+    }
+}
+
+#[test]
+fn deleted_version_that_is_named_gets_no_allow_hint() {
+    let fixture = registry_with_modules();
+    fixture.cx.write("lock.hcl", format!("provider \"{NET}\" {{\n  version = \"1.0.0\"\n}}\n"));
+
+    let releases = [NET, &app()].map(|address| format!("{address}@1.0.0"));
+    for release in &releases {
+        let publish = ["publish", release, "--from", HOST, "--mirror=mirror", "--accept-new-keys"];
+        fixture.run(publish).expect_code(0);
+        fixture.run(["mirror", "delete", release, "--mirror=mirror", "--yes"]).expect_code(0);
+    }
+
+    for target in [&releases[0], &releases[1], "--lock=lock.hcl"] {
+        let errors = fixture.mirror([target, "--json"]).expect_code(12).errors().to_string();
+        assert!(
+            errors.contains("ask for another version") && !errors.contains("allow"),
+            "{errors}"
+        );
     }
 }
