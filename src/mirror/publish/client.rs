@@ -13,8 +13,10 @@ use provender_foundation::secret::sanitize_server_text;
 use provender_packages::context::RunContext;
 use provender_packages::report::format_bytes;
 use provender_protocols::credentials::token_variable_name;
-use provender_protocols::http::{DocumentRequest, Method, RequestBody, Response, RetryPolicy};
-use provender_protocols::registry::{ServiceId, Services};
+use provender_protocols::http::{
+    Client, DocumentRequest, Method, RequestBody, Response, RetryPolicy,
+};
+use provender_protocols::registry::{DiscoveryClient, ServiceId, Services};
 
 use crate::publish::wire::{
     HOST_PARAMETER, UPLOAD_SEGMENT, UploadError, UploadHeader, UploadLimits, UploadResult,
@@ -28,16 +30,29 @@ const RESPONSE_TIMEOUT_FACTOR: u32 = 20;
 
 const RETRY_HINT: &str = "run the command again; the same content can be published twice";
 
+/// The connections, services and tokens that the uploads of a run share.
+pub(super) struct UploadClient {
+    http: Client,
+    discovery: DiscoveryClient,
+}
+
+impl UploadClient {
+    pub(super) fn new(context: &RunContext<'_>) -> Result<Self, Diagnostic> {
+        let http = context.http_client()?;
+        let config = context.cli_config();
+        let credentials = context.credentials(&config);
+        let discovery = context.discovery(context.tool, &http, &config, credentials);
+
+        Ok(Self { http, discovery })
+    }
+}
+
 pub(super) async fn upload(
     context: &RunContext<'_>,
+    UploadClient { http, discovery }: &UploadClient,
     release: &CheckedRelease,
 ) -> Result<PublishAction, Diagnostic> {
     let id = &release.files.id;
-    let http = context.http_client()?;
-    let config = context.cli_config();
-    let credentials = context.credentials(&config);
-    let discovery = context.discovery(context.tool, &http, &config, credentials);
-
     let url = upload_url(&*discovery.services(id.host()).await?, id)?;
     let token = discovery.token(id.host()).await;
 

@@ -4,14 +4,14 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::context::{MirrorLocation, RunContext};
 use provender_packages::report::WriteMode;
 
-use crate::publish::client::upload;
+use crate::publish::client::{UploadClient, upload};
 use crate::publish::{CheckedRelease, PublishAction, StoreError};
 use crate::trust::{NewKeyPolicy, TrustPolicy};
 use crate::{Mirror, MirrorContext, open_mirror};
 
 pub(super) enum Target {
     /// The server at the host of the address.
-    Server,
+    Server(Box<UploadClient>),
     Mirror(Mirror, Box<TrustPolicy>),
     /// A dry run.
     Nowhere,
@@ -26,7 +26,9 @@ impl Target {
     ) -> Result<Self, Diagnostic> {
         let location = match (mode, location) {
             (WriteMode::DryRun, _) => return Ok(Self::Nowhere),
-            (WriteMode::Write, None) => return Ok(Self::Server),
+            (WriteMode::Write, None) => {
+                return Ok(Self::Server(Box::new(UploadClient::new(context)?)));
+            }
             (WriteMode::Write, Some(location)) => location,
         };
         if matches!(location, MirrorLocation::Http(_)) {
@@ -49,7 +51,7 @@ impl Target {
     ) -> Result<PublishAction, Diagnostic> {
         match self {
             Self::Nowhere => Ok(PublishAction::WouldPublish),
-            Self::Server => Box::pin(upload(context, release)).await,
+            Self::Server(client) => Box::pin(upload(context, client, release)).await,
             Self::Mirror(mirror, trust) => {
                 let trust = TrustPolicy { new_keys, ..TrustPolicy::clone(trust) };
                 let stored = Box::pin(release.store(mirror, &trust)).await;

@@ -52,7 +52,7 @@ impl Move<'_> {
 
         let catalog = self.stored_catalog().await?;
         let keys = former_keys(&releases);
-        if matches!(self.target, Target::Server) && keys.len() > 1 {
+        if matches!(self.target, Target::Server(_)) && keys.len() > 1 {
             tracing::warn!(
                 "a server takes only one new key from a token; to add several, pass `--mirror LOCATION`"
             );
@@ -75,7 +75,7 @@ impl Move<'_> {
     async fn stored_catalog(&self) -> Result<Arc<Catalog>, Diagnostic> {
         match &self.target {
             Target::Mirror(mirror, _) => Ok(mirror.read(&self.to.catalog()).await?.catalog),
-            Target::Server | Target::Nowhere => Ok(Arc::new(Catalog::new(self.to.catalog()))),
+            Target::Server(_) | Target::Nowhere => Ok(Arc::new(Catalog::new(self.to.catalog()))),
         }
     }
 
