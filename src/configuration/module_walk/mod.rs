@@ -231,7 +231,11 @@ impl ModuleWalk {
 
     /// Adds a call that is not in any module. Its module gets no arguments.
     pub fn add_unresolved(&mut self, call: UnresolvedCall) {
-        let waiting = WaitingCall { call, arguments: None, parent: Arc::new(Ancestor::root(None)) };
+        // Only a module that the user names may use the logins for its organisation (promise 6).
+        let is_first_party = call.origin != Origin::ThirdParty;
+        let parent = Arc::new(Ancestor { is_first_party, ..Ancestor::root(None) });
+
+        let waiting = WaitingCall { call, arguments: None, parent };
         self.waiting.insert(waiting.call.key.clone(), waiting);
     }
 
