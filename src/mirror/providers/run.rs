@@ -1,6 +1,6 @@
 //! One run over many providers: read each catalog, keep what is there, and schedule the rest.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::Path;
 use std::pin::pin;
 use std::sync::Arc;
@@ -40,7 +40,8 @@ use crate::{
     MirrorPlan, Overwrite, PackageFile,
 };
 
-/// A dry run asks for the size of this many packages. Each takes up to four requests.
+/// A dry run asks for the size of this many packages, or of one for each provider if that is more.
+/// Each takes up to four requests.
 const MAX_SIZE_REQUESTS: usize = 100;
 
 /// How closely to check the packages that a mirror already has.
@@ -558,8 +559,13 @@ impl<'a> Run<'a> {
     }
 
     async fn preview_jobs(&self, jobs: Vec<Job>, unlisted: &BTreeSet<PackageId>) {
-        let requested = jobs.into_iter().filter(|job| job.is_requested);
-        let sizes_left = &AtomicUsize::new(MAX_SIZE_REQUESTS);
+        let providers: BTreeSet<_> = jobs.iter().map(|job| &job.id.addr).collect();
+        let sizes_left = &AtomicUsize::new(MAX_SIZE_REQUESTS.max(providers.len()));
+
+        let mut requested = jobs;
+        requested.retain(|job| job.is_requested);
+        let ranks = sample_ranks(requested.iter().map(|job| &job.id), unlisted);
+        requested.sort_by_key(|job| ranks.get(&job.id).copied());
 
         let preview = |job: Job| async move {
             let outcome = if job.state == FileState::Stray || self.is_intact(&job).await {
@@ -664,6 +670,30 @@ fn group_by_provider(resolution: Resolution) -> BTreeMap<ProviderAddr, (Vec<Pack
     }
 
     providers
+}
+
+/// Numbers the published packages of each provider, so that the lowest numbers are spread evenly
+/// over its versions. Their sizes stand for the others.
+fn sample_ranks<'i>(
+    ids: impl Iterator<Item = &'i PackageId>,
+    unlisted: &BTreeSet<PackageId>,
+) -> BTreeMap<PackageId, usize> {
+    let published: Vec<_> = ids.filter(|id| !unlisted.contains(id)).collect();
+
+    let mut ranks = BTreeMap::new();
+    for provider in published.chunk_by(|a, b| a.addr == b.addr) {
+        let mut ranges = VecDeque::from([provider]);
+        let mut order = Vec::new();
+        while let Some(range) = ranges.pop_front() {
+            if let (older, [middle, newer @ ..]) = range.split_at(range.len() / 2) {
+                order.push(PackageId::clone(middle));
+                ranges.extend([newer, older]);
+            }
+        }
+        ranks.extend(order.into_iter().zip(0..));
+    }
+
+    ranks
 }
 
 fn are_recorded(catalog: &Catalog, requests: &Requests) -> bool {

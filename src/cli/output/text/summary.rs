@@ -309,6 +309,26 @@ fn size_suffix(summaries: &[&Summary], action: Action) -> String {
     match (total, sizes.values().all(Option::is_some)) {
         (0, _) => String::new(),
         (size, true) => format!(" ({})", format_bytes(size)),
-        (size, false) => format!(" (at least {})", format_bytes(size)),
+        (size, false) => match estimated_total(&sizes) {
+            Some(estimate) if action == Action::WouldFetch => {
+                format!(" (about {})", format_bytes(estimate))
+            }
+            Some(_) | None => format!(" (at least {})", format_bytes(size)),
+        },
     }
+}
+
+/// Takes the mean size of a provider's packages for its unknown sizes. `None` if a provider has no
+/// known size.
+fn estimated_total(sizes: &BTreeMap<&PackageId, Option<u64>>) -> Option<u64> {
+    let mut by_provider = BTreeMap::<_, Vec<_>>::new();
+    for (id, size) in sizes {
+        by_provider.entry(&id.addr).or_default().push(*size);
+    }
+
+    by_provider.values().try_fold(0_u64, |total, sizes| {
+        let known = sizes.iter().flatten();
+        let mean = known.clone().sum::<u64>().checked_div(known.count() as u64)?;
+        total.checked_add(mean.checked_mul(sizes.len() as u64)?)
+    })
 }

@@ -148,7 +148,7 @@ fn dry_run_of_many_packages_requests_a_bounded_number_of_sizes() {
     let fixture = Fixture::with_providers([net]);
 
     let outcome = fixture.mirror(["--dry-run", "--all-versions", NET]).expect_code(0);
-    assert!(outcome.stdout.contains("would fetch 120 packages (at least "), "{outcome}");
+    assert!(outcome.stdout.contains("would fetch 120 packages (about "), "{outcome}");
     let lines = fixture.registry.request_lines();
     assert_eq!(lines.iter().filter(|line| line.starts_with("HEAD ")).count(), 100);
 }
