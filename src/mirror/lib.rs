@@ -48,7 +48,7 @@ pub use layout::{MirrorPath, PackageFile};
 pub use list::{ListRequest, list};
 pub use plan::{IndexCheck, MirrorPlan};
 pub use prune::{Confirmation, PruneReport, PruneRequest, prune};
-pub use remainder::{Excuse, ExcusedPackages, PackageName, Remainder};
+pub use remainder::{Excuse, ExcusedPackages, MatchCount, PackageName, Remainder};
 pub use store::mirror::Mirror;
 pub(crate) use store::mirror::today;
 pub(crate) use store::open::OpenMirrors;

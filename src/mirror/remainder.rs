@@ -5,8 +5,10 @@ use std::fmt;
 
 use serde::{Serialize, Serializer};
 
-use provender_foundation::address::{PackageId, Platform};
-use provender_foundation::diagnostic::{Diagnostic, Hint};
+use provender_foundation::address::{ModuleAddr, PackageId, Platform};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, Scope};
+use provender_packages::provider::SkipReason;
+use provender_settings::ReleaseRules;
 
 use crate::{Catalog, EntryId, Status};
 
@@ -42,6 +44,14 @@ pub enum Excuse {
     Unrunnable,
     /// The release has no package for a platform that the run may skip.
     Unpublished,
+    /// A pattern matches it, but its registry has blocked it.
+    Blocked,
+    /// A pattern matches it, but it is a part of the tools.
+    BuiltIn,
+    /// A pattern matches it, but its registry has only its name.
+    Unknown,
+    /// A pattern matches it, but no version meets the constraints.
+    NoRelease,
     /// An index file refers to an archive outside the mirror.
     External,
     /// A module with a `file://` source or an absolute path.
@@ -50,6 +60,14 @@ pub enum Excuse {
     NotExported,
     /// The destination keeps branches of a repository that are newer than those of the source.
     Superseded,
+}
+
+/// How many providers and modules the patterns of a run have matched.
+#[derive(Debug, Clone, Copy, Serialize)]
+pub struct MatchCount {
+    pub total: usize,
+    /// Those of which the run takes nothing, for a reason in its [`Remainder`].
+    pub skipped: usize,
 }
 
 /// The packages with one excuse, which take one line of a report.
@@ -80,6 +98,19 @@ impl Remainder {
     /// Adds a package that does not fail the command. The first excuse of a package counts.
     pub fn excuse(&mut self, name: impl Into<PackageName>, excuse: Excuse) {
         self.insert(name.into(), Explanation::Excused { excuse, detail: None });
+    }
+
+    /// Excuses all that has one of these addresses.
+    pub(crate) fn excuse_addresses(&mut self, addresses: &[String], excuse: Excuse) {
+        for address in addresses {
+            self.excuse(PackageName::new(address), excuse);
+        }
+    }
+
+    /// Whether anything with this address has a reason.
+    pub(crate) fn has_address(&self, address: &str) -> bool {
+        let next = self.packages.range(PackageName::new(address)..).next();
+        next.is_some_and(|(name, _)| name.address == address)
     }
 
     /// Excuses a repository for which an export leaves out bundles that the mirror lacks.
@@ -213,7 +244,32 @@ impl From<&PackageId> for PackageName {
     }
 }
 
+impl From<SkipReason> for Excuse {
+    fn from(reason: SkipReason) -> Self {
+        match reason {
+            SkipReason::Denied => Self::Denied,
+            SkipReason::Unknown => Self::Unknown,
+            SkipReason::NoRelease => Self::NoRelease,
+        }
+    }
+}
+
 impl Excuse {
+    /// For a matched module whose registry has responded to the request for its versions with
+    /// `error`. `None` if that has to fail the run.
+    pub(crate) fn from_module_error(
+        error: &Diagnostic,
+        addr: &ModuleAddr,
+        rules: &ReleaseRules,
+    ) -> Option<Self> {
+        if rules.denies_all_versions(|releases| releases.names_module(addr)) {
+            return Some(Self::Denied);
+        }
+
+        let is_about_host = error.chain().any(|cause| cause.scope() == Some(&Scope::Host));
+        (error.exit_code() == ExitCode::NotFound && !is_about_host).then_some(Self::Unknown)
+    }
+
     /// The word in JSON output.
     fn name(self) -> &'static str {
         match self {
@@ -224,6 +280,10 @@ impl Excuse {
             Self::Filtered => "filtered",
             Self::Unrunnable => "unrunnable",
             Self::Unpublished => "unpublished",
+            Self::Blocked => "blocked",
+            Self::BuiltIn => "built_in",
+            Self::Unknown => "unknown",
+            Self::NoRelease => "no_release",
             Self::External => "external",
             Self::Local => "local",
             Self::NotExported => "not_exported",

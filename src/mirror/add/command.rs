@@ -7,7 +7,7 @@ use provender_configuration::has_configuration;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::version::Prereleases;
 use provender_packages::context::RunContext;
-use provender_packages::provider::VersionLimit;
+use provender_packages::provider::{MissingPlatformPolicy, Necessity, VersionLimit};
 use provender_packages::report::{Action, ModuleOutcome, Summary};
 use provender_project::{NamedRoot, ResolvedCall};
 use provender_settings::{
@@ -104,6 +104,10 @@ impl AddRequest<'_> {
             let selection = PackageSelection {
                 platforms: platforms.choice,
                 missing_platform: platforms.if_unpublished,
+                missing_platform_of_match: self
+                    .targets
+                    .missing_platform
+                    .unwrap_or(MissingPlatformPolicy::Skip),
                 prereleases: self.prereleases,
             };
 
@@ -150,6 +154,8 @@ impl AddRequest<'_> {
                 .hint(Excuse::Filtered, format!("`--from` takes no modules; {COPY_HINT}"));
         }
 
+        record_matches(&named, update);
+        update.remainder.merge(std::mem::take(&mut wanted.modules.skipped));
         update.summary.merge(take_module_results(&mut wanted, options));
         update.selected.add_modules(&wanted.modules.entries);
 
@@ -159,6 +165,9 @@ impl AddRequest<'_> {
             providers.summary.failures.extend(absent);
         }
 
+        if self.targets.missing_platform.is_none() {
+            update.summary.failures.extend(providers.summary.unusable_module_errors());
+        }
         for refused in providers.refused.drain(..) {
             update.summary.failures.push(refusal_error(refused, &group.roots, &wanted));
         }
@@ -209,6 +218,23 @@ fn refusal_error(refused: BlockedRelease, roots: &[NamedRoot], wanted: &Wanted<'
     let locking =
         roots.iter().filter(|root| dirs.contains(&display_path_in_repository(&root.module.dir)));
     Diagnostic::from(refused).about_roots(locking.filter_map(|root| root.name.as_ref()))
+}
+
+/// Counts the matches of patterns, and excuses those that the listing rules out.
+fn record_matches(named: &NamedPackages, update: &mut Update) {
+    let providers =
+        named.providers.iter().filter(|required| required.necessity == Necessity::Matched);
+    update.matched.extend(providers.map(|required| required.addr.to_string()));
+
+    let modules = named.modules.iter().filter(|module| module.is_matched);
+    update.matched.extend(modules.map(|module| module.request.addr.to_string()));
+
+    for (addresses, excuse) in
+        [(&named.blocked, Excuse::Blocked), (&named.built_in, Excuse::BuiltIn)]
+    {
+        update.matched.extend(addresses.iter().cloned());
+        update.remainder.excuse_addresses(addresses, excuse);
+    }
 }
 
 /// The modules on this machine's disk, and those that the options leave out.

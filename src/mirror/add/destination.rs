@@ -37,6 +37,7 @@ pub struct Destination<'a> {
 pub(crate) struct PackageSelection {
     pub(crate) platforms: PlatformChoice,
     pub(crate) missing_platform: MissingPlatformPolicy,
+    pub(crate) missing_platform_of_match: MissingPlatformPolicy,
     pub(crate) prereleases: Prereleases,
 }
 
@@ -141,6 +142,7 @@ impl<'a> ProviderWriter<'a> {
             check: destination.check,
             overwrite: destination.overwrite,
             missing_platform: selection.missing_platform,
+            missing_platform_of_match: selection.missing_platform_of_match,
             mode: destination.mode.write_mode(),
             collects_keys: destination.keys_file.is_some() && reads_registries(context),
             jobs: context.settings.jobs,

@@ -1,5 +1,7 @@
 //! The mode and the report of the commands that add to a mirror.
 
+use std::collections::BTreeSet;
+
 use serde::Serialize;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
@@ -8,7 +10,7 @@ use provender_packages::report::{Action, Summary, WriteMode};
 use crate::add::subtraction::{RunState, Selected};
 use crate::adopt::{AdoptedProvider, Adoption};
 use crate::providers::MirroredProviders;
-use crate::{Excuse, Mirror, PackageName, Remainder};
+use crate::{Excuse, MatchCount, Mirror, Remainder};
 
 /// Whether a command changes the mirror, or only reports what it would change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -39,6 +41,9 @@ pub struct UpdateReport {
     pub summary: Summary,
     #[serde(skip_serializing_if = "Remainder::is_empty")]
     pub remainder: Remainder,
+    /// `None` if no pattern has a match.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub matches: Option<MatchCount>,
     /// The error of `--check`.
     #[serde(skip)]
     pub difference: Option<Diagnostic>,
@@ -51,6 +56,8 @@ pub(crate) struct Update {
     pub(crate) remainder: Remainder,
     adopted: Vec<AdoptedProvider>,
     pub(super) selected: Selected,
+    /// The addresses that patterns have matched.
+    pub(super) matched: BTreeSet<String>,
     /// Whether a version is newly denied or allowed.
     pub(crate) changes_status: bool,
 }
@@ -73,13 +80,9 @@ impl Update {
     }
 
     pub(super) fn add_providers(&mut self, providers: MirroredProviders) {
-        let MirroredProviders { summary, mut selected, unrunnable, .. } = providers;
+        let MirroredProviders { summary, mut selected, remainder, .. } = providers;
 
-        for (addr, version) in unrunnable {
-            let version = Some(version.to_string());
-            let name = PackageName { version, ..PackageName::new(addr.to_string()) };
-            self.remainder.excuse(name, Excuse::Unrunnable);
-        }
+        self.remainder.merge(remainder);
         for skipped in summary.packages.iter().filter(|row| row.action == Action::Skipped) {
             selected.remove(&skipped.id);
             self.remainder.excuse(&skipped.id, Excuse::Unpublished);
@@ -114,11 +117,22 @@ impl Update {
 
         UpdateReport {
             dry_run: mode != UpdateMode::Apply,
+            matches: self.count_matches(),
             adopted: self.adopted,
             summary: self.summary,
             remainder: self.remainder,
             difference,
         }
+    }
+
+    fn count_matches(&self) -> Option<MatchCount> {
+        let providers = self.summary.packages.iter().filter(|row| row.action != Action::Skipped);
+        let mut taken: BTreeSet<_> = providers.map(|row| row.id.addr.to_string()).collect();
+        taken.extend(self.summary.modules.iter().map(|row| row.source.clone()));
+
+        let others = self.matched.difference(&taken);
+        let skipped = others.filter(|address| self.remainder.has_address(address)).count();
+        (!self.matched.is_empty()).then_some(MatchCount { total: self.matched.len(), skipped })
     }
 
     async fn check(&self, mirror: &Mirror) -> Result<(), Diagnostic> {

@@ -2,7 +2,7 @@
 
 use futures_util::{StreamExt as _, stream};
 
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Classify, Diagnostic};
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::{LatestVersions, ModuleVersion};
 use provender_packages::module::{
@@ -10,13 +10,22 @@ use provender_packages::module::{
     OfflineVersions, ResolvedModuleJob, module_versions_error, visit_modules,
 };
 use provender_packages::provider::VersionLimit;
-use provender_packages::report::{Action, ModuleOutcome};
+use provender_packages::report::{Action, ModuleOutcome, is_broken_release};
 use provender_project::SuppliedPackage;
 
 use crate::modules::packages::{CallTrees, call_label};
 use crate::modules::request::ModuleMirrorRequirement;
 use crate::modules::run::{Access, ModuleRun};
 use crate::modules::tree::MirrorTree;
+use crate::{Excuse, PackageName};
+
+/// What a run takes of one module.
+enum Selection {
+    /// Newest first.
+    Versions(Vec<ModuleVersion>),
+    /// Nothing, which is allowed because only a pattern has matched it.
+    Skipped(Excuse),
+}
 
 /// How many versions are walked together, unless there are more jobs. Their parsed files are in
 /// memory at once, and their packages are unpacked on disk.
@@ -43,7 +52,13 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
 
         for (module, selection) in modules.iter().zip(selections) {
             match selection {
-                Ok(selected) => self.add_trees(module, selected, offline).await,
+                Ok(Selection::Versions(selected)) => {
+                    self.add_trees(module, selected, offline).await;
+                }
+                Ok(Selection::Skipped(excuse)) => {
+                    let name = PackageName::new(module.request.addr.to_string());
+                    self.run.results.skipped.excuse(name, excuse);
+                }
                 Err(source) => {
                     let error = module_versions_error(&module.request.addr, source);
                     self.run.results.unselected.push((module.clone(), error));
@@ -91,12 +106,11 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
         }
     }
 
-    /// The requested versions of a module, newest first.
     async fn select_versions(
         &self,
         module: &ModuleMirrorRequirement,
         offline: OfflineVersions<'_>,
-    ) -> Result<Vec<ModuleVersion>, ModuleInstallError> {
+    ) -> Result<Selection, ModuleInstallError> {
         let addr = &module.request.addr;
         let constraints = &module.request.constraints.clone().unwrap_or_default();
         let latest = match module.limit {
@@ -105,25 +119,36 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
         };
 
         let origins = self.run.origins;
-        let offered = origins.available_versions(addr, offline).await?;
+        let may_skip = module.is_matched && origins.mirror.is_none() && !origins.is_offline();
+        let offered = match origins.available_versions(addr, offline).await {
+            Err(error) if may_skip => {
+                let rules = &origins.policy.rules;
+                let excuse = Excuse::from_module_error(&error.to_diagnostic(), addr, rules);
+                return excuse.map(Selection::Skipped).ok_or(error);
+            }
+            offered => offered?,
+        };
 
         let selection = (latest, self.run.options.prereleases);
         let locked = module.except.as_ref();
         let chosen = origins.select_latest(addr, constraints, selection, &offered, locked).await?;
 
         let is_named = module.limit == VersionLimit::Default && constraints.is_exact();
-        if chosen.has_only_unusable() && !is_named {
-            return Ok(Vec::new());
+        if chosen.has_only_unusable() && (module.is_matched || !is_named) {
+            return Ok(Selection::Versions(Vec::new()));
         }
 
         let versions = chosen.into_versions(origins.policy.warnings())?;
 
+        if versions.is_empty() && may_skip {
+            return Ok(Selection::Skipped(Excuse::NoRelease));
+        }
         if versions.is_empty() && locked.is_none() {
             // Returns the same error as for a call.
             origins.select_version(addr, Some(constraints), offline, None).await?;
         }
 
-        Ok(versions)
+        Ok(Selection::Versions(versions))
     }
 
     /// Passes the module's directory to its tree.
@@ -152,8 +177,13 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
             Access::Storage(..) => "mirror",
             Access::Client(_) => "verify",
         };
+        let is_too_new = source.is_too_new();
         let error = Diagnostic::from(source).context(format!("cannot {verb} {label}"));
-        let hint = if error.is_permanent() { self.trees[job.tree_index].deny_hint() } else { None };
+
+        let tree = &self.trees[job.tree_index];
+        let is_broken =
+            if tree.is_optional { error.is_permanent() } else { is_broken_release(&error) };
+        let hint = if is_broken && !is_too_new { tree.deny_hint() } else { None };
 
         let outcome = self.outcome(job, Action::Failed);
         self.run.results.outcomes.push(outcome.failed(error.with_hints(hint)));

@@ -27,7 +27,7 @@ use crate::modules::reader::stored_package;
 use crate::modules::request::{ModuleMirrorRequirement, ModuleOptions};
 use crate::modules::writer::ModuleWriter;
 use crate::policy::{is_too_new, refused_releases};
-use crate::{CatalogId, Entry, EntryId, Mirror};
+use crate::{CatalogId, Entry, EntryId, Mirror, Remainder};
 
 /// The results of a run, apart from the [`Needs`] of its root modules.
 #[derive(Default)]
@@ -38,6 +38,8 @@ pub(crate) struct MirroredModules {
     pub(crate) failures: Vec<Diagnostic>,
     /// The named modules of which no version could be selected, and why.
     pub(crate) unselected: Vec<(ModuleMirrorRequirement, Diagnostic)>,
+    /// The matches of patterns that are left out as a whole.
+    pub(crate) skipped: Remainder,
     /// What the modules that were named by their addresses require.
     pub(crate) providers: Vec<ProviderRequirement>,
     /// The entries that all modules need.

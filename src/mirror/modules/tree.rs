@@ -25,6 +25,7 @@ pub(super) struct MirrorTree {
     addr: ModuleAddr,
     version: ModuleVersion,
     specified_by: SpecifiedBy,
+    is_matched: bool,
     /// The first modules in the tree, by their keys in the walk: the module itself, then the others
     /// in its package.
     seeds: BTreeMap<CallKey, RegistryModule>,
@@ -46,6 +47,7 @@ impl MirrorTree {
             addr: module.request.addr.clone(),
             version,
             specified_by: module.specified_by,
+            is_matched: module.is_matched,
             seeds: BTreeMap::new(),
             required_by: module.required_by.clone(),
             is_optional: false,
@@ -55,9 +57,9 @@ impl MirrorTree {
         tree
     }
 
-    /// How to leave out the version, if it is optional.
+    /// How to leave out the version, if it is optional or a pattern has matched it.
     pub(super) fn deny_hint(&self) -> Option<String> {
-        self.is_optional.then(|| deny_hint(&self.addr, &self.version))
+        (self.is_optional || self.is_matched).then(|| deny_hint(&self.addr, &self.version))
     }
 
     /// Adds a synthetic call of `addr//subdir` to the walk, and returns its key.
@@ -209,7 +211,11 @@ impl MirrorTree {
         }
         self.walk.failures.into_iter().map(Diagnostic::from).for_each(fail);
 
-        let necessity = hint.map_or(Necessity::IfUsable, |hint| Necessity::ForExtraModule { hint });
+        let necessity = match hint {
+            Some(hint) if self.is_matched => Necessity::ForMatchedModule { hint },
+            Some(hint) => Necessity::ForExtraModule { hint },
+            None => Necessity::IfUsable,
+        };
         let requirement = |(addr, constraints)| ProviderRequirement {
             addr,
             constraints,

@@ -16,8 +16,8 @@ use provender_packages::provider::verify::{
     FetchedPackage, PackageExpectation, VerifiedPackage, authenticate,
 };
 use provender_packages::provider::{
-    ExpectedChecksums, MissingPlatformPolicy, PackageLocation, PackageMeta, ReleaseChecksums,
-    SourceError, SourceTrust, UnpackMode, VerifiedDownload, WorkerSlot, claim_download_file, today,
+    ExpectedChecksums, PackageLocation, PackageMeta, ReleaseChecksums, SourceError, SourceTrust,
+    UnpackMode, VerifiedDownload, WorkerSlot, claim_download_file, today,
 };
 use provender_packages::report::{Action, PackageOutcome, Stage};
 use provender_protocols::signature::{
@@ -149,8 +149,7 @@ impl Run<'_> {
             return Ok((outcome, None));
         }
 
-        let skips = self.context.options.missing_platform == MissingPlatformPolicy::Skip;
-        if skips && error.is_missing_platform() {
+        if self.may_be_unpublished(&job.id) && error.is_missing_platform() {
             return Ok((PackageOutcome::new(job.id.clone(), Action::Skipped, None, None), None));
         }
 

@@ -21,7 +21,7 @@ use provender_packages::provider::{
     ProviderRequirement, Resolution, SourceError, VersionChoice, resolve, run_largest_first,
 };
 use provender_packages::report::{
-    Action, PackageOutcome, Releases, Summary, WriteMode, package_span, provider_span,
+    Action, MatchedReleases, PackageOutcome, Summary, WriteMode, package_span, provider_span,
 };
 use provender_project::PackageHasher;
 use provender_protocols::signature::{KnownSigners, Verdict};
@@ -36,8 +36,8 @@ use crate::providers::locks::HashesByVersion;
 use crate::providers::unindexed::UnindexedPackages;
 use crate::trust::{NewKeyPolicy, TrustPolicy, check_consistency};
 use crate::{
-    Catalog, CatalogId, CatalogSnapshot, Contents, Entry, EntryId, IndexCheck, Mirror, MirrorPath,
-    MirrorPlan, Overwrite, PackageFile,
+    Catalog, CatalogId, CatalogSnapshot, Contents, Entry, EntryId, Excuse, IndexCheck, Mirror,
+    MirrorPath, MirrorPlan, Overwrite, PackageFile, PackageName, Remainder,
 };
 
 /// A dry run asks for the size of this many packages, or of one for each provider if that is more.
@@ -60,6 +60,8 @@ pub struct ProviderOptions {
     /// Whether a release that its publisher has replaced is accepted.
     pub overwrite: Overwrite,
     pub missing_platform: MissingPlatformPolicy,
+    /// The same for the releases that only patterns lead to.
+    pub missing_platform_of_match: MissingPlatformPolicy,
     pub mode: WriteMode,
     /// Whether to find out who signs the providers that the user's list of keys lacks.
     pub collects_keys: bool,
@@ -75,6 +77,7 @@ impl Default for ProviderOptions {
             check: PresentCheck::Size,
             overwrite: Overwrite::Refuse,
             missing_platform: MissingPlatformPolicy::Error,
+            missing_platform_of_match: MissingPlatformPolicy::Skip,
             mode: WriteMode::Write,
             collects_keys: false,
             jobs: 4,
@@ -96,8 +99,8 @@ pub struct ProviderMirror<'a> {
 pub(crate) struct MirroredProviders {
     pub(crate) summary: Summary,
     pub(crate) selected: BTreeSet<PackageId>,
-    /// The releases that were passed over because neither tool can run them.
-    pub(crate) unrunnable: Releases,
+    /// What the selection has passed over, apart from the releases that the rules block.
+    pub(crate) remainder: Remainder,
     /// The required releases that the rules or the mirror refuse. `summary` lacks their errors.
     pub(crate) refused: Vec<BlockedRelease>,
 }
@@ -110,6 +113,7 @@ pub(super) struct Run<'a> {
     pub(super) unindexed: Option<&'a UnindexedPackages<'a>>,
     /// The keys with which registries have signed the packages that were accepted.
     pub(crate) signers: Mutex<KnownSigners>,
+    matched: MatchedReleases,
     refused: Mutex<Vec<BlockedRelease>>,
     summary: Mutex<Summary>,
 }
@@ -167,22 +171,23 @@ impl ProviderMirror<'_> {
         let locked = HashesByVersion::new(requirements, may_download.then_some(hasher));
 
         let mut selected = resolution.packages.clone();
-        let unrunnable = std::mem::take(&mut resolution.unsupported);
+        let remainder = passed_over(&resolution);
+        let matched = std::mem::take(&mut resolution.matched);
         let optional = std::mem::take(&mut resolution.optional);
 
         let unindexed = UnindexedPackages::new(temp_dir);
-        let run = Run { unindexed: Some(&unindexed), ..Run::new(self, &locked) };
+        let run = Run { unindexed: Some(&unindexed), matched, ..Run::new(self, &locked) };
         let summary = run.run(resolution).await;
         selected.retain(|id| !unindexed.is_kept(id));
 
-        let mut summary = Summary { optional, ..summary };
+        let mut summary = Summary { optional, matched: run.matched, ..summary };
         summary.suggest_denials();
 
         let source = CachedFetcher { source: self.source, fetcher: self.fetcher };
         summary.failures.extend(locked.find_errors(source, self.options.tool).await);
 
         let refused = run.refused.into_inner();
-        (MirroredProviders { summary, selected, unrunnable, refused }, run.signers.into_inner())
+        (MirroredProviders { summary, selected, remainder, refused }, run.signers.into_inner())
     }
 
     /// Makes open selections pass over the versions that the mirror does not take, as its clients do.
@@ -226,6 +231,7 @@ impl<'a> Run<'a> {
             locked,
             unindexed: None,
             signers: Mutex::default(),
+            matched: MatchedReleases::new(),
             refused: Mutex::default(),
             summary: Mutex::default(),
         }
@@ -616,9 +622,19 @@ impl<'a> Run<'a> {
         PackageOutcome::new(id, Action::WouldFetch, None, size)
     }
 
+    /// Whether a package is skipped if its release lacks its platform.
+    pub(super) fn may_be_unpublished(&self, id: &PackageId) -> bool {
+        let options = &self.context.options;
+        let is_matched = self.matched.contains_key(&(id.addr.clone(), id.version.clone()));
+
+        let policy =
+            if is_matched { options.missing_platform_of_match } else { options.missing_platform };
+        policy == MissingPlatformPolicy::Skip
+    }
+
     /// The outcome for a package that does not exist according to its source.
     fn not_published(&self, id: PackageId) -> PackageOutcome {
-        if self.context.options.missing_platform == MissingPlatformPolicy::Skip {
+        if self.may_be_unpublished(&id) {
             return PackageOutcome::new(id, Action::Skipped, None, None);
         }
 
@@ -650,6 +666,22 @@ pub(crate) async fn mirrored_platforms(mirror: &Mirror) -> Result<BTreeSet<Platf
     }
 
     Ok(platforms)
+}
+
+/// The releases that neither tool can run, and the matches that are left out as a whole.
+fn passed_over(resolution: &Resolution) -> Remainder {
+    let mut remainder = Remainder::default();
+
+    for (addr, version) in &resolution.unsupported {
+        let version = Some(version.to_string());
+        let name = PackageName { version, ..PackageName::new(addr.to_string()) };
+        remainder.excuse(name, Excuse::Unrunnable);
+    }
+    for (addr, reason) in &resolution.skipped {
+        remainder.excuse(PackageName::new(addr.to_string()), Excuse::from(*reason));
+    }
+
+    remainder
 }
 
 fn group_by_provider(resolution: Resolution) -> BTreeMap<ProviderAddr, (Vec<PackageId>, Requests)> {

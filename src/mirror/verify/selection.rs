@@ -77,8 +77,7 @@ impl StoredProviders<'_> {
         {
             match result {
                 Ok(Some(version)) => {
-                    *releases.entry((addr, version)).or_insert(true) &=
-                        *necessity == Necessity::Matched;
+                    *releases.entry((addr, version)).or_insert(true) &= necessity.is_from_pattern();
                 }
                 Ok(None) => {}
                 Err(error) if error.exit_code() == ExitCode::NotFound => {

@@ -17,6 +17,9 @@ pub enum ModuleInstallError {
     Fetch(#[from] ModuleFetchError),
     #[error(transparent)]
     LockMismatch(#[from] Box<ModuleMismatch>),
+    /// The rules do not allow the versions that one call accepts.
+    #[error(transparent)]
+    Blocked(#[from] Box<BlockedRelease>),
     /// A failure of one call, which other calls of the same package need not have.
     #[error(transparent)]
     Call(Diagnostic),
@@ -36,9 +39,14 @@ impl ModuleInstallError {
     pub(crate) fn is_package_error(&self) -> bool {
         match self {
             Self::Fetch(source) => !(self.is_offline() || source.is_subdir_error()),
-            Self::LockMismatch(_) | Self::Call(_) => false,
+            Self::LockMismatch(_) | Self::Blocked(_) | Self::Call(_) => false,
             Self::Other(_) => true,
         }
+    }
+
+    /// Whether a version is only too new, so that a later run can take it.
+    pub fn is_too_new(&self) -> bool {
+        matches!(self, Self::Blocked(release) if release.until().is_some())
     }
 
     /// How the package differs from the locked one, if that is the problem.
@@ -65,12 +73,6 @@ impl From<ModuleFilesError> for ModuleInstallError {
     }
 }
 
-impl From<Box<BlockedRelease>> for ModuleInstallError {
-    fn from(refused: Box<BlockedRelease>) -> Self {
-        Self::Call(refused.into())
-    }
-}
-
 impl From<ModuleHashError> for ModuleInstallError {
     fn from(error: ModuleHashError) -> Self {
         Self::Call(Diagnostic::from(error).context("cannot compare its files with the module lock"))
@@ -82,6 +84,7 @@ impl Classify for ModuleInstallError {
         match self {
             Self::Fetch(error) => error.classify(),
             Self::LockMismatch(mismatch) => ExitCode::Verification.hint(mismatch.hint(None)),
+            Self::Blocked(release) => release.classify(),
             Self::Call(error) | Self::Other(error) => error.classify(),
         }
     }
@@ -89,7 +92,7 @@ impl Classify for ModuleInstallError {
     fn to_diagnostic(&self) -> Diagnostic {
         match self {
             Self::Call(error) => error.clone(),
-            Self::Fetch(_) | Self::LockMismatch(_) | Self::Other(_) => {
+            Self::Fetch(_) | Self::LockMismatch(_) | Self::Blocked(_) | Self::Other(_) => {
                 self.classify().into_diagnostic(self)
             }
         }

@@ -22,7 +22,9 @@ pub use finding::{Finding, FindingKind, FindingSubject, Fixability, ModuleSubjec
 pub use format::{format_bytes, pluralize};
 pub use module_outcome::ModuleOutcome;
 pub(crate) use outcome::NAME_PLATFORMS_HINT;
-pub use outcome::{PackageOutcome, Releases, Summary, deny_hint, package_error};
+pub use outcome::{
+    MatchedReleases, PackageOutcome, Releases, Summary, deny_hint, is_broken_release, package_error,
+};
 pub use policy_outcome::{PolicyDecision, PolicyOutcome};
 pub use reporter::{Reporter, SilentReporter, Stage, Warnings};
 pub(crate) use spans::module_span;

@@ -20,6 +20,15 @@ pub(crate) const NAME_PLATFORMS_HINT: &str =
 /// Versions of providers.
 pub type Releases = BTreeSet<(ProviderAddr, Version)>;
 
+/// The releases that only patterns lead to, each with the hints that leave out the matched modules
+/// which require it.
+pub type MatchedReleases = BTreeMap<(ProviderAddr, Version), BTreeSet<String>>;
+
+/// Whether `error` alone shows that a release will always fail. A login may repair a refusal.
+pub fn is_broken_release(error: &Diagnostic) -> bool {
+    error.is_permanent() && error.exit_code() != ExitCode::Authentication
+}
+
 /// The hint for a release that would fail in every run, and that the run can do without. The block
 /// goes to the end because the last matching block counts.
 pub fn deny_hint(addr: &impl Display, version: &impl Display) -> String {
@@ -90,8 +99,9 @@ pub struct Summary {
     pub modules: Vec<ModuleOutcome>,
     /// The versions that a mirror denies, holds back or allows again.
     pub policy: BTreeSet<PolicyOutcome>,
-    /// The releases that were selected only as older ones of many.
+    /// The releases that were selected only by patterns or as older ones of many.
     pub optional: Releases,
+    pub matched: MatchedReleases,
     /// Failures that concern no single package, such as an address without a matching version.
     pub failures: Vec<Diagnostic>,
     /// The names of the lock files that were written.
@@ -145,20 +155,42 @@ impl Summary {
 
         self.policy.extend(other.policy);
         self.optional.extend(other.optional);
+        self.matched.extend(other.matched);
         self.failures.extend(other.failures);
         self.written_lock_files.extend(other.written_lock_files);
         self.differences.extend(other.differences);
     }
 
-    /// Errors for the versions that were skipped for every platform.
-    pub fn skipped_version_errors(&self) -> Vec<Diagnostic> {
+    /// The versions that were skipped for every platform.
+    fn skipped_releases(&self) -> Releases {
         let version =
             |package: &PackageOutcome| (package.id.addr.clone(), package.id.version.clone());
         let (skipped, rest): (Vec<_>, Vec<_>) =
             self.packages.iter().partition(|package| package.action == Action::Skipped);
         let present: BTreeSet<_> = rest.into_iter().map(version).collect();
         let skipped: BTreeSet<_> = skipped.into_iter().map(version).collect();
-        let absent = skipped.difference(&present).cloned();
+        &skipped - &present
+    }
+
+    /// Errors for the versions that matched modules require, and that were skipped for every
+    /// platform.
+    pub fn unusable_module_errors(&self) -> Vec<Diagnostic> {
+        let error = |release: &(ProviderAddr, Version)| {
+            let hints = self.matched.get(release).filter(|hints| !hints.is_empty())?;
+            let (addr, version) = release;
+            let message =
+                format!("a module requires `{addr}` {version}, which lacks all wanted platforms");
+            Some(ExitCode::NotFound.error(message).with_hints(hints.clone()))
+        };
+
+        self.skipped_releases().iter().filter_map(error).collect()
+    }
+
+    /// Errors for the versions that were skipped for every platform, unless only patterns lead to
+    /// them.
+    pub fn skipped_version_errors(&self) -> Vec<Diagnostic> {
+        let skipped = self.skipped_releases().into_iter();
+        let absent = skipped.filter(|release| !self.matched.contains_key(release));
 
         // Without `--platform`, a mirror gets only the platforms that it has.
         let error = |release: (ProviderAddr, Version)| {
@@ -172,15 +204,21 @@ impl Summary {
     }
 
     /// Adds the `deny` block to the permanent failures of optional releases. If all packages of a
-    /// provider have failed, the cause is not one release.
+    /// named provider have failed, the cause is not one release.
     pub fn suggest_denials(&mut self) {
-        let succeeded = self.packages.iter().filter(|package| package.error.is_none());
+        let succeeded = self
+            .packages
+            .iter()
+            .filter(|package| package.error.is_none() && package.action != Action::Skipped);
         let working: BTreeSet<_> = succeeded.map(|package| package.id.addr.clone()).collect();
 
         for PackageOutcome { id, error, .. } in &mut self.packages {
             let release = (id.addr.clone(), id.version.clone());
+            let is_broken_match = self.matched.contains_key(&release)
+                && error.as_ref().is_some_and(is_broken_release);
+
             if self.optional.contains(&release)
-                && working.contains(&id.addr)
+                && (is_broken_match || working.contains(&id.addr))
                 && let Some(failure) = error.take_if(|error| error.is_permanent())
             {
                 *error = Some(failure.hint(deny_hint(&id.addr, &id.version)));

@@ -157,6 +157,18 @@ impl ReleaseRules {
         self.check(name, self.module_matcher(addr, version))
     }
 
+    /// Whether every possible version is denied of the address that `is_match` looks for.
+    pub fn denies_all_versions(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> bool {
+        let decides = |rule: &&Rule| match rule.action {
+            RuleAction::Allow => is_match(&rule.releases),
+            RuleAction::Deny => rule.versions().is_none() && is_match(&rule.releases),
+            RuleAction::Deprecate => false,
+        };
+
+        let mut decisive = self.files().filter_map(|file| file.rules.iter().rfind(decides));
+        decisive.any(|rule| rule.action == RuleAction::Deny)
+    }
+
     /// Applies the rules to the module of a call. A registry module without a `version` passes.
     ///
     /// Fails if it is denied.

@@ -19,7 +19,7 @@ use provender_server::SettingsReport;
 use crate::output::lines::Lines;
 use crate::output::progress::describe_verdict;
 use crate::output::table::Table;
-use crate::output::text::remainder::remainder_lines;
+use crate::output::text::remainder::{remainder_lines, skipped_match_lines};
 use crate::output::text::summary::{SummaryFormat, plan_lines, update_lines};
 use crate::output::wrap::message_lines;
 use crate::output::{Printer, Report, TerminalDialog, format_list, stdout_width};
@@ -43,6 +43,10 @@ impl Report for UpdateReport {
     fn print_summary(&self, printer: &Printer) {
         if !self.dry_run {
             printer.summary(adopted_lines("adopted", &self.adopted));
+        }
+
+        if let Some(matches) = self.matches {
+            printer.summary(skipped_match_lines(matches));
         }
 
         let Summary { packages, modules, policy, .. } = &self.summary;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use provender_foundation::version::VersionSortKey;
-use provender_mirror::{Excuse, ExcusedPackages, PackageName, Remainder};
+use provender_mirror::{Excuse, ExcusedPackages, MatchCount, PackageName, Remainder};
 
 use crate::output::abbreviation::format_long_list;
 use crate::output::format_list;
@@ -12,6 +12,12 @@ use crate::output::lines::Lines;
 /// One line for each excuse. Packages without one are among the errors of the report.
 pub(crate) fn remainder_lines(remainder: &Remainder) -> Lines {
     remainder.excused().map(|excused| line(&excused)).collect()
+}
+
+/// A line that counts the skipped matches of patterns, if there are any.
+pub(crate) fn skipped_match_lines(MatchCount { total, skipped }: MatchCount) -> Lines {
+    let noun = if total == 1 { "match" } else { "matches" };
+    (skipped > 0).then(|| format!("skipped {skipped} of {total} {noun}")).into_iter().collect()
 }
 
 fn line(excused: &ExcusedPackages<'_>) -> String {
@@ -73,6 +79,10 @@ fn predicate(excuse: Excuse, pronoun: &str, detail: Option<&str>) -> String {
         Excuse::Filtered => "filtered out by the options".to_owned(),
         Excuse::Unrunnable => "built for a protocol that neither tool can run".to_owned(),
         Excuse::Unpublished => "not published".to_owned(),
+        Excuse::Blocked => "blocked by the registry".to_owned(),
+        Excuse::BuiltIn => "built into the tools".to_owned(),
+        Excuse::Unknown => "listed, but unknown to the registry".to_owned(),
+        Excuse::NoRelease => "without a matching release".to_owned(),
         Excuse::External => "external: listed, but stored outside the mirror".to_owned(),
         Excuse::NotExported => format!("waiting for an earlier export{}", detail(" with ")),
         Excuse::Superseded => "older in the source, so the newer branches stay".to_owned(),

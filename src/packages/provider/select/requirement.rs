@@ -38,13 +38,22 @@ pub enum Necessity {
     ForExtraModule {
         hint: String,
     },
+    /// Like `ForExtraModule`, for any version of a module that a pattern has matched.
+    ForMatchedModule {
+        hint: String,
+    },
 }
 
 impl Necessity {
+    /// Whether a pattern leads to the provider, so that it may lack some of the wanted platforms.
+    pub fn is_from_pattern(&self) -> bool {
+        matches!(self, Self::Matched | Self::ForMatchedModule { .. })
+    }
+
     /// How to do without the provider, if the run can.
     pub(crate) fn hint(&self) -> Option<&str> {
         match self {
-            Self::ForExtraModule { hint } => Some(hint),
+            Self::ForExtraModule { hint } | Self::ForMatchedModule { hint } => Some(hint),
             Self::Required | Self::IfUsable | Self::Matched => None,
         }
     }

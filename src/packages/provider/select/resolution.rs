@@ -10,15 +10,15 @@ use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_foundation::version::{Prereleases, Version};
 use provender_protocols::registry::{AvailableVersion, AvailableVersions};
-use provender_settings::BlockedRelease;
+use provender_settings::{BlockedRelease, ReleaseRules};
 
 use crate::provider::select::requirement::{Necessity, ProviderRequirement};
 use crate::provider::select::version_selection::{
     ChoiceError, ChosenVersions, VersionCandidates, VersionChoice, versions_error,
 };
 use crate::provider::select::versions::report_registry_warnings;
-use crate::provider::source::PackageSource;
-use crate::report::{NAME_PLATFORMS_HINT, Releases, deny_hint, provider_span};
+use crate::provider::source::{PackageSource, SourceError};
+use crate::report::{MatchedReleases, NAME_PLATFORMS_HINT, Releases, deny_hint, provider_span};
 
 /// Versions by provider.
 pub type RetainedVersions = BTreeMap<ProviderAddr, BTreeSet<Version>>;
@@ -40,6 +40,32 @@ pub enum MissingPlatformPolicy {
     Skip,
 }
 
+/// Why a provider that a pattern has matched is left out as a whole.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SkipReason {
+    /// Its versions cannot be listed, and the rules deny all of them.
+    Denied,
+    /// Its registry lists its name, but does not have it.
+    Unknown,
+    /// No version meets the constraints.
+    NoRelease,
+}
+
+impl SkipReason {
+    /// `None` if the `error` of the request for the versions of `addr` has to fail the run.
+    pub fn from_error(
+        error: &SourceError,
+        addr: &ProviderAddr,
+        rules: &ReleaseRules,
+    ) -> Option<Self> {
+        if rules.denies_all_versions(|releases| releases.names_provider(addr)) {
+            Some(Self::Denied)
+        } else {
+            error.is_unknown_provider().then_some(Self::Unknown)
+        }
+    }
+}
+
 /// The selected packages, and the requirements that could not be resolved.
 #[derive(Debug, Default)]
 pub struct Resolution {
@@ -52,9 +78,11 @@ pub struct Resolution {
     pub unlisted: BTreeSet<PackageId>,
     /// The releases that a selection of many versions has skipped, because neither tool can run them.
     pub unsupported: Releases,
-    /// The releases that are selected only as older ones of many, so that the run can do without
-    /// them.
+    /// The releases that are selected only by patterns or as older ones of many, so that the run can
+    /// do without them.
     pub optional: Releases,
+    pub matched: MatchedReleases,
+    pub skipped: BTreeMap<ProviderAddr, SkipReason>,
     /// The required releases that the rules do not allow. Each fails the run.
     pub refused: Vec<BlockedRelease>,
     /// Addresses without a matching version, and registries that do not respond.
@@ -95,6 +123,8 @@ pub async fn resolve(
         resolution.unlisted.extend(part.unlisted);
         resolution.unsupported.extend(part.unsupported);
         resolution.optional.extend(part.optional);
+        resolution.matched.extend(part.matched);
+        resolution.skipped.extend(part.skipped);
         resolution.refused.extend(part.refused);
         resolution.failures.extend(part.failures);
     }
@@ -140,8 +170,8 @@ async fn resolve_provider(
                 }
                 response
             }
-            Err(source) => {
-                resolution.fail(versions_error(addr, source), requirements);
+            Err(error) => {
+                resolution.skip_or_fail(addr, error, requirements, &source.policy().rules);
                 return resolution;
             }
         }
@@ -169,15 +199,41 @@ async fn resolve_provider(
                 refused.needed_by.extend(requirement.by.clone());
                 resolution.refuse(*refused);
             }
-            Err(ChoiceError::Other(error)) => resolution.fail(error, &[requirement]),
+            Err(ChoiceError::NoMatch(_)) if *necessity == Necessity::Matched => {
+                resolution.skipped.insert(addr.clone(), SkipReason::NoRelease);
+            }
+            Err(ChoiceError::NoMatch(error) | ChoiceError::Other(error)) => {
+                resolution.fail(error, &[requirement]);
+            }
         }
     }
 
+    resolution.add_matched(addr, &choices);
     resolution.add_choices(addr, &choices, platforms, &response);
     resolution
 }
 
 impl Resolution {
+    /// Handles a provider whose versions cannot be listed.
+    fn skip_or_fail(
+        &mut self,
+        addr: &ProviderAddr,
+        error: SourceError,
+        requirements: &[&ProviderRequirement],
+        rules: &ReleaseRules,
+    ) {
+        let mut failed = requirements.to_vec();
+        if let Some(reason) = SkipReason::from_error(&error, addr, rules) {
+            failed.retain(|requirement| requirement.necessity != Necessity::Matched);
+            if failed.is_empty() {
+                self.skipped.insert(addr.clone(), reason);
+                return;
+            }
+        }
+
+        self.fail(versions_error(addr, error), &failed);
+    }
+
     /// Adds the failure of `requirements`. If it is permanent, and the run can do without all of them,
     /// its hints say how.
     fn fail(&mut self, error: Diagnostic, requirements: &[&ProviderRequirement]) {
@@ -195,6 +251,19 @@ impl Resolution {
         }
     }
 
+    /// Records the versions of one provider that only patterns lead to.
+    fn add_matched(&mut self, addr: &ProviderAddr, choices: &[(ChosenVersions, &Necessity)]) {
+        let named = choices.iter().filter(|(_, necessity)| !necessity.is_from_pattern());
+        let named: BTreeSet<_> = named.flat_map(|(chosen, _)| &chosen.versions).collect();
+
+        for (chosen, necessity) in choices {
+            for version in chosen.versions.iter().filter(|version| !named.contains(version)) {
+                let hints = self.matched.entry((addr.clone(), version.clone())).or_default();
+                hints.extend(necessity.hint().map(str::to_owned));
+            }
+        }
+    }
+
     /// Adds the versions that the requirements of one provider have chosen.
     fn add_choices(
         &mut self,
@@ -203,7 +272,9 @@ impl Resolution {
         platforms: &PlatformChoice,
         response: &AvailableVersions,
     ) {
-        let needed = choices.iter().filter(|(_, necessity)| necessity.hint().is_none());
+        let needed = choices.iter().filter(|(_, necessity)| {
+            matches!(necessity, Necessity::Required | Necessity::IfUsable)
+        });
         let newest: BTreeSet<_> =
             needed.filter_map(|(chosen, _)| chosen.versions.first()).collect();
         let versions: BTreeSet<_> =

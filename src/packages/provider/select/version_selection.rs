@@ -76,6 +76,8 @@ pub(crate) struct ChosenVersions {
 pub(crate) enum ChoiceError {
     /// The rules do not allow the versions that match.
     Refused(Box<BlockedRelease>),
+    /// No version meets the constraints.
+    NoMatch(Diagnostic),
     Other(Diagnostic),
 }
 
@@ -95,7 +97,7 @@ impl From<ChoiceError> for Diagnostic {
     fn from(error: ChoiceError) -> Self {
         match error {
             ChoiceError::Refused(rejected) => rejected.into(),
-            ChoiceError::Other(error) => error,
+            ChoiceError::NoMatch(error) | ChoiceError::Other(error) => error,
         }
     }
 }
@@ -213,6 +215,10 @@ impl<'a> VersionCandidates<'a> {
         let matching = constraints.matching(newest_first, prereleases);
 
         let mut selection = match choice {
+            VersionChoice::Newest if *necessity == Necessity::Matched => {
+                let check = async |version| self.check_one_of_many(version).await;
+                select_latest(matching, LatestVersions::ONE, check).await?
+            }
             VersionChoice::Newest => {
                 let check = async |version| self.check_release(version).await;
                 select_latest(matching, LatestVersions::ONE, check).await?
@@ -234,10 +240,12 @@ impl<'a> VersionCandidates<'a> {
             return Ok(ChosenVersions { versions, unsupported });
         }
 
-        Err(ChoiceError::Other(match unsupported.first() {
-            Some(newest) => only_unsupported_versions(self.addr, newest),
-            None => no_matching_version(self.addr, constraints, self.available),
-        }))
+        Err(match unsupported.first() {
+            Some(newest) => ChoiceError::Other(only_unsupported_versions(self.addr, newest)),
+            None => {
+                ChoiceError::NoMatch(no_matching_version(self.addr, constraints, self.available))
+            }
+        })
     }
 
     async fn select_exactly(&self, version: &Version) -> Result<ChosenVersions, ChoiceError> {

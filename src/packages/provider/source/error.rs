@@ -71,6 +71,11 @@ impl SourceError {
         matches!(self, Self::NoPlatform(_) | Self::PlatformNowhere(_))
     }
 
+    /// Whether a request for versions has shown that no source has the provider.
+    pub fn is_unknown_provider(&self) -> bool {
+        matches!(self, Self::NotFound(_) | Self::ProviderNotFound(_))
+    }
+
     /// Whether the source lacks the package or must not be queried, so that the next source may
     /// have it (facts/providers 6.8).
     pub fn is_not_found(&self) -> bool {
