@@ -586,7 +586,9 @@ const JSON_RESULTS: &[(&str, &str)] = &[
         "`address`, `version`, `files`, `left_out` (the reason by name), `size` (bytes) and \
          `action` (`published`, `kept`, `restored` or `would_publish`). With `--from`: `address`, \
          `from`, `dry_run`, `keys` (each with `fingerprint` and `versions`), `versions` (each with \
-         `version` and `action`) and `failed`. `mirror list` then has `published: true` and \
+         `version` and `action`) and `failed`. For a pattern, `packages` is a list of such objects, \
+         `failed` has addresses, and `matches` and `remainder` are as for `mirror`. \
+         `mirror list` then has `published: true` and \
          `provenance` for the version.",
     ),
     (

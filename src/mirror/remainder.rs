@@ -63,7 +63,7 @@ pub enum Excuse {
 }
 
 /// How many providers and modules the patterns of a run have matched.
-#[derive(Debug, Clone, Copy, Serialize)]
+#[derive(Debug, Default, Clone, Copy, Serialize)]
 pub struct MatchCount {
     pub total: usize,
     /// Those of which the run takes nothing, for a reason in its [`Remainder`].

@@ -33,6 +33,7 @@ pub(crate) struct PublishArgs {
     ///
     /// Pass its host, or the whole address there if that differs. With `@VERSION`, only that version
     /// moves. The files and signatures stay the same. To keep the host name, also pass `--mirror`.
+    /// ADDRESS may be a pattern, such as `HOST/**` for a whole registry.
     #[arg(long, value_name = "HOST", conflicts_with_all = ["dir", "include", "key"])]
     from: Option<String>,
 

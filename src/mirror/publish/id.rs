@@ -122,12 +122,7 @@ impl ReleaseAddress {
     /// Like [`Self::parse`], but refuses the public registries.
     pub(super) fn parse_own(address: &str, argument: &str) -> Result<Self, Diagnostic> {
         let address = Self::parse(address, argument)?;
-        if !address.catalog().may_have_own_releases() {
-            return Err(ExitCode::Usage
-                .error(format!("`{}` is a public registry", address.host()))
-                .hint("use the host name of your own server"));
-        }
-
+        check_own_host(address.host())?;
         Ok(address)
     }
 
@@ -138,12 +133,30 @@ impl ReleaseAddress {
         }
     }
 
+    pub(super) fn namespace(&self) -> &str {
+        match self {
+            Self::Module(addr) => addr.namespace(),
+            Self::Provider(addr) => addr.namespace(),
+        }
+    }
+
     pub(super) fn catalog(&self) -> CatalogId {
         match self {
             Self::Module(addr) => CatalogId::Module(addr.clone()),
             Self::Provider(addr) => CatalogId::Provider(addr.clone()),
         }
     }
+}
+
+/// Fails if `host` is a public registry.
+pub(super) fn check_own_host(host: &Hostname) -> Result<(), Diagnostic> {
+    if Tool::ALL.map(Tool::default_host).contains(&host.for_comparison()) {
+        return Err(ExitCode::Usage
+            .error(format!("`{host}` is a public registry"))
+            .hint("use the host name of your own server"));
+    }
+
+    Ok(())
 }
 
 impl fmt::Display for ReleaseAddress {

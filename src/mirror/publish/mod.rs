@@ -31,6 +31,9 @@ pub use command::{PublishReport, PublishRequest, publish};
 pub use delete::{DeleteReport, DeleteRequest, delete};
 pub use id::ReleaseId;
 pub use left_out::LeftOut;
-pub use move_in::{FormerKey, KeyConfirmation, MoveReport, MoveRequest, MovedVersion, move_in};
+pub use move_in::{
+    FormerKey, KeyConfirmation, MoveReport, MoveRequest, MovedMatches, MovedPackage, MovedVersion,
+    move_in,
+};
 pub use release::{CheckedRelease, Release};
 pub use store::{PublishAction, StoreError};

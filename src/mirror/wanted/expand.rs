@@ -61,13 +61,23 @@ impl Matches {
         clients: &Clients,
         pattern: &PackagePattern,
     ) -> Self {
+        Self::from_former_registry(context, clients, pattern, pattern).await
+    }
+
+    /// Like [`Self::from_registry`], if the user has `written` the pattern with another host.
+    pub(crate) async fn from_former_registry(
+        context: &RunContext<'_>,
+        clients: &Clients,
+        pattern: &PackagePattern,
+        written: &PackagePattern,
+    ) -> Self {
         let mut matches = Self::default();
         match listing_client(clients, pattern) {
-            Ok(client) => Box::pin(matches.list(client, pattern)).await,
+            Ok(client) => Box::pin(matches.list(client, pattern, written)).await,
             Err(error) => matches.errors.push(error),
         }
 
-        matches.finish(context, pattern, &no_match_hint(pattern))
+        matches.finish(context, pattern, &no_match_hint(pattern, written))
     }
 
     async fn from_mirror(names: &StoredNames<'_>, pattern: &PackagePattern) -> Self {
@@ -89,12 +99,18 @@ impl Matches {
     }
 
     /// Lists each kind of package that `pattern` can match.
-    async fn list(&mut self, client: &ListingClient, pattern: &PackagePattern) {
+    async fn list(
+        &mut self,
+        client: &ListingClient,
+        pattern: &PackagePattern,
+        written: &PackagePattern,
+    ) {
         let mut listed = None;
         let mut not_offered = None;
-        for part in [pattern.providers(), pattern.modules()].into_iter().flatten() {
+        for narrow in [PackagePattern::providers, PackagePattern::modules] {
+            let Some(part) = narrow(pattern) else { continue };
             match self.list_kind(client, &part).await {
-                Ok(()) => listed = Some(part),
+                Ok(()) => listed = narrow(written).or(Some(part)),
                 Err(ListingError::NotOffered(error)) => not_offered = Some(error),
                 Err(ListingError::Failed(error)) => self.errors.push(listing_error(pattern, error)),
             }
@@ -235,11 +251,11 @@ fn listing_error(pattern: &PackagePattern, error: Diagnostic) -> Diagnostic {
     error.context(format!("cannot list all matches of `{pattern}`"))
 }
 
-fn no_match_hint(pattern: &PackagePattern) -> String {
+fn no_match_hint(pattern: &PackagePattern, written: &PackagePattern) -> String {
     let host = pattern.host();
     let check = match pattern.modules() {
         Some(_) => "check the pattern".to_owned(),
-        None => format!("check the pattern, or write `{pattern}/*` for modules"),
+        None => format!("check the pattern, or write `{written}/*` for modules"),
     };
 
     if is_public(host) {

@@ -4,11 +4,12 @@ use futures_util::future::BoxFuture;
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::publish::{
-    DeleteReport, FormerKey, MoveReport, PublishAction, PublishReport,
+    DeleteReport, FormerKey, MoveReport, MovedMatches, MovedPackage, PublishAction, PublishReport,
 };
 use provender_packages::report::{format_bytes, pluralize};
 
 use crate::output::text::mirror::confirm;
+use crate::output::text::remainder::{remainder_lines, skipped_match_lines};
 use crate::output::{Lines, Printer, Report};
 
 const DRY_RUN_NOTE: &str =
@@ -38,31 +39,71 @@ impl Report for PublishReport {
 
 impl Report for MoveReport {
     fn print_text(&self, printer: &Printer) {
-        printer.summary(key_lines(&self.keys));
+        match self {
+            Self::Package(moved) => printer.summary(key_lines(&moved.keys)),
+            Self::Matches(moved) => printer.summary(key_lines(&moved.keys())),
+        }
     }
 
     fn print_summary(&self, printer: &Printer) {
-        let kept = self.versions.iter().filter(|moved| moved.action == PublishAction::Kept).count();
-        let verb = if self.dry_run { "would publish" } else { "published" };
-        let new = pluralize(self.versions.len() - kept, "version");
+        let dry_run = match self {
+            Self::Package(moved) => {
+                printer.summary(package_line(moved));
+                moved.dry_run
+            }
+            Self::Matches(moved) => {
+                printer.summary(match_lines(moved));
+                moved.dry_run
+            }
+        };
 
-        let mut parts = vec![format!("{verb} {new} of `{}`", self.address)];
-        if kept > 0 {
-            parts.push(format!("{kept} already published"));
-        }
-        if !self.failed.is_empty() {
-            parts.push(format!("{} not published: {}", self.failed.len(), self.failed.join(", ")));
-        }
-        printer.summary(parts.join("; "));
-
-        if self.dry_run {
+        if dry_run {
             printer.note(DRY_RUN_NOTE);
         }
     }
 
     fn errors(&self) -> Vec<Diagnostic> {
-        self.errors.clone()
+        match self {
+            Self::Package(moved) => moved.errors.clone(),
+            Self::Matches(moved) => moved.errors.clone(),
+        }
     }
+}
+
+fn package_line(moved: &MovedPackage) -> String {
+    let subject = format!("`{}`", moved.address);
+    let mut parts = version_counts(std::slice::from_ref(moved), &subject, moved.dry_run);
+
+    if !moved.failed.is_empty() {
+        parts.push(format!("{} not published: {}", moved.failed.len(), moved.failed.join(", ")));
+    }
+    parts.join("; ")
+}
+
+fn match_lines(moved: &MovedMatches) -> Lines {
+    let subject = pluralize(moved.packages.len(), "package");
+    let mut parts = version_counts(&moved.packages, &subject, moved.dry_run);
+    if !moved.failed.is_empty() {
+        parts.push(format!("{} incomplete", pluralize(moved.failed.len(), "package")));
+    }
+
+    let mut lines = skipped_match_lines(moved.matches);
+    lines.extend(remainder_lines(&moved.remainder));
+    lines.push(parts.join("; "));
+    lines
+}
+
+/// Says how many versions of `packages` are new, and how many are not.
+fn version_counts(packages: &[MovedPackage], subject: &str, dry_run: bool) -> Vec<String> {
+    let all: usize = packages.iter().map(|moved| moved.versions.len()).sum();
+    let new: usize = packages.iter().map(MovedPackage::count_new).sum();
+    let verb = if dry_run { "would publish" } else { "published" };
+
+    let mut parts = vec![format!("{verb} {} of {subject}", pluralize(new, "version"))];
+    if all > new {
+        parts.push(format!("{} already published", all - new));
+    }
+    parts
 }
 
 /// Shows the keys that have signed the releases of a former registry, and asks.

@@ -1,24 +1,31 @@
 //! `publish --from`: publishes the versions of another registry as own releases.
 //!
 //! `modules` and `providers` download them. Each then passes the checks of any other release.
+//! `matches` repeats this for the matches of a pattern.
 
+mod matches;
 mod modules;
 mod providers;
 
-use std::cell::Cell;
+pub use matches::MovedMatches;
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::fmt;
+use std::rc::Rc;
 
 use futures_util::future::BoxFuture;
 use futures_util::{StreamExt as _, stream};
 use serde::Serialize;
+use tokio::sync::{Mutex, Semaphore};
 
+use provender_foundation::address::{Hostname, PackagePattern};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
 use provender_foundation::fs::TempDir;
 use provender_foundation::secret::sanitize_server_text;
 use provender_packages::context::{Clients, MirrorLocation, Purpose, RunContext};
-use provender_packages::report::{WriteMode, pluralize};
+use provender_packages::report::{WriteMode, deny_hint, is_broken_release, pluralize};
 
-use crate::MirrorContext;
 use crate::catalog::ReleaseSource;
 use crate::publish::error::invalid;
 use crate::publish::id::ReleaseAddress;
@@ -26,12 +33,16 @@ use crate::publish::release::LocalFiles;
 use crate::publish::target::Target;
 use crate::publish::{PublishAction, Release, ReleaseId};
 use crate::trust::NewKeyPolicy;
+use crate::{Excuse, MirrorContext, PackageName, Remainder};
+
+/// Each version of a module waits on disk until it is stored.
+const MAX_JOBS: usize = 8;
 
 /// Which releases `publish --from` takes from a former registry, and their new address.
 pub struct MoveRequest<'a> {
-    /// The new address. With `@VERSION`, only that version is published.
+    /// The new address, or a pattern. With `@VERSION`, only that version is published.
     pub address: &'a str,
-    /// The host of the former registry, or the whole address there.
+    /// The host of the former registry, or the whole address or pattern there.
     pub from: &'a str,
     /// `None` to upload to the host of the new address.
     pub mirror: Option<&'a str>,
@@ -56,12 +67,21 @@ pub struct FormerKey {
     pub fingerprint: String,
     /// Newest first.
     pub versions: Vec<String>,
+    /// Takes the place of `versions` if the key stands for all matches of a pattern.
+    #[serde(skip)]
+    pub providers: Vec<String>,
 }
 
-/// The fingerprint, and the range of versions.
+/// The fingerprint, and the providers or the range of versions.
 impl fmt::Display for FormerKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "`{}`", self.fingerprint)?;
+
+        match self.providers.as_slice() {
+            [] => {}
+            [only] => write!(f, " for `{only}`")?,
+            [first, rest @ ..] => write!(f, " for `{first}` and {} more", rest.len())?,
+        }
 
         match self.versions.as_slice() {
             [] => Ok(()),
@@ -73,9 +93,17 @@ impl fmt::Display for FormerKey {
     }
 }
 
-/// The versions that `publish --from` has moved, or would move, and those that failed.
+/// What `publish --from` has moved, or would move.
+#[derive(Debug, Serialize)]
+#[serde(untagged)]
+pub enum MoveReport {
+    Package(MovedPackage),
+    Matches(MovedMatches),
+}
+
+/// The versions of one module or provider that have moved, or would move, and those that failed.
 #[derive(Debug, Default, Serialize)]
-pub struct MoveReport {
+pub struct MovedPackage {
     pub address: String,
     /// The address in the former registry.
     pub from: String,
@@ -90,6 +118,13 @@ pub struct MoveReport {
     pub errors: Vec<Diagnostic>,
 }
 
+impl MovedPackage {
+    /// The number of `versions` that the destination did not have before.
+    pub fn count_new(&self) -> usize {
+        self.versions.iter().filter(|moved| moved.action != PublishAction::Kept).count()
+    }
+}
+
 /// A version from the former registry, and what publishing did with it.
 #[derive(Debug, Serialize)]
 pub struct MovedVersion {
@@ -97,17 +132,38 @@ pub struct MovedVersion {
     pub action: PublishAction,
 }
 
-/// The state of one run.
-struct Move<'a> {
+/// What the packages of a run share.
+struct MoveRun<'a> {
     context: &'a RunContext<'a>,
     clients: Clients,
     target: Target,
+    jobs: usize,
+    /// Limits the versions that are processed at once to `jobs`, for all packages together.
+    permits: Semaphore,
+    /// [`Move::storing`] by folded name, so that two spellings cannot both be stored.
+    locks: RefCell<BTreeMap<String, Rc<Mutex<()>>>>,
+    /// What is skipped of the matches of a pattern.
+    remainder: RefCell<Remainder>,
+}
+
+/// The parsed arguments for one package.
+struct MoveAddresses {
+    from: ReleaseAddress,
+    to: ReleaseAddress,
+    only: Option<String>,
+}
+
+/// The move of one module or provider.
+struct Move<'a> {
+    run: &'a MoveRun<'a>,
     from: ReleaseAddress,
     to: ReleaseAddress,
     /// The only version to publish, in its normal form.
     only: Option<String>,
+    /// Whether a pattern has matched it, so that what is dead or denied is skipped.
+    is_matched: bool,
     /// Stores one release at a time, since all change the same catalog.
-    storing: tokio::sync::Mutex<()>,
+    storing: Rc<Mutex<()>>,
     /// Set when the target has failed in a way that would repeat for every version.
     is_stopped: Cell<bool>,
 }
@@ -115,37 +171,78 @@ struct Move<'a> {
 /// Publishes the releases of a former registry under a new address. A version that cannot be
 /// published does not stop the others, and has its error in the report.
 ///
-/// Fails if an address is invalid, the destination cannot be opened, the versions cannot be listed,
-/// or a key is not accepted.
+/// Fails if an address is invalid, the destination cannot be opened, the versions of a named package
+/// cannot be listed, or a key is not accepted.
 pub async fn move_in(
     context: &MirrorContext<'_>,
     request: &MoveRequest<'_>,
 ) -> Result<MoveReport, Diagnostic> {
-    let (address, only) = match request.address.split_once('@') {
-        Some((address, _)) => (address, Some(request.address.parse::<ReleaseId>()?.version())),
-        None => (request.address, None),
+    if PackagePattern::looks_like(request.address) || PackagePattern::looks_like(request.from) {
+        return Box::pin(matches::move_matches(context, request)).await.map(MoveReport::Matches);
+    }
+
+    let addresses = request.addresses()?;
+    let run = MoveRun::open(context, request, addresses.from.host()).await?;
+    let package = Move::new(&run, addresses);
+
+    let moved = match &package.from {
+        ReleaseAddress::Module(addr) => Box::pin(package.move_module(addr)).await?,
+        ReleaseAddress::Provider(addr) => {
+            let former = Box::pin(package.read_provider(addr)).await?;
+            providers::confirm_keys(&package.unconfirmed_keys(&former), request.keys).await?;
+            Box::pin(package.move_provider(former)).await
+        }
     };
-    let to = ReleaseAddress::parse_own(address, request.address)?;
-    let from = former_address(request, &to)?;
+    Ok(MoveReport::Package(moved))
+}
 
-    // The settings of the new server would lead to itself.
-    let clients = context.clients(Purpose::Repair { keys: None })?;
-    clients.modules.trust_hosts([from.host()]);
+impl MoveRequest<'_> {
+    fn addresses(&self) -> Result<MoveAddresses, Diagnostic> {
+        let release = self.address.contains('@').then(|| self.address.parse::<ReleaseId>());
+        let only = release.transpose()?.map(|id| id.version());
 
-    let location =
-        request.mirror.map(|text| MirrorLocation::parse(text, &context.dir)).transpose()?;
-    let target = Target::open(context, location.as_ref(), request.mode).await?;
+        let to = ReleaseAddress::parse_own(self.address_without_version(), self.address)?;
+        Ok(MoveAddresses { from: former_address(self, &to)?, to, only })
+    }
 
-    let storing = tokio::sync::Mutex::default();
-    let run =
-        Move { context, clients, target, from, to, only, storing, is_stopped: Cell::new(false) };
-    let mut report = match &run.from {
-        ReleaseAddress::Module(addr) => Box::pin(run.move_module(addr)).await?,
-        ReleaseAddress::Provider(addr) => Box::pin(run.move_provider(addr, request.keys)).await?,
-    };
+    fn address_without_version(&self) -> &str {
+        self.address.split_once('@').map_or(self.address, |(address, _)| address)
+    }
 
-    report.dry_run = request.mode == WriteMode::DryRun;
-    Ok(report)
+    /// `from`, with the rest of the new address if it is only a host.
+    fn former_text(&self) -> String {
+        match self.address_without_version().split_once('/') {
+            Some((_, rest)) if !self.from.contains('/') => format!("{}/{rest}", self.from),
+            Some(_) | None => self.from.to_owned(),
+        }
+    }
+}
+
+impl<'a> MoveRun<'a> {
+    async fn open(
+        context: &'a MirrorContext<'a>,
+        request: &MoveRequest<'_>,
+        former_host: &Hostname,
+    ) -> Result<Self, Diagnostic> {
+        // The settings of the new server would lead to itself.
+        let clients = context.clients(Purpose::Repair { keys: None })?;
+        clients.modules.trust_hosts([former_host]);
+
+        let location =
+            request.mirror.map(|text| MirrorLocation::parse(text, &context.dir)).transpose()?;
+        let target = Target::open(context, location.as_ref(), request.mode).await?;
+
+        let jobs = context.settings.jobs.min(MAX_JOBS);
+        Ok(Self {
+            context,
+            clients,
+            target,
+            jobs,
+            permits: Semaphore::new(jobs),
+            locks: RefCell::default(),
+            remainder: RefCell::default(),
+        })
+    }
 }
 
 fn former_address(
@@ -154,13 +251,7 @@ fn former_address(
 ) -> Result<ReleaseAddress, Diagnostic> {
     const HINT: &str = "pass the host of the former registry, or the whole address there";
 
-    let mut text = request.from.to_owned();
-    if !text.contains('/') {
-        let new = to.to_string();
-        text.push_str(&new[new.find('/').unwrap_or_default()..]);
-    }
-
-    let from = ReleaseAddress::parse(&text, request.from).map_err(|error| {
+    let from = ReleaseAddress::parse(&request.former_text(), request.from).map_err(|error| {
         let error = ExitCode::Usage.error("invalid value for `--from`").caused_by(&error);
         error.hint(HINT)
     })?;
@@ -188,13 +279,39 @@ fn former_address(
     Ok(from)
 }
 
-impl Move<'_> {
-    /// Keeps the `versions`, each with its name, that the user asks for.
+impl<'a> Move<'a> {
+    fn new(run: &'a MoveRun<'a>, MoveAddresses { from, to, only }: MoveAddresses) -> Self {
+        let storing =
+            Rc::clone(run.locks.borrow_mut().entry(to.catalog().folded_name()).or_default());
+        Self { run, from, to, only, is_matched: false, storing, is_stopped: Cell::new(false) }
+    }
+
+    /// Leaves out a match, or one `version` of it, if there is an `excuse`. Returns whether it does.
+    fn skip(&self, version: Option<&String>, excuse: Option<Excuse>) -> bool {
+        let Some(excuse) = excuse else { return false };
+
+        if self.is_matched {
+            let name = PackageName {
+                version: version.cloned(),
+                ..PackageName::new(self.from.to_string())
+            };
+            self.run.remainder.borrow_mut().excuse(name, excuse);
+        }
+        self.is_matched
+    }
+
+    /// Keeps the `versions`, each with its name, that the user asks for. Of a match, it skips those
+    /// that have an `excuse`.
     ///
-    /// Fails if none is left.
-    fn select<V>(&self, mut versions: Vec<(String, V)>) -> Result<Vec<(String, V)>, Diagnostic> {
+    /// Fails if a named package has none.
+    fn select<V>(
+        &self,
+        mut versions: Vec<(String, V)>,
+        excuse: impl Fn(&V) -> Option<Excuse>,
+    ) -> Result<Vec<(String, V)>, Diagnostic> {
         versions.retain(|(name, _)| self.only.as_ref().is_none_or(|only| only == name));
-        if !versions.is_empty() {
+        if !versions.is_empty() || self.skip(None, Some(Excuse::NoRelease)) {
+            versions.retain(|(name, version)| !self.skip(Some(name), excuse(version)));
             return Ok(versions);
         }
 
@@ -211,8 +328,9 @@ impl Move<'_> {
         versions: &[(String, V)],
         jobs: usize,
         publish: impl AsyncFn(ReleaseId, &V) -> Result<Option<PublishAction>, Diagnostic>,
-    ) -> MoveReport {
+    ) -> MovedPackage {
         let attempt = async |(name, version): &(String, V)| {
+            let _permit = self.run.permits.acquire().await;
             if self.is_stopped.get() {
                 return None;
             }
@@ -224,10 +342,11 @@ impl Move<'_> {
         };
         let results: Vec<_> = stream::iter(versions).map(attempt).buffered(jobs).collect().await;
 
-        let mut report = MoveReport {
+        let mut report = MovedPackage {
             address: self.to.to_string(),
             from: self.from.to_string(),
-            ..MoveReport::default()
+            dry_run: matches!(self.run.target, Target::Nowhere),
+            ..MovedPackage::default()
         };
         let mut untried = 0;
         for ((version, _), result) in versions.iter().zip(results) {
@@ -235,9 +354,7 @@ impl Move<'_> {
             match result {
                 Some(Ok(action)) => report.versions.push(MovedVersion { version, action }),
                 Some(Err(error)) => {
-                    report
-                        .errors
-                        .push(error.context(format!("cannot publish `{}` {version}", self.to)));
+                    report.errors.push(self.version_error(&version, error));
                     report.failed.push(version);
                 }
                 None => {
@@ -253,13 +370,24 @@ impl Move<'_> {
         report
     }
 
-    /// Fails the versions of the registry's list that no tool can select.
-    fn add_unparsable(&self, report: &mut MoveReport, versions: &[String]) {
+    fn version_error(&self, version: &String, error: Diagnostic) -> Diagnostic {
+        let is_broken = self.is_matched && !self.is_stopped.get() && is_broken_release(&error);
+        let hint = is_broken.then(|| deny_hint(&self.from, version));
+
+        error.with_hints(hint).context(format!("cannot publish `{}` {version}", self.to))
+    }
+
+    /// Fails or skips the versions of the registry's list that no tool can select.
+    fn add_unparsable(&self, report: &mut MovedPackage, versions: &[String]) {
         if self.only.is_some() {
             return;
         }
 
         for version in versions.iter().map(|text| sanitize_server_text(text)) {
+            if self.skip(Some(&version), Some(Excuse::NoRelease)) {
+                continue;
+            }
+
             let error = unfit(&format!("`{version}` is not a version"));
             report.errors.push(error.context(format!("cannot publish `{}`", self.to)));
             report.failed.push(version);
@@ -292,7 +420,8 @@ impl Move<'_> {
         }
 
         // The user has confirmed all keys before the first download.
-        let published = self.target.publish(self.context, &release, NewKeyPolicy::Accept).await;
+        let published =
+            self.run.target.publish(self.run.context, &release, NewKeyPolicy::Accept).await;
         if published.as_ref().is_err_and(|error| error.exit_code() != ExitCode::Verification) {
             self.is_stopped.set(true);
         }

@@ -10,19 +10,24 @@ use provender_foundation::task::run_cpu_bound;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{ModuleFetchError, module_versions_error};
 
+use crate::Excuse;
 use crate::modules::fetch_release;
-use crate::publish::move_in::{Move, MoveReport, unfit};
+use crate::publish::move_in::{Move, MovedPackage, unfit};
 use crate::publish::release::LocalFiles;
 use crate::publish::{PublishAction, ReleaseId};
 
-/// Each version waits on disk until it is stored.
-const MAX_JOBS: usize = 8;
-
 impl Move<'_> {
-    pub(super) async fn move_module(&self, addr: &ModuleAddr) -> Result<MoveReport, Diagnostic> {
+    pub(super) async fn move_module(&self, addr: &ModuleAddr) -> Result<MovedPackage, Diagnostic> {
         let offline = || module_versions_error(addr, ModuleFetchError::Offline.into());
-        let registry = self.clients.modules.registry.as_ref().ok_or_else(offline)?;
-        let listed = registry.available_versions(addr).await?;
+        let registry = self.run.clients.modules.registry.as_ref().ok_or_else(offline)?;
+
+        let rules = &self.run.clients.modules.policy.rules;
+        let listed = match registry.available_versions(addr).await {
+            Err(error) if self.skip(None, Excuse::from_module_error(&error, addr, rules)) => {
+                return Ok(MovedPackage::default());
+            }
+            listed => listed?,
+        };
 
         // Of `v1.0.0` and `1.0.0`, the tools take the first in the list.
         let mut seen = BTreeSet::new();
@@ -31,12 +36,14 @@ impl Move<'_> {
         versions.sort_by(|a, b| b.total_cmp(a));
 
         let named = versions.into_iter().map(|version| (version.normalized().to_string(), version));
-        let versions = self.select(named.collect())?;
+        let excuse = |version: &ModuleVersion| {
+            rules.check_module(addr, version).is_err().then_some(Excuse::Denied)
+        };
+        let versions = self.select(named.collect(), excuse)?;
 
-        let jobs = self.context.settings.jobs.min(MAX_JOBS);
         let publish =
             async |id, version: &ModuleVersion| self.publish_module(id, addr, version).await;
-        let mut report = self.publish_all(&versions, jobs, publish).await;
+        let mut report = self.publish_all(&versions, self.run.jobs, publish).await;
 
         self.add_unparsable(&mut report, &listed.unparsable);
         Ok(report)
@@ -48,11 +55,11 @@ impl Move<'_> {
         addr: &ModuleAddr,
         version: &ModuleVersion,
     ) -> Result<Option<PublishAction>, Diagnostic> {
-        let scratch = TempDir::create_scratch_in(&self.context.temp_dir())?;
+        let scratch = TempDir::create_scratch_in(&self.run.context.temp_dir())?;
         let dir = scratch.path().join("files");
         fs::create_dir_all(&dir)?;
 
-        let origins = &self.clients.modules;
+        let origins = &self.run.clients.modules;
         let (downloaded, subdir) =
             Box::pin(fetch_release(origins, (addr, version), None, &dir)).await?;
         let commit = downloaded.identity.commit().cloned();

@@ -10,19 +10,21 @@ use tokio::sync::Semaphore;
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt as _};
 use provender_foundation::fs::{RootedPath, TempDir, TempFile};
-use provender_packages::provider::{PackageMeta, UnpackMode, WorkerSlot, versions_error};
+use provender_packages::provider::{
+    PackageMeta, SkipReason, SourceError, UnpackMode, WorkerSlot, versions_error,
+};
 use provender_packages::report::pluralize;
 use provender_protocols::registry::AvailableVersion;
 
 use crate::catalog::{PinnedKey, ReleaseSource};
 use crate::providers::pinned_key;
 use crate::publish::error::invalid;
-use crate::publish::move_in::{FormerKey, KeyConfirmation, Move, MoveReport};
+use crate::publish::move_in::{FormerKey, KeyConfirmation, Move, MovedPackage};
 use crate::publish::provider_check::{ProviderManifest, listed_archives};
 use crate::publish::release::{LocalFiles, Manifest};
 use crate::publish::target::Target;
 use crate::publish::{PublishAction, ReleaseId};
-use crate::{Catalog, Entry};
+use crate::{Catalog, Entry, Excuse};
 
 /// A version with its verified SHA256SUMS. Nothing of it is downloaded yet.
 struct SignedRelease {
@@ -35,31 +37,76 @@ struct SignedRelease {
 
 type Described = Result<SignedRelease, Diagnostic>;
 
+/// A provider whose keys are known. Nothing of it is downloaded yet.
+pub(super) struct FormerProvider {
+    /// Newest first, because a server pins the first key that it gets.
+    releases: Vec<(String, Described)>,
+    unparsable: Vec<String>,
+    /// What the target has of it.
+    catalog: Arc<Catalog>,
+}
+
 impl Move<'_> {
-    pub(super) async fn move_provider(
+    pub(super) async fn read_provider(
         &self,
         addr: &ProviderAddr,
-        confirmation: KeyConfirmation<'_>,
-    ) -> Result<MoveReport, Diagnostic> {
-        let listed = self.clients.source.available_versions(addr).await;
-        let listed = listed.map_err(|error| versions_error(addr, error))?;
+    ) -> Result<FormerProvider, Diagnostic> {
+        let source = &self.run.clients.source;
+        let rules = &source.policy().rules;
+        let listed = match source.available_versions(addr).await {
+            Err(error)
+                if self
+                    .skip(None, SkipReason::from_error(&error, addr, rules).map(Excuse::from)) =>
+            {
+                Arc::default()
+            }
+            listed => listed.map_err(|error| versions_error(addr, error))?,
+        };
 
-        // A server pins the first key that it gets, which should be the current one.
         let named = listed.versions.iter().rev().map(|entry| (entry.version.to_string(), entry));
-        let describe = async |(name, entry)| (name, self.describe(addr, entry).await);
-        let releases = stream::iter(self.select(named.collect())?).map(describe);
-        let releases: Vec<_> = releases.buffered(self.context.settings.jobs).collect().await;
+        let excuse = |entry: &&AvailableVersion| match rules.check_provider(addr, &entry.version) {
+            Ok(()) => entry.is_unsupported().then_some(Excuse::Unrunnable),
+            Err(_) => Some(Excuse::Denied),
+        };
+        let selected = self.select(named.collect(), excuse)?;
 
-        let catalog = self.stored_catalog().await?;
-        let keys = former_keys(&releases);
-        if matches!(self.target, Target::Server(_)) && keys.len() > 1 {
-            tracing::warn!(
+        let describe = async |(name, entry)| match self.describe(addr, entry).await {
+            Err(SourceError::Unsupported(_))
+                if self.skip(Some(&name), Some(Excuse::Unrunnable)) =>
+            {
+                None
+            }
+            described => Some((name, described.map_err(Diagnostic::from))),
+        };
+        let releases: Vec<_> =
+            stream::iter(selected).map(describe).buffered(self.run.jobs).collect().await;
+
+        Ok(FormerProvider {
+            releases: releases.into_iter().flatten().collect(),
+            unparsable: listed.unparsable.clone(),
+            catalog: self.stored_catalog().await?,
+        })
+    }
+
+    /// The keys that the target has not pinned. A dry run needs no consent.
+    pub(super) fn unconfirmed_keys(&self, former: &FormerProvider) -> Vec<FormerKey> {
+        let mut keys = former_keys(&former.releases);
+        match self.run.target {
+            Target::Nowhere => return Vec::new(),
+            Target::Server(_) if keys.len() > 1 => tracing::warn!(
                 "a server takes only one new key from a token; to add several, pass `--mirror LOCATION`"
-            );
+            ),
+            Target::Server(_) | Target::Mirror(..) => {}
         }
-        if !matches!(self.target, Target::Nowhere) {
-            confirm_keys(&keys, &catalog, confirmation).await?;
-        }
+
+        let pinned = &former.catalog.keys;
+        keys.retain(|key| !pinned.values().any(|pinned| pinned.fingerprint == key.fingerprint));
+        keys
+    }
+
+    /// The user must have confirmed its keys.
+    pub(super) async fn move_provider(&self, former: FormerProvider) -> MovedPackage {
+        let FormerProvider { releases, unparsable, catalog } = former;
 
         let publish = async |id, release: &Described| match release {
             Ok(release) => self.publish_provider(id, release, &catalog).await,
@@ -67,29 +114,36 @@ impl Move<'_> {
         };
         let mut report = self.publish_all(&releases, 1, publish).await;
 
-        self.add_unparsable(&mut report, &listed.unparsable);
-        Ok(MoveReport { keys, ..report })
+        self.add_unparsable(&mut report, &unparsable);
+        MovedPackage { keys: former_keys(&releases), ..report }
     }
 
     /// Empty unless the target is a mirror.
     async fn stored_catalog(&self) -> Result<Arc<Catalog>, Diagnostic> {
-        match &self.target {
+        match &self.run.target {
             Target::Mirror(mirror, _) => Ok(mirror.read(&self.to.catalog()).await?.catalog),
             Target::Server(_) | Target::Nowhere => Ok(Arc::new(Catalog::new(self.to.catalog()))),
         }
     }
 
-    async fn describe(&self, addr: &ProviderAddr, entry: &AvailableVersion) -> Described {
+    async fn describe(
+        &self,
+        addr: &ProviderAddr,
+        entry: &AvailableVersion,
+    ) -> Result<SignedRelease, SourceError> {
+        let _permit = self.run.permits.acquire().await;
+
         let platform = entry.platforms.first().cloned().unwrap_or_else(Platform::current);
         let id = PackageId { addr: addr.clone(), version: entry.version.clone(), platform };
-        let meta = self.clients.source.package_meta(&id).await?;
+        let meta = self.run.clients.source.package_meta(&id).await?;
 
         let signed = meta
             .shasums()
             .and_then(|sums| Some((sums, pinned_key(sums, sums.verified.signer()?)?)));
         let Some((sums, key)) = signed else {
             return Err(invalid("it is not signed, and the tools refuse that for your host")
-                .hint("sign its archives, and publish them from a directory"));
+                .hint("sign its archives, and publish them from a directory")
+                .into());
         };
 
         let shasums = sums.verified.document().to_vec();
@@ -114,7 +168,7 @@ impl Move<'_> {
         let mut packages = Vec::new();
         for platform in &release.platforms {
             let package = PackageId { platform: platform.clone(), ..release.id.clone() };
-            match self.clients.source.package_meta(&package).await {
+            match self.run.clients.source.package_meta(&package).await {
                 Err(error) if error.is_missing_platform() => {
                     manifest.absent.insert(package.platform);
                 }
@@ -133,10 +187,10 @@ impl Move<'_> {
             );
         }
 
-        let scratch = TempDir::create_scratch_in(&self.context.temp_dir())?;
+        let scratch = TempDir::create_scratch_in(&self.run.context.temp_dir())?;
         let downloads = stream::iter(&packages).map(|meta| self.download(meta, scratch.path()));
         let downloads: Vec<TempFile> =
-            downloads.buffered(self.context.settings.jobs).try_collect().await?;
+            downloads.buffered(self.run.context.settings.jobs).try_collect().await?;
 
         let files = LocalFiles {
             manifest: Manifest::Provider(manifest),
@@ -156,7 +210,7 @@ impl Move<'_> {
         catalog: &Catalog,
     ) -> Result<bool, Diagnostic> {
         let entry = catalog.get(&id.entry()).filter(|entry| Entry::is_published(entry));
-        let (Target::Mirror(mirror, _), Some(entry)) = (&self.target, entry) else {
+        let (Target::Mirror(mirror, _), Some(entry)) = (&self.run.target, entry) else {
             return Ok(false);
         };
 
@@ -180,8 +234,8 @@ impl Move<'_> {
         let file = TempFile::create_beside(&target)?;
         let slot = WorkerSlot::acquire(&Arc::new(Semaphore::new(1))).await;
 
-        let reporter = self.context.reporter();
-        let fetcher = self.clients.fetcher(&*reporter, None);
+        let reporter = self.run.context.reporter();
+        let fetcher = self.run.clients.fetcher(&*reporter, None);
         let download =
             Box::pin(fetcher.fetch(meta, &target, file, &slot, UnpackMode::Nothing)).await;
         reporter.on_download_end(&meta.id);
@@ -203,6 +257,7 @@ fn former_keys(releases: &[(String, Described)]) -> Vec<FormerKey> {
             None => keys.push(FormerKey {
                 fingerprint: fingerprint.clone(),
                 versions: vec![version.clone()],
+                providers: Vec::new(),
             }),
         }
     }
@@ -211,20 +266,17 @@ fn former_keys(releases: &[(String, Described)]) -> Vec<FormerKey> {
 }
 
 /// Every key that the catalog gets may also sign later versions, so each needs consent (promise 3).
-async fn confirm_keys(
-    keys: &[FormerKey],
-    catalog: &Catalog,
+pub(super) async fn confirm_keys(
+    new: &[FormerKey],
     confirmation: KeyConfirmation<'_>,
 ) -> Result<(), Diagnostic> {
-    let mut new = keys.to_vec();
-    new.retain(|key| !catalog.keys.values().any(|pinned| pinned.fingerprint == key.fingerprint));
     if new.is_empty() {
         return Ok(());
     }
 
     match confirmation {
         KeyConfirmation::Given => Ok(()),
-        KeyConfirmation::Ask(ask) if ask(&new).await => Ok(()),
+        KeyConfirmation::Ask(ask) if ask(new).await => Ok(()),
         KeyConfirmation::Ask(_) => Err(ExitCode::Local.error("cancelled; nothing was published")),
         KeyConfirmation::Unavailable => {
             let descriptions: Vec<_> = new.iter().map(ToString::to_string).collect();

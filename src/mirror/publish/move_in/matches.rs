@@ -1,0 +1,249 @@
+//! Moves all matches of a pattern.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+
+use futures_util::{StreamExt as _, stream};
+use serde::Serialize;
+
+use provender_foundation::address::{PackagePattern, Tool};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_packages::report::{WriteMode, pluralize};
+
+use crate::publish::id::{ReleaseAddress, check_own_host};
+use crate::publish::move_in::providers::{FormerProvider, confirm_keys};
+use crate::publish::move_in::{
+    FormerKey, KeyConfirmation, Move, MoveRequest, MoveRun, MovedPackage,
+};
+use crate::wanted::Matches;
+use crate::{Excuse, MatchCount, MirrorContext, Remainder};
+
+/// If the target fails for this many packages in a row, the rest of their namespace is not tried.
+/// A token may still publish to other namespaces.
+const MAX_TARGET_FAILURES: usize = 5;
+
+/// What `publish --from` has moved of the matches of a pattern, or would move.
+#[derive(Debug, Default, Serialize)]
+pub struct MovedMatches {
+    /// The pattern of the new addresses.
+    pub address: String,
+    /// The pattern in the former registry.
+    pub from: String,
+    pub dry_run: bool,
+    pub matches: MatchCount,
+    /// The matches of which a version was tried.
+    pub packages: Vec<MovedPackage>,
+    /// The new addresses of the matches that have not moved completely.
+    pub failed: Vec<String>,
+    /// What was skipped, by its former address.
+    #[serde(skip_serializing_if = "Remainder::is_empty")]
+    pub remainder: Remainder,
+    #[serde(skip)]
+    pub errors: Vec<Diagnostic>,
+}
+
+/// The results of a run so far.
+#[derive(Default)]
+struct Progress {
+    report: RefCell<MovedMatches>,
+    /// For how many packages in a row the target has failed, by namespace.
+    target_failures: RefCell<BTreeMap<String, usize>>,
+}
+
+impl MovedMatches {
+    /// The keys that have signed the providers.
+    pub fn keys(&self) -> Vec<FormerKey> {
+        merge_keys(self.packages.iter().map(|moved| (moved.from.clone(), moved.keys.clone())))
+    }
+}
+
+pub(super) async fn move_matches(
+    context: &MirrorContext<'_>,
+    request: &MoveRequest<'_>,
+) -> Result<MovedMatches, Diagnostic> {
+    let (to, from) = parse_patterns(request)?;
+    let run = MoveRun::open(context, request, from.host()).await?;
+
+    let matches = Matches::from_former_registry(context, &run.clients, &from, &to).await;
+    let providers = matches.providers.into_iter().map(ReleaseAddress::Provider);
+    let modules = matches.modules.into_iter().map(ReleaseAddress::Module);
+    let plan = |former| plan_move(&run, request, &former);
+    let moves: Vec<_> = providers.chain(modules).map(plan).collect::<Result<_, _>>()?;
+
+    let progress = Progress::default();
+    Box::pin(progress.move_providers(&moves, request.keys, run.jobs)).await?;
+    Box::pin(progress.move_modules(&moves, run.jobs)).await;
+
+    let mut remainder = run.remainder.take();
+    remainder.excuse_addresses(&matches.blocked, Excuse::Blocked);
+    remainder.excuse_addresses(&matches.built_in, Excuse::BuiltIn);
+    let ruled_out = matches.blocked.len() + matches.built_in.len();
+
+    let mut report = progress.report.into_inner();
+    report.matches.total = moves.len() + ruled_out;
+    report.matches.skipped += ruled_out;
+    report.packages.sort_by(|a, b| a.address.cmp(&b.address));
+    report.failed.sort();
+    report.errors.extend(matches.errors);
+
+    let dry_run = request.mode == WriteMode::DryRun;
+    Ok(MovedMatches {
+        address: to.to_string(),
+        from: from.to_string(),
+        dry_run,
+        remainder,
+        ..report
+    })
+}
+
+/// The new pattern and the former one.
+fn parse_patterns(
+    request: &MoveRequest<'_>,
+) -> Result<(PackagePattern, PackagePattern), Diagnostic> {
+    let new = request.address_without_version();
+    let former = request.former_text();
+
+    let wildcards = |text: &str| -> Vec<usize> {
+        text.split('/').map(|part| part.matches('*').count()).collect()
+    };
+    if wildcards(new) != wildcards(&former) {
+        return Err(ExitCode::Usage
+            .error("the new and the former address need `*` in the same parts")
+            .hint("write, for example, `'tf.example.com/**' --from old.example.com`"));
+    }
+
+    let to = PackagePattern::parse(new, Tool::Terraform)?;
+    check_own_host(to.host())?;
+    Ok((to, PackagePattern::parse(&former, Tool::Terraform)?))
+}
+
+/// The new address has the literal parts of the new pattern, and the others of `former`.
+fn plan_move<'a>(
+    run: &'a MoveRun<'a>,
+    request: &MoveRequest<'_>,
+    former: &ReleaseAddress,
+) -> Result<Move<'a>, Diagnostic> {
+    let from = former.to_string();
+    let pattern = request.address_without_version();
+
+    let mut parts: Vec<_> = from.split('/').collect();
+    for (part, new) in parts.iter_mut().zip(pattern.split('/')) {
+        if !PackagePattern::looks_like(new) {
+            *part = new;
+        }
+    }
+
+    let address = parts.join("/") + &request.address[pattern.len()..];
+    let addresses = MoveRequest { address: &address, from: &from, ..*request }.addresses()?;
+    Ok(Move { is_matched: true, ..Move::new(run, addresses) })
+}
+
+impl Progress {
+    /// Asks once for the keys of all providers, before anything is published.
+    async fn move_providers(
+        &self,
+        moves: &[Move<'_>],
+        confirmation: KeyConfirmation<'_>,
+        jobs: usize,
+    ) -> Result<(), Diagnostic> {
+        let providers = stream::iter(moves).map(|package| self.read_provider(package));
+        let providers: Vec<_> = providers.buffered(jobs).collect().await;
+        let providers: Vec<_> = providers.into_iter().flatten().collect();
+
+        let keys = providers
+            .iter()
+            .map(|(package, former)| (package.from.to_string(), package.unconfirmed_keys(former)));
+        confirm_keys(&merge_keys(keys), confirmation).await?;
+
+        for (package, former) in providers {
+            self.attempt(package, async { Ok(package.move_provider(former).await) }).await;
+        }
+        Ok(())
+    }
+
+    /// `None` for a module, and for a provider that has failed.
+    async fn read_provider<'m, 'a>(
+        &self,
+        package: &'m Move<'a>,
+    ) -> Option<(&'m Move<'a>, FormerProvider)> {
+        let ReleaseAddress::Provider(addr) = &package.from else { return None };
+
+        match package.read_provider(addr).await {
+            Ok(former) => Some((package, former)),
+            Err(error) => {
+                self.fail(package, Some(error));
+                None
+            }
+        }
+    }
+
+    async fn move_modules(&self, moves: &[Move<'_>], jobs: usize) {
+        let attempts = stream::iter(moves).for_each_concurrent(jobs, |package| async move {
+            if let ReleaseAddress::Module(addr) = &package.from {
+                self.attempt(package, Box::pin(package.move_module(addr))).await;
+            }
+        });
+        attempts.await;
+    }
+
+    /// Runs `work` and records its result, unless the target keeps failing.
+    async fn attempt(
+        &self,
+        package: &Move<'_>,
+        work: impl Future<Output = Result<MovedPackage, Diagnostic>>,
+    ) {
+        let namespace = package.to.namespace();
+        if self.target_failures.borrow().get(namespace) >= Some(&MAX_TARGET_FAILURES) {
+            tracing::warn!("stopped before the rest of the namespace `{namespace}`");
+            return self.fail(package, None);
+        }
+
+        match work.await {
+            Ok(moved) => self.record(package, moved),
+            Err(error) => self.fail(package, Some(error)),
+        }
+
+        let mut failures = self.target_failures.borrow_mut();
+        let count = failures.entry(namespace.to_owned()).or_default();
+        *count = if package.is_stopped.get() { *count + 1 } else { 0 };
+    }
+
+    fn record(&self, package: &Move<'_>, mut moved: MovedPackage) {
+        let mut report = self.report.borrow_mut();
+        if moved.versions.is_empty() && moved.failed.is_empty() {
+            report.matches.skipped += 1;
+            return;
+        }
+
+        if moved.count_new() > 0 {
+            let verb = if moved.dry_run { "would publish" } else { "published" };
+            let versions = pluralize(moved.count_new(), "version");
+            package.run.context.note(&format!("{verb} {versions} of `{}`", moved.address));
+        }
+        if !moved.failed.is_empty() {
+            report.failed.push(moved.address.clone());
+        }
+
+        report.errors.append(&mut moved.errors);
+        report.packages.push(moved);
+    }
+
+    fn fail(&self, package: &Move<'_>, error: Option<Diagnostic>) {
+        let mut report = self.report.borrow_mut();
+        report.failed.push(package.to.to_string());
+        report.errors.extend(error);
+    }
+}
+
+/// Each key once, with the providers that it has signed.
+fn merge_keys(providers: impl Iterator<Item = (String, Vec<FormerKey>)>) -> Vec<FormerKey> {
+    let mut by_fingerprint = BTreeMap::<_, Vec<String>>::new();
+    for (address, keys) in providers {
+        for key in keys {
+            by_fingerprint.entry(key.fingerprint).or_default().push(address.clone());
+        }
+    }
+
+    let key = |(fingerprint, providers)| FormerKey { fingerprint, versions: Vec::new(), providers };
+    by_fingerprint.into_iter().map(key).collect()
+}
