@@ -12,6 +12,7 @@ mod bucket_errors;
 mod bucket_modules;
 mod buckets;
 mod content;
+mod dead_matches;
 #[cfg(unix)]
 mod delete;
 mod failures;

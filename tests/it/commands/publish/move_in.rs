@@ -3,9 +3,12 @@
 use serde_json::json;
 
 use crate::commands::fixture::{Fixture, HOST, LINUX, module, with_compromised_registry};
+use crate::commands::mirror::modules::{self, registry_with_modules};
+use crate::commands::module_fixture::file;
 use crate::commands::publish_fixture::{NET, VPC, expect_error, run};
 use crate::commands::serve::modules::{origins, publish};
 use crate::support::ProviderSpec;
+use crate::support::listing::list;
 use crate::support::module::call;
 
 #[test]
@@ -91,6 +94,9 @@ fn addresses_that_do_not_fit_together_are_refused() {
         (format!("{VPC} --from {HOST}/acme/net"), "that of a provider"),
         (format!("{HOST}/acme/net --from {HOST}"), "--mirror LOCATION"),
         (format!("registry.terraform.io/acme/net --from {HOST}"), "public registry"),
+        (format!("acme/* --from {HOST}"), "public registry"),
+        (format!("{NET} --from {HOST}/acme/*"), "in the same parts"),
+        (format!("tf.example.test/acme/** --from {HOST}/**"), "in the same parts"),
     ] {
         expect_error(&fixture.cx, &format!("publish {arguments}"), 2, expected);
     }
@@ -112,4 +118,72 @@ fn prune_keeps_mirrored_versions_of_a_name_with_own_releases() {
     run(cx, "mirror prune --mirror m --unused-for 0 --grace 0d --yes").expect_code(0);
 
     assert!(cx.read(&format!("m/modules/{address}/versions")).contains("1.0.0"));
+}
+
+#[test]
+fn registry_moves_without_its_dead_packages_once_all_keys_are_confirmed() {
+    let fixture = registry_with_modules();
+    let Fixture { cx, registry } = &fixture;
+    registry.publish(&ProviderSpec::new("acme/old").version("1.0.0").protocols(["4"]));
+    modules::publish(&fixture, "acme/empty/any", &[], &[]);
+    list(registry, "providers", &["acme/dns", "acme/gone", "acme/net", "acme/old"]);
+    list(
+        registry,
+        "modules",
+        &["acme/app/any", "acme/base/any", "acme/empty/any", "acme/gone/any"],
+    );
+
+    let command = format!("publish tf.example.test/** --from {HOST} --mirror m");
+    expect_error(cx, &command, 2, "acme/dns` and 1 more");
+
+    for (option, summary) in [
+        ("--dry-run", "would publish 7 versions of 4 packages"),
+        ("--accept-new-keys", "published 7 versions of 4 packages"),
+        ("", "7 already published"),
+    ] {
+        let outcome = run(cx, &format!("{command} {option}")).expect_code(0);
+        assert!(outcome.stdout.contains(summary), "{outcome}");
+        assert!(outcome.stdout.contains("skipped 4 of 8 matches"), "{outcome}");
+    }
+    run(cx, "mirror verify --mirror m --require-signature").expect_code(0);
+}
+
+#[test]
+fn namespace_moves_under_a_new_name_and_a_hint_leaves_out_its_broken_release() {
+    let fixture = registry_with_modules();
+    let cx = &fixture.cx;
+    let broken = [file("main.tf", &call("gone", "../gone"))];
+    modules::publish(&fixture, "acme/bad/any", &["1.0.0"], &broken);
+    list(&fixture.registry, "modules", &["acme/bad/any", "acme/base/any"]);
+
+    let command = format!("publish tf.example.test/new/*/* --from {HOST}/acme/*/* --mirror m");
+    let outcome = run(cx, &command).expect_code(10);
+    assert!(cx.read("m/modules/tf.example.test/new/base/any/versions").contains("1.1.0"));
+
+    let block = format!("deny \"{HOST}/acme/bad/any@1.0.0\" {{}}");
+    assert!(outcome.stderr.contains(&block), "{outcome}");
+    cx.write("provender.hcl", block + "\n");
+    run(cx, &command).expect_code(0);
+
+    // The registry does not list its providers.
+    let outcome = run(cx, &format!("publish tf.example.test/** --from {HOST} --mirror m"));
+    assert!(outcome.code != 0 && outcome.stderr.contains("tf.example.test/*/*/*"), "{outcome}");
+}
+
+#[test]
+fn failing_target_stops_only_its_namespace() {
+    let fixture = registry_with_modules();
+    let mut names: Vec<_> = (0..8).map(|index| format!("acme/m{index}/any")).collect();
+    names.push("other/last/any".to_owned());
+    for name in &names {
+        modules::publish(&fixture, name, &["1.0.0"], &[file("main.tf", "")]);
+    }
+    list(&fixture.registry, "modules", &names);
+    fixture.cx.write("m/modules/tf.example.test/acme", "not a directory");
+
+    let command = format!("publish tf.example.test/*/*/* --from {HOST} --mirror m -j1 --json");
+    let result = run(&fixture.cx, &command).expect_code(1).result();
+
+    assert_eq!(result["failed"].as_array().unwrap().len(), 8);
+    assert_eq!(result["packages"][5]["versions"][0]["action"], "published");
 }

@@ -12,6 +12,7 @@ use crate::commands::mirror::modules::{
 use crate::commands::module_fixture::{ModuleFixture, file};
 use crate::commands::private_server_fixture::PrivateServerFixture;
 use crate::support::archive::zip;
+use crate::support::listing::list;
 use crate::support::module::call;
 use crate::support::registry::paths;
 use crate::support::{ProviderSpec, Reply, TestRegistry, TestServer, tree};
@@ -83,6 +84,27 @@ fn explicit_source_allows_the_modules_and_submodules_of_its_organisation() {
     }
 
     guarded.mirror_root(&stack, &[]).expect_code(0);
+}
+
+#[test]
+fn pattern_allows_the_logins_of_an_organisation_only_if_it_names_the_namespace() {
+    let mut guarded = PrivateServerFixture::new();
+    let host = format!("127.0.0.1:{}", guarded.server.port());
+    guarded.write_netrc(&format!("machine {host} login ci password hunter2\n"));
+    let net = guarded.repository("private/net.git", HIDDEN, None).replace("localhost", "127.0.0.1");
+
+    let fixture = &mut guarded.fixture;
+    let url = fixture.registry.url("/v1/modules/");
+    fixture
+        .cx
+        .config(&format!("host \"{host}\" {{\nservices = {{ \"modules.v1\" = \"{url}\" }}\n}}\n"));
+    publish(fixture, "private/app/any", &["1.0.0"], &[file("main.tf", &call("net", &net))]);
+    list(&fixture.registry, "modules", &["private/app/any"]);
+
+    fixture.mirror([&format!("{host}/*/*/*")]).expect_code(4);
+    assert!(repository_catalog(fixture, "/private/net").is_none());
+
+    fixture.mirror([&format!("{host}/private/*/*")]).expect_code(0);
 }
 
 #[test]
