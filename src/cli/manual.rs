@@ -560,9 +560,10 @@ const JSON_RESULTS: &[(&str, &str)] = &[
          If the mirror does not serve all that was wanted, `remainder` is a list of objects with \
          `address`, `reason`, and if they apply, `version`, `platform` and `detail`. The reason \
          is `denied`, `held_back`, `pruned`, `deleted`, `filtered`, `unrunnable`, `unpublished`, \
+         `blocked`, `built_in`, `unknown`, `no_release`, \
          `external`, `local`, `not_exported`, `superseded` or `missing`. Only `missing` fails the \
-         command. Packages that could not be fetched are in `packages` instead. If `mirror` \
-         adopts \
+         command. Packages that could not be fetched are in `packages` instead. With patterns, \
+         `matches` has the numbers `total` and `skipped`. If `mirror` adopts \
          packages, `adopted` is a list of objects with `address`, `size` (bytes), and the numbers of \
          `packages` and of `external` ones.",
     ),
