@@ -145,7 +145,7 @@ fn trust_named_hosts(
         .map(|provider| provider.addr.hostname());
     let modules = modules
         .iter()
-        .filter(|module| module.specified_by == SpecifiedBy::User)
+        .filter(|module| module.specified_by == SpecifiedBy::User || module.is_matched)
         .map(|module| module.request.addr.hostname());
 
     resolver.trust_hosts(providers.chain(modules).chain(public.iter().flatten()));

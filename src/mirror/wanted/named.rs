@@ -255,9 +255,16 @@ impl Collector<'_> {
                 });
             }
             CatalogId::Module(addr) => {
+                // A listing must not choose the organisation that gets the user's logins (promise 6).
+                let specified_by = match request.pattern.namespace() {
+                    Some(_) => SpecifiedBy::User,
+                    None => SpecifiedBy::ThirdParty,
+                };
+
                 let constraints = Some(request.module_constraints.clone());
                 let request = ModuleRequest { addr, constraints };
                 self.named.modules.push(ModuleMirrorRequirement {
+                    specified_by,
                     is_matched: true,
                     ..ModuleMirrorRequirement::new(request, selection.limit)
                 });
