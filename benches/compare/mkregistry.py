@@ -5,8 +5,7 @@ Usage: mkregistry.py OUT SPEC.json
 
 Written below OUT: www/ (document root), ca.pem, server.pem, server.key, gnupg/ (home of the signing key).
 In SPEC `versions` is a list or a number, `platforms` how many of PLATFORMS, and `copies` makes so many providers
-TYPE01, TYPE02, ... `mib` is the size of the executable; with 0 it is a few bytes. Without `mib` there is only the list
-of versions, no package.
+TYPE01, TYPE02, ... `mib` is the size of the executable; with 0 it is a few bytes.
 Executables are cut from that of terraform, so that they compress as providers do: to between a third and a quarter.
 """
 import base64
@@ -118,7 +117,7 @@ class Registry:
         for base in bases:
             base.mkdir(parents=True, exist_ok=True)
             (base / "versions").write_text(json.dumps({"versions": entries}))
-        for version in versions if mib is not None else []:
+        for version in versions:
             self.release(bases, f"files/{namespace}/{ty}/{version}", ty, version, platforms, mib)
 
     def release(self, bases, place, ty, version, platforms, mib):
@@ -168,7 +167,7 @@ def main():
     for provider in spec["providers"]:
         platforms = PLATFORMS[:provider["platforms"]]
         for ty in types_of(provider):
-            registry.publish(provider["namespace"], ty, versions_of(provider), platforms, provider.get("mib"))
+            registry.publish(provider["namespace"], ty, versions_of(provider), platforms, provider["mib"])
     registry.signer.stop_agent()
     (out / "complete").touch()
 
