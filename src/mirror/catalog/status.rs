@@ -7,6 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use provender_settings::format_utc_minute;
 
+use crate::catalog::{Catalog, EntryId};
+
 const MAX_REASON_LEN: usize = 300;
 
 /// Whether index files list an entry, and if not, why.
@@ -59,6 +61,13 @@ impl Status {
             Self::HeldBack { until } => Some(format!("until {}", format_utc_minute((*until)?))),
             Self::Listed | Self::Pruned { .. } => None,
         }
+    }
+}
+
+impl Catalog {
+    /// Whether it has an entry that clients do not get, whose files may still exist.
+    pub(crate) fn is_unlisted(&self, id: &EntryId) -> bool {
+        self.get(id).is_some_and(|entry| !entry.status.is_listed())
     }
 }
 

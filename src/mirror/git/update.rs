@@ -73,6 +73,10 @@ impl RepositoryWriter<'_> {
         }
 
         if self.mode == WriteMode::DryRun {
+            if snapshot.catalog.is_unlisted(&EntryId::Source) {
+                action = Action::WouldFetch;
+            }
+
             let Some((commit, stored)) = found.zip(stored) else { return Ok(None) };
             let is_current = self.is_final(source, &stored, &commit, locked)
                 || self.list_origin(source, &stored).await?.new == stored;

@@ -131,7 +131,10 @@ impl<'w> ModuleWriter<'w> {
 
         if !asks_origin && let Some(kept) = self.read_stored(package, catalog, entry).await? {
             expected.check(&kept.files, &kept.prefix).await?;
-            return Ok(Some(kept));
+
+            let would_list = !may_fetch && catalog.is_unlisted(entry);
+            let action = if would_list { Action::WouldFetch } else { kept.action };
+            return Ok(Some(StoredPackage { action, ..kept }));
         }
         if !may_fetch {
             return Ok(None);
@@ -222,7 +225,7 @@ impl<'w> ModuleWriter<'w> {
             if !job.is_submodule() {
                 expected.check_commit(&commit)?;
             }
-            if change == Action::Mirrored {
+            if matches!(change, Action::Mirrored | Action::WouldFetch) {
                 action = change;
             }
 

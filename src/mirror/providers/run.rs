@@ -480,7 +480,7 @@ impl<'a> Run<'a> {
         is_trusted && self.context.fetcher.accepts(&package.verdict)
     }
 
-    /// The outcome for a package that stays as the catalog has it.
+    /// The outcome for a package whose file stays. A dry run names it if clients do not get it yet.
     pub(super) fn kept(&self, provider: &Provider, id: PackageId) -> PackageOutcome {
         let package = find_package(&provider.catalog, &id).map(|(_, package)| package);
         if let Some(package) = package {
@@ -488,9 +488,14 @@ impl<'a> Run<'a> {
             self.locked.compare(&id, &hashes);
         }
 
+        let entry = EntryId::Provider(id.version.clone());
+        let would_list =
+            self.context.options.mode == WriteMode::DryRun && provider.catalog.is_unlisted(&entry);
+        let action = if would_list { Action::WouldFetch } else { Action::Kept };
+
         let (verdict, size) =
             package.map(|package| (package.verdict.clone(), package.size)).unzip();
-        PackageOutcome::new(id, Action::Kept, verdict, size)
+        PackageOutcome::new(id, action, verdict, size)
     }
 
     async fn run_jobs(&self, jobs: Vec<Job>) {

@@ -6,6 +6,7 @@ use super::modules::{app, registry_with_modules};
 use super::prune::{expire_requests, prune};
 use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::commands::verify::mirror::problems;
+use crate::support::module::call;
 use crate::support::{Outcome, ProviderSpec, TestRegistry, TestServer, symlink};
 
 const LOCK: &str = ".terraform.lock.hcl";
@@ -249,6 +250,26 @@ fn verify_does_not_advise_fix_for_a_denied_module() {
 
     let outcome = run(&fixture, "mirror verify mirror -r").expect_code(11);
     assert!(!outcome.stderr.contains("--fix"), "{outcome}");
+}
+
+#[test]
+fn check_names_the_pruned_packages_that_verify_requires() {
+    let fixture = registry_with_modules();
+    fixture.cx.write("prod/main.tf", call("app", &app()));
+    run(&fixture, &format!("lock --root prod --platform {LINUX}")).expect_code(0);
+    fixture.mirror(["--root", "prod"]).expect_code(0);
+
+    expire_requests(&fixture);
+    fixture.root_in("other", [("acme/dns", "1.0.0")]);
+    fixture.mirror(["--root", "other"]).expect_code(0);
+    prune(&fixture, ["--root", "other", "--yes"]).expect_code(0);
+
+    let check = fixture.mirror(["--root", "prod", "--check", "--json"]).expect_code(11);
+    assert_eq!(check.result()["summary"]["would_fetch"], 3, "{check}");
+
+    run(&fixture, "mirror verify mirror --root prod").expect_code(11);
+    fixture.mirror(["--root", "prod"]).expect_code(0);
+    fixture.mirror(["--root", "prod", "--check"]).expect_code(0);
 }
 
 fn base() -> String {
