@@ -185,6 +185,9 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
             if tree.is_optional { error.is_permanent() } else { is_broken_release(&error) };
         let hint = if is_broken && !is_too_new { tree.deny_hint() } else { None };
 
+        let failed = (self.outcome(job, Action::Failed), job.call.clone(), job.version.clone());
+        self.run.results.failed_calls.push(failed);
+
         let outcome = self.outcome(job, Action::Failed);
         self.run.results.outcomes.push(outcome.failed(error.with_hints(hint)));
         self.trees[job.tree_index].walk.skip_call(&job.call.key);

@@ -6,6 +6,7 @@ use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, LocalBoxFuture};
 use jiff::Timestamp;
 
+use provender_configuration::UnresolvedCall;
 use provender_foundation::address::ModuleAddr;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::{ModuleVersion, VersionSortKey};
@@ -40,6 +41,8 @@ pub(crate) struct MirroredModules {
     pub(crate) unselected: Vec<(ModuleMirrorRequirement, Diagnostic)>,
     /// The matches of patterns that are left out as a whole.
     pub(crate) skipped: Remainder,
+    /// The failed `outcomes` of named modules, each with its call and the selected version.
+    pub(crate) failed_calls: Vec<(ModuleOutcome, UnresolvedCall, Option<ModuleVersion>)>,
     /// What the modules that were named by their addresses require.
     pub(crate) providers: Vec<ProviderRequirement>,
     /// The entries that all modules need.

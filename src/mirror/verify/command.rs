@@ -9,7 +9,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
 use provender_foundation::version::Prereleases;
 use provender_packages::context::{MirrorAccess, MirrorLocation, Purpose};
 use provender_packages::provider::{SignaturePolicy, VersionLimit};
-use provender_packages::report::{FixState, Reporter, VerifyReport};
+use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport};
 use provender_project::{LockFileSet, hashing_jobs};
 
 use crate::adopt::Survey;
@@ -148,7 +148,7 @@ impl<'a> Verifier<'a> {
         let mut report = self.compare(&check, mirror.as_ref()).await?;
         match &mirror {
             None => report.fix_state = FixState::Unavailable,
-            Some(mirror) if self.fix && report.is_fixable() => {
+            Some(mirror) if self.fix && (report.is_fixable() || lacks_open_selection(&report)) => {
                 let mut failures = Box::pin(self.add(&check, mirror)).await?;
                 report = self.compare(&check, Some(mirror)).await?.after_fix(&report);
 
@@ -272,6 +272,13 @@ async fn list_platforms(mirror: &Mirror) -> Option<BTreeSet<Platform>> {
     let (surveys, _) = mirror.survey_all().await;
     platforms.extend(surveys.iter().flat_map(Survey::platforms));
     Some(platforms)
+}
+
+/// Even if all known matches are denied, the registry may have another one.
+fn lacks_open_selection(report: &VerifyReport) -> bool {
+    report.remaining().any(|finding| {
+        finding.kind == FindingKind::Missing && finding.subject.version_text().is_none()
+    })
 }
 
 fn innermost_message(error: &Diagnostic) -> Option<String> {

@@ -6,22 +6,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use provender_foundation::address::{Getter, ModuleSource, PackageId, PackagePattern, Platform};
+use provender_configuration::UnresolvedCall;
+use provender_foundation::address::{ModuleSource, PackageId, PackagePattern, Platform};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Scope, with_causes};
-use provender_foundation::version::{ModuleConstraints, ModuleVersion};
+use provender_foundation::version::ModuleVersion;
 use provender_packages::context::{MirrorLocation, Purpose, RunContext};
 use provender_packages::report::{
     Action, Finding, FindingKind, FindingSubject, ModuleOutcome, ModuleSubject, Summary,
 };
 use provender_project::{CachedSupplier, CallPackage, NamedRoot, ParsedLockFile, ResolvedCall};
-use provender_protocols::git::GitSource;
-use provender_protocols::registry::SpecifiedModule;
 
-use crate::git::source_id;
-use crate::modules::{MirroredModules, ModuleOptions, ModuleRun, archive_id};
+use crate::modules::{MirroredModules, ModuleOptions, ModuleRun};
 use crate::source::MirrorReader;
 use crate::verify::selection::StoredProviders;
-use crate::verify::unusable::{has_only_unusable, note_unusable, report_denial};
+use crate::verify::unusable::{Candidates, exact_version, note_unusable};
 use crate::wanted::{
     NameSource, NamedPackages, StoredNames, TargetGroup, TargetGroups, Wanted, WantedOptions,
 };
@@ -96,14 +94,18 @@ impl CheckedNeeds {
         self.summary.failures.extend(wanted.gap_errors(options));
         if !options.providers_only {
             for (root, call) in &wanted.calls {
-                let is_denied = match failed_entry(call) {
-                    Some((id, entry)) => report_denial(&group.context, reader, &id, &entry).await,
-                    None => false,
-                };
+                let is_denied = call.package.error().is_some()
+                    && report_denied_call(
+                        &group.context,
+                        reader,
+                        &call.call,
+                        call.version.as_ref(),
+                    )
+                    .await;
                 self.add_module(root, call, is_denied);
             }
         }
-        self.add_named_modules(wanted.modules);
+        self.add_named_modules(wanted.modules, &group.context, reader).await;
 
         let stored = StoredProviders { check, group, source: &*clients.source, reader };
         let selected = stored.select(&wanted.providers).await;
@@ -115,7 +117,7 @@ impl CheckedNeeds {
         for id in selected.packages {
             let catalog = CatalogId::Provider(id.addr.clone());
             let entry = EntryId::Provider(id.version.clone());
-            if report_denial(&group.context, reader, &catalog, &entry).await {
+            if Candidates::Exact(catalog, entry).report_denial(&group.context, reader).await {
                 self.denied.insert(id.clone());
             }
 
@@ -125,7 +127,19 @@ impl CheckedNeeds {
         Ok(())
     }
 
-    fn add_named_modules(&mut self, modules: MirroredModules) {
+    async fn add_named_modules(
+        &mut self,
+        modules: MirroredModules,
+        context: &RunContext<'_>,
+        reader: &MirrorReader,
+    ) {
+        let mut denied = BTreeSet::new();
+        for (outcome, call, version) in &modules.failed_calls {
+            if report_denied_call(context, reader, call, version.as_ref()).await {
+                denied.insert(subject(outcome));
+            }
+        }
+
         let unselected = modules.unselected.into_iter().map(|(module, error)| {
             let version = exact_version(module.request.constraints.as_ref());
             let addr = module.request.addr.to_string();
@@ -135,7 +149,8 @@ impl CheckedNeeds {
         for mut outcome in unselected.chain(modules.outcomes) {
             let missing = outcome.error.take_if(|error| error.exit_code() == ExitCode::NotFound);
             if let Some(error) = missing {
-                let finding = Finding::new(FindingKind::Missing, subject(&outcome));
+                let mut finding = Finding::new(FindingKind::Missing, subject(&outcome));
+                finding.needs_manual_fix = denied.contains(&finding.subject);
                 self.findings.push(finding.because(reason(&error)));
             }
             self.summary.modules.push(outcome);
@@ -196,15 +211,9 @@ async fn remove_unusable_modules(
     reader: &MirrorReader,
 ) {
     for module in std::mem::take(&mut named.modules) {
-        let constraints = module.request.constraints.clone().unwrap_or_default();
-        let is_match = |id: &EntryId| match id {
-            EntryId::Module(version) => constraints.allows(version),
-            EntryId::Provider(_) | EntryId::Source => false,
-        };
-
-        // An unreadable catalog is reported when the module is read.
-        let catalog = reader.catalog(&CatalogId::Module(module.request.addr.clone())).await;
-        if catalog.is_ok_and(|catalog| has_only_unusable(context, &catalog, is_match)) {
+        let candidates =
+            Candidates::for_module(&module.request.addr, module.request.constraints.as_ref());
+        if candidates.are_unusable(context, reader).await {
             note_unusable(context, &module.request.addr.to_string());
         } else {
             named.modules.push(module);
@@ -212,34 +221,18 @@ async fn remove_unusable_modules(
     }
 }
 
-/// Where a mirror stores the package of a call that has failed.
-fn failed_entry(module: &ResolvedCall) -> Option<(CatalogId, EntryId)> {
-    module.package.error()?;
-
-    match &module.call.source {
-        ModuleSource::Local(_) => None,
-        ModuleSource::Registry(source) => {
-            let version = called_version(module)?.normalized();
-            Some((CatalogId::Module(source.addr.clone()), EntryId::Module(version)))
-        }
-        ModuleSource::Remote(source) if source.getter() == Getter::Git => {
-            let source =
-                SpecifiedModule { module: source.clone(), specified_by: module.call.origin.into() };
-            let (id, _) = source_id(&GitSource::from_module(&source).ok()?).ok()?;
-            Some((id, EntryId::Source))
-        }
-        ModuleSource::Remote(source) => Some((archive_id(source.url())?, EntryId::Source)),
-    }
+async fn report_denied_call(
+    context: &RunContext<'_>,
+    reader: &MirrorReader,
+    call: &UnresolvedCall,
+    version: Option<&ModuleVersion>,
+) -> bool {
+    let Some(candidates) = Candidates::for_call(call, version) else { return false };
+    candidates.report_denial(context, reader).await
 }
 
 fn called_version(module: &ResolvedCall) -> Option<ModuleVersion> {
     module.version.clone().or_else(|| exact_version(module.call.constraints.as_ref()))
-}
-
-/// The version that constraints name, which is missing if the mirror has no match.
-fn exact_version(constraints: Option<&ModuleConstraints>) -> Option<ModuleVersion> {
-    let exact = constraints.filter(|constraints| constraints.is_exact())?;
-    exact.to_string().trim_start_matches(['=', ' ']).parse().ok()
 }
 
 fn subject(ModuleOutcome { key, source, version, .. }: &ModuleOutcome) -> FindingSubject {

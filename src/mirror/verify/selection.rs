@@ -10,7 +10,7 @@ use futures_util::{StreamExt, stream};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr, parse_packed_name};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
-use provender_foundation::version::{Prereleases, Version};
+use provender_foundation::version::Version;
 use provender_packages::provider::{
     MissingPlatformPolicy, Necessity, PackageSource, PlatformChoice, ProviderRequirement,
     VersionCandidates, VersionChoice,
@@ -21,9 +21,9 @@ use provender_protocols::signature::Shasums;
 use crate::catalog::ProviderRelease;
 use crate::source::MirrorReader;
 use crate::verify::roots::WantedCheck;
-use crate::verify::unusable::{has_only_unusable, note_unusable};
+use crate::verify::unusable::{Candidates, note_unusable};
 use crate::wanted::{TargetGroup, WantedPlatforms};
-use crate::{Catalog, CatalogId, Contents, EntryId};
+use crate::{Catalog, CatalogId, Contents};
 
 /// The providers of a mirror, as one group sees them.
 pub(super) struct StoredProviders<'a> {
@@ -72,7 +72,7 @@ impl StoredProviders<'_> {
         let results: Vec<_> = results.buffered(self.group.context.settings.jobs).collect().await;
 
         let mut releases = BTreeMap::new();
-        for (ProviderRequirement { addr, necessity, .. }, result) in
+        for (ProviderRequirement { addr, constraints, necessity, .. }, result) in
             requirements.iter().zip(results)
         {
             match result {
@@ -81,10 +81,14 @@ impl StoredProviders<'_> {
                 }
                 Ok(None) => {}
                 Err(error) if error.exit_code() == ExitCode::NotFound => {
-                    let subject =
-                        FindingSubject { addr: Some(addr.clone()), ..FindingSubject::default() };
+                    let candidates = Candidates::for_provider(addr, constraints);
+                    let needs_manual_fix =
+                        candidates.report_denial(&self.group.context, self.reader).await;
+
+                    let missing =
+                        Finding::new(FindingKind::Missing, FindingSubject::provider(addr));
                     let finding =
-                        Finding::new(FindingKind::Missing, subject).because(with_causes(&error));
+                        Finding { needs_manual_fix, ..missing.because(with_causes(&error)) };
                     if !selected.findings.contains(&finding) {
                         selected.findings.push(finding);
                     }
@@ -123,14 +127,9 @@ impl StoredProviders<'_> {
 
     async fn is_unusable(&self, required: &ProviderRequirement) -> bool {
         let ProviderRequirement { addr, constraints, .. } = required;
-        let rules = &self.source.policy().rules;
-        let is_match = |id: &EntryId| match id {
-            EntryId::Provider(version) => constraints.allows(version, Prereleases::ExactOnly),
-            EntryId::Module(_) | EntryId::Source => false,
-        };
-
-        constraints.exact_version().is_some_and(|exact| rules.check_provider(addr, &exact).is_err())
-            || has_only_unusable(&self.group.context, &*self.catalog(addr).await, is_match)
+        Candidates::for_provider(addr, constraints)
+            .are_unusable(&self.group.context, self.reader)
+            .await
     }
 
     /// If the mirror cannot be listed, only the wanted providers show which platforms it has.

@@ -3,53 +3,187 @@
 
 use jiff::Timestamp;
 
+use provender_configuration::UnresolvedCall;
+use provender_foundation::address::{Getter, ModuleAddr, ModuleSource, ProviderAddr};
+use provender_foundation::version::{
+    ModuleConstraints, ModuleVersion, Prereleases, VersionConstraints,
+};
 use provender_packages::context::RunContext;
-use provender_settings::RuleAction;
+use provender_protocols::git::GitSource;
+use provender_protocols::registry::SpecifiedModule;
+use provender_settings::{ReleaseRules, RuleAction};
 
 use crate::catalog::ReservationState;
-use crate::policy::{check_refused, find_rule, is_old_enough};
+use crate::git::source_id;
+use crate::modules::archive_id;
+use crate::policy::{find_rule, is_old_enough};
 use crate::source::MirrorReader;
 use crate::{Catalog, CatalogId, Entry, EntryId, Status};
 
-/// Whether `catalog` knows versions that `is_match` accepts, and each is denied, held back or
-/// deleted.
-pub(super) fn has_only_unusable(
-    context: &RunContext<'_>,
-    catalog: &Catalog,
-    is_match: impl Fn(&EntryId) -> bool,
-) -> bool {
-    let policy = context.policy();
-    let is_unusable = |entry: &Entry| {
-        let is_held_back = matches!(entry.status, Status::HeldBack { .. })
-            && !is_old_enough(entry, Timestamp::now());
-
-        is_held_back || check_refused(catalog, &entry.id(), &policy.rules).is_err()
-    };
-
-    let known = catalog.entries().chain(catalog.reserved_entries(ReservationState::Deleted));
-    let mut matching = known.filter(|entry| is_match(&entry.id())).peekable();
-    matching.peek().is_some() && matching.all(is_unusable)
+/// The entries of which a block, a requirement or a call needs one.
+pub(super) enum Candidates<'a> {
+    Exact(CatalogId, EntryId),
+    Providers(&'a ProviderAddr, &'a VersionConstraints),
+    Modules(&'a ModuleAddr, Option<&'a ModuleConstraints>),
 }
 
-/// Whether the project or the mirror denies an entry, so that `--fix` cannot add it. Says so if it is.
-pub(super) async fn report_denial(
-    context: &RunContext<'_>,
-    reader: &MirrorReader,
-    id: &CatalogId,
-    entry: &EntryId,
-) -> bool {
-    // An unreadable catalog is reported when the package is read.
-    let Ok(catalog) = reader.catalog(id).await else { return false };
+impl<'a> Candidates<'a> {
+    pub(super) fn for_provider(
+        addr: &'a ProviderAddr,
+        constraints: &'a VersionConstraints,
+    ) -> Self {
+        match constraints.exact_version() {
+            Some(exact) => Self::Exact(CatalogId::Provider(addr.clone()), EntryId::Provider(exact)),
+            None => Self::Providers(addr, constraints),
+        }
+    }
 
-    let is_denied = match find_rule(&catalog, entry, &context.policy().rules) {
-        Some(rule) => rule.action == RuleAction::Deny,
-        None => catalog.get(entry).is_some_and(|stored| stored.status.is_denied()),
-    };
-    if is_denied {
+    pub(super) fn for_module(
+        addr: &'a ModuleAddr,
+        constraints: Option<&'a ModuleConstraints>,
+    ) -> Self {
+        match exact_version(constraints) {
+            Some(exact) => Self::module_version(addr, &exact),
+            None => Self::Modules(addr, constraints),
+        }
+    }
+
+    /// `None` if no mirror stores the source.
+    pub(super) fn for_call(
+        call: &'a UnresolvedCall,
+        selected: Option<&ModuleVersion>,
+    ) -> Option<Self> {
+        match &call.source {
+            ModuleSource::Local(_) => None,
+            ModuleSource::Registry(source) => Some(match selected {
+                Some(version) => Self::module_version(&source.addr, version),
+                None => Self::for_module(&source.addr, call.constraints.as_ref()),
+            }),
+            ModuleSource::Remote(source) if source.getter() == Getter::Git => {
+                let source =
+                    SpecifiedModule { module: source.clone(), specified_by: call.origin.into() };
+                let (id, _) = source_id(&GitSource::from_module(&source).ok()?).ok()?;
+                Some(Self::Exact(id, EntryId::Source))
+            }
+            ModuleSource::Remote(source) => {
+                Some(Self::Exact(archive_id(source.url())?, EntryId::Source))
+            }
+        }
+    }
+
+    fn module_version(addr: &ModuleAddr, version: &ModuleVersion) -> Self {
+        Self::Exact(CatalogId::Module(addr.clone()), EntryId::Module(version.normalized()))
+    }
+
+    /// Whether each known one is denied, held back or deleted.
+    pub(super) async fn are_unusable(
+        &self,
+        context: &RunContext<'_>,
+        reader: &MirrorReader,
+    ) -> bool {
+        self.are_denied_or(context, reader, is_held_back_or_deleted).await
+    }
+
+    /// Whether each known one is denied, so that `--fix` cannot add it. Says so if they are.
+    pub(super) async fn report_denial(
+        &self,
+        context: &RunContext<'_>,
+        reader: &MirrorReader,
+    ) -> bool {
+        if !self.are_denied_or(context, reader, |_, _| false).await {
+            return false;
+        }
+
         context
             .note("note: replace a denied package where it is required, or add an `allow` block");
+        if !matches!(self, Self::Exact(..)) {
+            context.note("note: `provender mirror` adds an allowed match if the registry has one");
+        }
+        true
     }
-    is_denied
+
+    async fn are_denied_or(
+        &self,
+        context: &RunContext<'_>,
+        reader: &MirrorReader,
+        is_excused: fn(&Catalog, &EntryId) -> bool,
+    ) -> bool {
+        // An unreadable catalog is reported when the package is read.
+        let Ok(catalog) = reader.catalog(&self.catalog_id()).await else { return false };
+        let rules = &context.policy().rules;
+
+        let known = self.known_entries(&catalog);
+        if known.is_empty() {
+            return rules.denies_all_versions(|releases| match self {
+                Self::Exact(..) => false,
+                Self::Providers(addr, _) => releases.names_provider(addr),
+                Self::Modules(addr, _) => releases.names_module(addr),
+            });
+        }
+
+        known.iter().all(|id| is_denied(&catalog, id, rules) || is_excused(&catalog, id))
+    }
+
+    fn catalog_id(&self) -> CatalogId {
+        match self {
+            Self::Exact(id, _) => id.clone(),
+            Self::Providers(addr, _) => CatalogId::Provider(ProviderAddr::clone(addr)),
+            Self::Modules(addr, _) => CatalogId::Module(ModuleAddr::clone(addr)),
+        }
+    }
+
+    /// An exact version is known even if `catalog` lacks it.
+    fn known_entries(&self, catalog: &Catalog) -> Vec<EntryId> {
+        if let Self::Exact(_, id) = self {
+            return vec![id.clone()];
+        }
+
+        let is_match = |id: &EntryId| match (self, id) {
+            (Self::Providers(_, constraints), EntryId::Provider(version)) => {
+                constraints.allows(version, Prereleases::ExactOnly)
+            }
+            (Self::Modules(_, constraints), EntryId::Module(version)) => {
+                constraints.cloned().unwrap_or_default().allows(version)
+            }
+            (_, _) => false,
+        };
+
+        let known = catalog.entries().chain(catalog.reserved_entries(ReservationState::Deleted));
+        known.map(Entry::id).filter(is_match).collect()
+    }
+}
+
+/// Whether the project or the mirror denies an entry. The mirror may not have recorded a rule yet.
+fn is_denied(catalog: &Catalog, id: &EntryId, rules: &ReleaseRules) -> bool {
+    let by_project = match (&catalog.id, id) {
+        (CatalogId::Provider(addr), EntryId::Provider(version)) => {
+            rules.check_provider(addr, version).is_err()
+        }
+        (CatalogId::Module(addr), EntryId::Module(version)) => {
+            rules.check_module(addr, version).is_err()
+        }
+        (_, _) => false,
+    };
+    let by_mirror = match find_rule(catalog, id, rules) {
+        Some(rule) => rule.action == RuleAction::Deny,
+        None => catalog.get(id).is_some_and(|stored| stored.status.is_denied()),
+    };
+
+    by_project || by_mirror
+}
+
+fn is_held_back_or_deleted(catalog: &Catalog, id: &EntryId) -> bool {
+    let is_held_back = |entry: &Entry| {
+        matches!(entry.status, Status::HeldBack { .. }) && !is_old_enough(entry, Timestamp::now())
+    };
+
+    catalog.is_deleted(id) || catalog.get(id).is_some_and(is_held_back)
+}
+
+/// The version that constraints name, which is missing if the mirror has no match.
+pub(super) fn exact_version(constraints: Option<&ModuleConstraints>) -> Option<ModuleVersion> {
+    let exact = constraints.filter(|constraints| constraints.is_exact())?;
+    exact.to_string().trim_start_matches(['=', ' ']).parse().ok()
 }
 
 /// Says that a package is not required.

@@ -272,6 +272,60 @@ fn check_names_the_pruned_packages_that_verify_requires() {
     fixture.mirror(["--root", "prod", "--check"]).expect_code(0);
 }
 
+#[test]
+fn verify_skips_a_block_whose_denial_the_mirror_has_not_recorded() {
+    for (kind, addr) in [("provider", format!("{HOST}/acme/dns")), ("module", app())] {
+        let fixture = registry_with_modules();
+        fixture.mirror([&format!("{HOST}/acme/net")]).expect_code(0);
+
+        for (versions, denied, code) in
+            [("1.0.0", "@1.0.0", 0), (">= 0.1.0", "", 0), ("1.0.0", "@0.9.0", 11)]
+        {
+            let block = format!("{kind} \"{addr}\" {{ versions = \"{versions}\" }}");
+            fixture.cx.write("provender.hcl", format!("{block}\ndeny \"{addr}{denied}\" {{}}\n"));
+
+            run(&fixture, "mirror verify mirror -r").expect_code(code);
+        }
+    }
+}
+
+#[test]
+fn verify_does_not_advise_fix_if_all_matches_are_denied() {
+    let module_block = format!("module \"{}\" {{}}\n", app());
+    for (root, blocks, denied) in [
+        (call("app", &app()), "", format!("{HOST}/acme/net")),
+        (call("app", &app()), "", base()),
+        (String::new(), module_block.as_str(), base()),
+    ] {
+        let fixture = registry_with_modules();
+        fixture.mirror([&app()]).expect_code(0);
+        fixture.cx.write("prod/main.tf", root);
+        fixture.backend_in("prod");
+        fixture.cx.write("provender.hcl", format!("{blocks}deny \"{denied}@>= 1.0.0\" {{}}\n"));
+
+        // The second check finds the denial in the mirror.
+        for _ in 0..2 {
+            let outcome = run(&fixture, "mirror verify mirror -r").expect_code(11);
+            assert!(!outcome.stderr.contains("--fix"), "{outcome}");
+            assert!(outcome.stderr.contains("`allow` block"), "{outcome}");
+
+            fixture.mirror(["-r"]).expect_code(12);
+        }
+    }
+}
+
+#[test]
+fn fix_adds_another_match_if_the_stored_one_is_denied() {
+    let fixture = Fixture::standard();
+    fixture.mirror([&format!("{HOST}/acme/net@1.0.0")]).expect_code(0);
+    fixture.root_in("prod", [("acme/net", ">= 1.0.0")]);
+    fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.0.0\" {{}}\n"));
+
+    run(&fixture, "mirror verify mirror --root prod --fix").expect_code(0);
+
+    assert_eq!(listed_versions(&fixture), ["2.0.0"]);
+}
+
 fn base() -> String {
     format!("{HOST}/acme/base/any")
 }
