@@ -21,9 +21,10 @@ use crate::verify::repairs::Repairs;
 use crate::verify::request::VerifyMirrorRequest;
 use crate::verify::roots::{CheckedNeeds, WantedCheck};
 use crate::verify::run::verify_mirror;
+use crate::verify::unusable::unrunnable_errors;
 use crate::{
     AddRequest, Destination, LockFileRule, Mirror, MirrorContext, Overwrite, Targets, UpdateMode,
-    existing_mirror,
+    UpdateReport, existing_mirror,
 };
 
 /// Which mirror `mirror verify` checks, against what, and whether it repairs it.
@@ -149,11 +150,16 @@ impl<'a> Verifier<'a> {
         match &mirror {
             None => report.fix_state = FixState::Unavailable,
             Some(mirror) if self.fix && (report.is_fixable() || lacks_open_selection(&report)) => {
-                let mut failures = Box::pin(self.add(&check, mirror)).await?;
+                let UpdateReport { summary, remainder, .. } =
+                    Box::pin(self.add(&check, mirror)).await?;
                 report = self.compare(&check, Some(mirror)).await?.after_fix(&report);
 
                 // They only explain the problems that remain. Both steps report the same gaps.
                 if report.remaining().next().is_some() {
+                    let mut failures: Vec<_> =
+                        summary.errors().chain(remainder.errors()).cloned().collect();
+                    failures.extend(unrunnable_errors(&report, &remainder, self.context.tool));
+
                     let known: BTreeSet<_> =
                         report.summary.errors().filter_map(innermost_message).collect();
                     failures.retain(|error| {
@@ -201,12 +207,12 @@ impl<'a> Verifier<'a> {
         Ok(report)
     }
 
-    /// Runs `mirror` for the same targets, which also replaces damaged providers. Returns its errors.
+    /// Runs `mirror` for the same targets, which also replaces damaged providers.
     async fn add(
         &self,
         wanted: &WantedCheck<'_>,
         mirror: &Mirror,
-    ) -> Result<Vec<Diagnostic>, Diagnostic> {
+    ) -> Result<UpdateReport, Diagnostic> {
         let request = AddRequest {
             destination: Destination {
                 location: None,
@@ -223,8 +229,7 @@ impl<'a> Verifier<'a> {
             lock_files: LockFileRule::Add,
         };
 
-        let report = request.add_groups(self.context, mirror, &wanted.all).await?;
-        Ok(report.summary.errors().chain(report.remainder.errors()).cloned().collect())
+        request.add_groups(self.context, mirror, &wanted.all).await
     }
 
     /// Returns the errors of the repairs that failed. A catalog may name any origin, so these are
