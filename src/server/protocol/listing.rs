@@ -9,11 +9,11 @@ use std::collections::HashSet;
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use futures_util::{StreamExt as _, stream};
-use serde_json::{Value, json};
 
 use provender_foundation::address::Hostname;
 use provender_foundation::version::ModuleVersion;
 use provender_mirror::{Catalog, CatalogId, Contents, index};
+use provender_protocols::registry::{ListingEntry, ListingPage, PageMeta};
 
 use crate::error::RequestError;
 use crate::protocol::discovery::{MAX_CONCURRENT_READS, catalog_namespace, own_hosts};
@@ -28,7 +28,7 @@ const MAX_LIMIT: usize = 100;
 
 #[derive(Default)]
 struct Page {
-    packages: Vec<Value>,
+    packages: Vec<ListingEntry>,
     /// `None` on the last page.
     next_offset: Option<usize>,
 }
@@ -53,15 +53,17 @@ pub(crate) async fn get(
     let stored = state.mirror.backend().catalog_ids().await?;
     let page = read_page(state, select(&stored, &hosts, route), offset, limit).await?;
 
-    let mut meta = json!({ "limit": limit, "current_offset": offset });
-    if let Some(next) = page.next_offset {
-        meta["next_offset"] = json!(next);
-    }
+    let meta = PageMeta {
+        limit: Some(limit),
+        current_offset: Some(offset),
+        next_offset: page.next_offset,
+    };
+    let document = match route.service {
+        Service::Providers => ListingPage { meta, providers: Some(page.packages), modules: None },
+        Service::Modules => ListingPage { meta, providers: None, modules: Some(page.packages) },
+    };
 
-    Ok(Reply::Metadata(to_json(&match route.service {
-        Service::Providers => json!({ "meta": meta, "providers": page.packages }),
-        Service::Modules => json!({ "meta": meta, "modules": page.packages }),
-    })))
+    Ok(Reply::Metadata(to_json(&document)))
 }
 
 fn number(request: &Parts, name: &str) -> Result<Option<usize>, RequestError> {
@@ -132,28 +134,29 @@ async fn read_page(
 
 /// A package with its newest version, which is a prerelease only if it has no other. `None` if
 /// clients can download no version.
-fn describe(catalog: &Catalog) -> Option<Value> {
+fn describe(catalog: &Catalog) -> Option<ListingEntry> {
     match &catalog.id {
         CatalogId::Provider(addr) => {
             let releases = index::listed_releases(catalog).filter(|release| release.has_archives());
             let versions = releases.map(|release| &release.version);
             let version = versions.max_by_key(|version| (!version.is_prerelease(), *version))?;
 
-            Some(json!({
-                "namespace": addr.namespace(),
-                "name": addr.ty(),
-                "version": version.to_string(),
-            }))
+            Some(ListingEntry {
+                namespace: addr.namespace().to_owned(),
+                name: addr.ty().to_owned(),
+                provider: None,
+                version: Some(version.to_string()),
+            })
         }
         CatalogId::Module(addr) => {
             let version = newest_module_version(catalog)?;
 
-            Some(json!({
-                "namespace": addr.namespace(),
-                "name": addr.name(),
-                "provider": addr.target_system(),
-                "version": version.to_string(),
-            }))
+            Some(ListingEntry {
+                namespace: addr.namespace().to_owned(),
+                name: addr.name().to_owned(),
+                provider: Some(addr.target_system().to_owned()),
+                version: Some(version.to_string()),
+            })
         }
         CatalogId::Repository(_) | CatalogId::Archive(_) => None,
     }
