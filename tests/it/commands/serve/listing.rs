@@ -99,6 +99,24 @@ fn packages_without_a_version_to_download_are_not_listed() {
 }
 
 #[test]
+fn another_site_follows_the_releases_with_a_pattern() {
+    let cx = with_modules(&["acme/a", "acme/denied", "other/b"]);
+    cx.write("provender.hcl", format!("deny \"{HOST}/acme/denied/aws\" {{}}\n"));
+    let server = start_server(&cx, "mirror");
+
+    let mut site = context();
+    server.configure(&mut site);
+    let follow = || run(&site, &format!("mirror {HOST}/** --to copy")).expect_code(0).to_string();
+
+    let first = follow();
+    assert!(first.contains("mirrored 2 modules"), "{first}");
+
+    publish(&cx, &format!("{HOST}/acme/later/aws@1.0.0"));
+    let second = follow();
+    assert!(second.contains("mirrored 1 module, kept 2 modules"), "{second}");
+}
+
+#[test]
 fn change_between_two_pages_hides_no_other_package() {
     let cx = with_modules(&["acme/a", "acme/b"]);
     let server = start_server(&cx, "mirror");
