@@ -7,7 +7,7 @@ use provender_configuration::has_configuration;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::version::Prereleases;
 use provender_packages::context::RunContext;
-use provender_packages::provider::{MissingPlatformPolicy, Necessity, VersionLimit};
+use provender_packages::provider::{Necessity, VersionLimit};
 use provender_packages::report::{Action, ModuleOutcome, Summary};
 use provender_project::{NamedRoot, ResolvedCall};
 use provender_settings::{
@@ -104,10 +104,7 @@ impl AddRequest<'_> {
             let selection = PackageSelection {
                 platforms: platforms.choice,
                 missing_platform: platforms.if_unpublished,
-                missing_platform_of_match: self
-                    .targets
-                    .missing_platform
-                    .unwrap_or(MissingPlatformPolicy::Skip),
+                missing_platform_of_match: platforms.if_match_unpublished,
                 prereleases: self.prereleases,
             };
 

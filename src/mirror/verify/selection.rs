@@ -46,11 +46,11 @@ impl StoredProviders<'_> {
         let mut selected = Selected::default();
         let releases = self.select_versions(requirements, &mut selected).await;
         let wanted = self.wanted_platforms(requirements).await;
-        let if_published =
-            WantedPlatforms { if_unpublished: MissingPlatformPolicy::Skip, ..wanted.clone() };
+        let for_match =
+            WantedPlatforms { if_unpublished: wanted.if_match_unpublished, ..wanted.clone() };
 
         for ((addr, version), is_only_matched) in releases {
-            let wanted = if is_only_matched { &if_published } else { &wanted };
+            let wanted = if is_only_matched { &for_match } else { &wanted };
             match self.release_platforms(addr, &version, wanted).await {
                 Ok(platforms) => selected.packages.extend(platforms.into_iter().map(|platform| {
                     PackageId { addr: addr.clone(), version: version.clone(), platform }

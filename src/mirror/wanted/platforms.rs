@@ -13,6 +13,8 @@ pub(crate) struct WantedPlatforms {
     pub(crate) choice: PlatformChoice,
     /// What it means if a release is not published for one of them.
     pub(crate) if_unpublished: MissingPlatformPolicy,
+    /// The same for a release that only patterns lead to.
+    pub(crate) if_match_unpublished: MissingPlatformPolicy,
 }
 
 impl Targets<'_> {
@@ -32,6 +34,7 @@ impl Targets<'_> {
         let wanted = |choice, default| WantedPlatforms {
             choice,
             if_unpublished: self.missing_platform.unwrap_or(default),
+            if_match_unpublished: self.missing_platform.unwrap_or(MissingPlatformPolicy::Skip),
         };
 
         if self.all_platforms {

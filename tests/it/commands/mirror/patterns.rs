@@ -171,7 +171,9 @@ fn verify_accepts_matches_that_lack_a_version_or_a_platform() {
     fixture.mirror([&format!("{HOST}/acme/*")]).expect_code(0);
     write_project(&fixture, &[r#"provider "HOST/*/*" { versions = "2.0.0" }"#]);
 
-    run(&fixture, "mirror verify mirror -r --platform linux_amd64,darwin_arm64").expect_code(0);
+    let verify = "mirror verify mirror -r --platform linux_amd64,darwin_arm64";
+    run(&fixture, verify).expect_code(0);
+    run(&fixture, &format!("{verify} --missing-platform error")).expect_code(11);
 }
 
 #[test]
