@@ -71,6 +71,9 @@ impl Matches {
         pattern: &PackagePattern,
         written: &PackagePattern,
     ) -> Self {
+        // The user has named this host, so it may be on a private network (promise 6).
+        clients.modules.trust_hosts([pattern.host()]);
+
         let mut matches = Self::default();
         match listing_client(clients, pattern) {
             Ok(client) => Box::pin(matches.list(client, pattern, written)).await,

@@ -68,6 +68,18 @@ fn assert_says(outcome: &Outcome, text: &str) {
 }
 
 #[test]
+fn private_host_of_a_pattern_needs_no_host_block_or_token() {
+    let fixture = registry();
+    let pattern = format!("{}/acme/*", fixture.registry.host());
+    write_project(&fixture, &[&format!("provider \"{pattern}\" {{ latest = 1 }}")]);
+
+    for line in [format!("mirror {pattern} --to argument"), "mirror --to label".to_owned()] {
+        let outcome = run(&fixture, &format!("{line} --platform {LINUX}")).expect_code(0);
+        assert_says(&outcome, "mirrored 2 packages");
+    }
+}
+
+#[test]
 fn argument_selects_only_its_matches() {
     for (arguments, expected) in [
         ("HOST/acme/*", "acme/dns@2 acme/net@2"),
