@@ -16,8 +16,8 @@ use crate::scan::schema::BodySchema;
 use crate::scan::source_file::SourceFile;
 use crate::scan::syntax::Content;
 
-/// The total size of the texts that have entries. An entry takes about twice as much memory.
-const MAX_TOTAL_BYTES: usize = 16 << 20;
+/// The total size of the texts that have entries. An entry takes up to four times as much memory.
+const MAX_TOTAL_BYTES: usize = 4 << 20;
 
 /// Larger files are generated, and would displace many others.
 const MAX_FILE_BYTES: usize = 512 << 10;
