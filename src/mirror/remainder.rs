@@ -66,7 +66,7 @@ pub enum Excuse {
 #[derive(Debug, Default, Clone, Copy, Serialize)]
 pub struct MatchCount {
     pub total: usize,
-    /// Those of which the run takes nothing, for a reason in its [`Remainder`].
+    /// Those of which the run takes nothing, because of a rule or a reason in its [`Remainder`].
     pub skipped: usize,
 }
 

@@ -56,6 +56,12 @@ impl Selected {
         }
     }
 
+    /// The addresses of which a version was passed over, even if the mirror still lists it.
+    pub(crate) fn skipped_addresses(&self) -> BTreeSet<String> {
+        let skipped = self.0.iter().filter(|(_, entries)| !entries.skipped.is_empty());
+        skipped.map(|(id, _)| Catalog::new(id.clone()).name()).collect()
+    }
+
     /// What the catalogs do not list, now that the run has written them.
     pub(crate) async fn subtract(
         &self,

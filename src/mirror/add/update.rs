@@ -125,13 +125,21 @@ impl Update {
         }
     }
 
-    fn count_matches(&self) -> Option<MatchCount> {
+    /// The addresses of which the run has stored, kept or tried a package.
+    fn taken_addresses(&self) -> BTreeSet<String> {
         let providers = self.summary.packages.iter().filter(|row| row.action != Action::Skipped);
         let mut taken: BTreeSet<_> = providers.map(|row| row.id.addr.to_string()).collect();
         taken.extend(self.summary.modules.iter().map(|row| row.source.clone()));
+        taken
+    }
 
-        let others = self.matched.difference(&taken);
-        let skipped = others.filter(|address| self.remainder.has_address(address)).count();
+    fn count_matches(&self) -> Option<MatchCount> {
+        let passed_over = self.selected.skipped_addresses();
+        let has_reason = |address: &&String| {
+            passed_over.contains(*address) || self.remainder.has_address(address)
+        };
+
+        let skipped = self.matched.difference(&self.taken_addresses()).filter(has_reason).count();
         (!self.matched.is_empty()).then_some(MatchCount { total: self.matched.len(), skipped })
     }
 

@@ -202,6 +202,18 @@ fn pattern_without_a_match_fails_after_the_rest_is_stored() {
 }
 
 #[test]
+fn newly_denied_matches_count_as_skipped_in_every_mode() {
+    let fixture = registry();
+    run(&fixture, "mirror HOST/** --all-versions --to mirror").expect_code(0);
+    write_project(&fixture, &[r#"deny "HOST/acme/dns" {}"#, r#"deny "HOST/acme/vpc/aws" {}"#]);
+
+    for (option, code) in [("--check", 11), ("--dry-run", 0), ("-j4", 0)] {
+        let outcome = run(&fixture, &format!("mirror HOST/** --to mirror {option}"));
+        assert_says(&outcome.expect_code(code), "skipped 2 of 6 matches");
+    }
+}
+
+#[test]
 fn kind_without_a_listing_fails_only_if_the_host_offers_it() {
     for (unlisted, other, narrower, expected) in [
         ("providers", "modules", "HOST/other/*/*", "other/vpc/aws@2"),
