@@ -1,11 +1,11 @@
 //! What a command wanted, less what its destination serves afterwards.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use serde::{Serialize, Serializer};
 
-use provender_foundation::address::{ModuleAddr, PackageId, Platform};
+use provender_foundation::address::{ModuleAddr, PackageId, PackagePattern, Platform};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, Scope};
 use provender_packages::provider::SkipReason;
 use provender_settings::ReleaseRules;
@@ -111,6 +111,51 @@ impl Remainder {
     pub(crate) fn has_address(&self, address: &str) -> bool {
         let next = self.packages.range(PackageName::new(address)..).next();
         next.is_some_and(|(name, _)| name.address == address)
+    }
+
+    /// The error for a pattern of whose `matches` the run takes nothing, if the source has nothing
+    /// suitable for any of them. A match that only the rules exclude shows that the pattern is right.
+    pub(crate) fn pattern_error(
+        &self,
+        pattern: &PackagePattern,
+        matches: &[String],
+    ) -> Option<Diagnostic> {
+        let lacks_platform =
+            |address: &String| self.excuses(address).contains(&Excuse::Unpublished);
+        let is_unavailable =
+            |address: &String| lacks_platform(address) || self.lacks_release(address);
+        if matches.is_empty() || !matches.iter().all(is_unavailable) {
+            return None;
+        }
+
+        let error = if matches.iter().any(lacks_platform) {
+            ExitCode::NotFound
+                .error(format!("no match of `{pattern}` has the requested platforms"))
+                .hint("check the platforms, or pass `--platform all`")
+        } else {
+            ExitCode::NotFound
+                .error(format!("no match of `{pattern}` has a suitable release"))
+                .hint("check the pattern and its version constraint")
+        };
+        Some(error)
+    }
+
+    fn lacks_release(&self, address: &str) -> bool {
+        let excuses = self.excuses(address);
+        let of_source = BTreeSet::from([Excuse::NoRelease, Excuse::Unknown, Excuse::Unrunnable]);
+
+        !excuses.is_empty() && excuses.is_subset(&of_source)
+    }
+
+    fn excuses(&self, address: &str) -> BTreeSet<Excuse> {
+        self.packages
+            .range(PackageName::new(address)..)
+            .take_while(|(name, _)| name.address == address)
+            .filter_map(|(_, explanation)| match explanation {
+                Explanation::Excused { excuse, .. } => Some(*excuse),
+                Explanation::Failed(_) => None,
+            })
+            .collect()
     }
 
     /// Excuses a repository for which an export leaves out bundles that the mirror lacks.

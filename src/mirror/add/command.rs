@@ -118,6 +118,7 @@ impl AddRequest<'_> {
         policy.finish(&mut update.summary).await;
 
         Box::pin(update.subtract(mirror, mode.write_mode())).await;
+        update.check_patterns();
         Ok(update.into_report(mirror, mode).await)
     }
 
@@ -219,6 +220,8 @@ fn refusal_error(refused: BlockedRelease, roots: &[NamedRoot], wanted: &Wanted<'
 
 /// Counts the matches of patterns, and excuses those that the listing rules out.
 fn record_matches(named: &NamedPackages, update: &mut Update) {
+    update.patterns.extend(named.patterns.iter().cloned());
+
     let providers =
         named.providers.iter().filter(|required| required.necessity == Necessity::Matched);
     update.matched.extend(providers.map(|required| required.addr.to_string()));

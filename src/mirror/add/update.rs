@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
+use provender_foundation::address::PackagePattern;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::report::{Action, Summary, WriteMode};
 
@@ -58,6 +59,8 @@ pub(crate) struct Update {
     pub(super) selected: Selected,
     /// The addresses that patterns have matched.
     pub(super) matched: BTreeSet<String>,
+    /// Each pattern with the addresses that its source offers.
+    pub(super) patterns: Vec<(PackagePattern, Vec<String>)>,
     /// Whether a version is newly denied or allowed.
     pub(crate) changes_status: bool,
 }
@@ -101,6 +104,17 @@ impl Update {
         match self.selected.subtract(mirror, run).await {
             Ok(remainder) => self.remainder.merge(remainder),
             Err(error) => self.summary.failures.push(error),
+        }
+    }
+
+    /// Fails the run for each pattern that has only unavailable matches.
+    pub(super) fn check_patterns(&mut self) {
+        let taken = self.taken_addresses();
+
+        for (pattern, matches) in &self.patterns {
+            if !matches.iter().any(|address| taken.contains(address)) {
+                self.summary.failures.extend(self.remainder.pattern_error(pattern, matches));
+            }
         }
     }
 

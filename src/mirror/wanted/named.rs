@@ -29,6 +29,8 @@ pub(crate) struct NamedPackages {
     pub(crate) modules: Vec<ModuleMirrorRequirement>,
     /// The modules and module patterns that do not count, because only providers are wanted.
     pub(crate) filtered: Vec<String>,
+    /// Each pattern with its matches, also those for which another block decides.
+    pub(crate) patterns: Vec<(PackagePattern, Vec<String>)>,
     /// See [`Matches::blocked`].
     pub(crate) blocked: Vec<String>,
     /// See [`Matches::built_in`].
@@ -201,6 +203,10 @@ impl Collector<'_> {
         self.named.blocked.extend(blocked);
         self.named.built_in.extend(built_in);
         self.named.errors.extend(errors);
+
+        let mut addresses: Vec<_> = providers.iter().map(ToString::to_string).collect();
+        addresses.extend(modules.iter().map(ToString::to_string));
+        self.named.patterns.push((request.pattern.clone(), addresses));
 
         let providers = providers.into_iter().map(CatalogId::Provider);
         let all = providers.chain(modules.into_iter().map(CatalogId::Module));

@@ -86,6 +86,11 @@ pub(super) async fn move_matches(
     report.failed.sort();
     report.errors.extend(matches.errors);
 
+    if report.packages.is_empty() && report.failed.is_empty() {
+        let addresses: Vec<_> = moves.iter().map(|package| package.from.to_string()).collect();
+        report.errors.extend(remainder.pattern_error(&from, &addresses));
+    }
+
     let dry_run = request.mode == WriteMode::DryRun;
     Ok(MovedMatches {
         address: to.to_string(),

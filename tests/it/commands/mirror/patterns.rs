@@ -214,6 +214,25 @@ fn newly_denied_matches_count_as_skipped_in_every_mode() {
 }
 
 #[test]
+fn pattern_fails_if_all_matches_lack_the_platform_or_the_release() {
+    let fixture = registry();
+
+    for (line, text) in [
+        ("mirror HOST/*/* --platform linux_amd46 --to mirror", "has the requested platforms"),
+        ("mirror HOST/**@>=9 --to mirror", "no match of `HOST/**` has a suitable release"),
+        ("mirror HOST/**@>=9 --to mirror --dry-run", "has a suitable release"),
+        ("mirror HOST/*/*/*@>=9 HOST/other/* --to mirror", "no match of `HOST/*/*/*`"),
+        ("publish tf.example.test/**@9.0.0 --from HOST --mirror own", "has a suitable release"),
+    ] {
+        assert_says(&run(&fixture, line).expect_code(12), text);
+    }
+    assert_eq!(listed(&fixture), "other/net@2");
+
+    write_project(&fixture, &[r#"deny "**" {}"#]);
+    run(&fixture, "mirror HOST/** --to empty").expect_code(0);
+}
+
+#[test]
 fn kind_without_a_listing_fails_only_if_the_host_offers_it() {
     for (unlisted, other, narrower, expected) in [
         ("providers", "modules", "HOST/other/*/*", "other/vpc/aws@2"),
