@@ -233,6 +233,10 @@ impl Reader<'_> {
                 "latest" => arguments.count = problems.decode_value(argument, read_count),
                 "per" => arguments.per = problems.decode_value(argument, read_grouping),
                 "min_age" => arguments.min_age = problems.decode_value(argument, parse_duration),
+                name @ ("all_versions" | "all-versions") => problems.add(
+                    argument.offset,
+                    format!("unknown argument `{name}`; write `latest = \"all\"`"),
+                ),
                 name => problems.add(
                     argument.offset,
                     unknown_name_message("argument", name, &PACKAGE_ARGUMENTS),
@@ -356,7 +360,12 @@ fn read_exclusion(text: &str) -> Result<DirPattern, HclMessage> {
 }
 
 fn read_count(text: &str) -> Result<NonZeroUsize, HclMessage> {
-    text.parse().map_err(|_| "expected a whole number of at least 1 in `latest`".into())
+    if text == "all" {
+        return Ok(LatestVersions::ALL.count);
+    }
+
+    text.parse()
+        .map_err(|_| "expected `\"all\"` or a whole number of at least 1 in `latest`".into())
 }
 
 fn read_grouping(text: &str) -> Result<VersionGrouping, HclMessage> {

@@ -189,7 +189,7 @@ allow "a/b@" {}
         "9: a `deny` block must have one label, an address, not 2",
         "10: unknown argument `raeson`; did you mean `reason`?",
         "11: a block with `*` for the host can only have `min_age`",
-        "12: expected a whole number of at least 1 in `latest`",
+        "12: expected `\"all\"` or a whole number of at least 1 in `latest`",
         "13: expected `major` or `minor` in `per`",
         "15: unknown argument `version`; did you mean `versions`?",
         "16: unexpected block `x` in `provider`",

@@ -233,6 +233,24 @@ fn pattern_fails_if_all_matches_lack_the_platform_or_the_release() {
 }
 
 #[test]
+fn block_can_select_and_keep_all_versions() {
+    let fixture = registry();
+    write_project(&fixture, &[r#"provider "HOST/other/*" { all_versions = true }"#]);
+    assert_says(&fixture.mirror([]), r#"write `latest = "all"`"#);
+
+    let blocks = [
+        r#"provider "HOST/other/*" { latest = "all" }"#,
+        r#"module "HOST/other/vpc/aws" { latest = "all" }"#,
+    ];
+    write_project(&fixture, &blocks);
+    fixture.mirror([]).expect_code(0);
+    expire_requests(&fixture);
+    prune(&fixture, ["--yes"]).expect_code(0);
+
+    assert_eq!(listed(&fixture), "other/net@1 other/net@2 other/vpc/aws@1 other/vpc/aws@2");
+}
+
+#[test]
 fn kind_without_a_listing_fails_only_if_the_host_offers_it() {
     for (unlisted, other, narrower, expected) in [
         ("providers", "modules", "HOST/other/*/*", "other/vpc/aws@2"),
