@@ -51,6 +51,19 @@ impl PackagePattern {
             .hint("name each package; only `mirror` and `publish --from` take patterns"))
     }
 
+    /// Suggests the pattern for a `HOST` or `HOST/NAMESPACE`, which may be written as a URL.
+    pub fn hint_for_prefix(text: &str) -> Option<String> {
+        let prefix = text.trim_start_matches("https://").trim_end_matches('/');
+        if !prefix.starts_with(char::is_alphanumeric) {
+            return None;
+        }
+
+        // A pattern with `**` has a host, so the tool does not matter.
+        let pattern = format!("{prefix}/{ANY_PACKAGE}");
+        let is_valid = Self::parse(&pattern, Tool::Terraform).is_ok();
+        is_valid.then(|| format!("for all its packages, write `'{pattern}'`"))
+    }
+
     /// Parses an address with `*` for whole parts, `HOST/**` or `HOST/NAMESPACE/**`. Only the first
     /// form may leave out the default host of `tool`.
     ///

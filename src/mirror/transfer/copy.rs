@@ -77,11 +77,14 @@ fn pruned_hint(source: &MirrorLocation, destination: &Mirror, filter: &CopyFilte
 }
 
 fn source_location<'c>(context: &'c RunContext<'_>) -> Result<&'c MirrorLocation, Diagnostic> {
-    context.settings.source_mirror().filter(|source| source.has_file_access()).ok_or_else(|| {
-        ExitCode::Usage
-            .error("only a directory, a bucket or an OCI registry can be copied as a whole")
-            .hint(
-                "name the providers instead: `provender mirror hashicorp/aws --from URL --to DEST`",
-            )
-    })
+    let host = match context.settings.source_mirror() {
+        Some(MirrorLocation::Http(url)) => url.authority().rsplit('@').next().unwrap_or_default(),
+        Some(source) => return Ok(source),
+        None => "HOST",
+    };
+
+    Err(ExitCode::Usage
+        .error("only a directory, a bucket or an OCI registry can be copied as a whole")
+        .hint(format!("for a server's own releases, run `provender mirror '{host}/**' --all-versions --to DEST`"))
+        .hint("or name the providers: `provender mirror hashicorp/aws --from URL --to DEST`"))
 }

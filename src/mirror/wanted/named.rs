@@ -88,6 +88,9 @@ impl Collector<'_> {
         for text in arguments {
             if PackagePattern::looks_like(text) {
                 patterns.push(self.parse_pattern(text)?);
+            } else if let Some(hint) = PackagePattern::hint_for_prefix(text) {
+                let message = format!("`{text}` has too few parts for an address");
+                return Err(ExitCode::Usage.error(message).hint(hint));
             } else if ModuleRequest::looks_like_module(text) {
                 let request = self.context.parse_module(text)?;
                 self.require_registry(&request.addr.for_display(self.context.tool))?;

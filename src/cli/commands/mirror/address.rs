@@ -4,6 +4,8 @@ use std::ffi::OsString;
 
 use clap::{Command, CommandFactory, value_parser};
 
+use provender_foundation::address::PackagePattern;
+
 use crate::definition::Cli;
 
 /// The id of the positional argument.
@@ -35,7 +37,7 @@ pub(crate) fn mirror_address_hint(args: &[OsString]) -> Option<String> {
 
     let subcommands: Vec<&str> =
         parser.find_subcommand("mirror")?.get_subcommands().map(Command::get_name).collect();
-    Some(suggest(word, &subcommands))
+    Some(PackagePattern::hint_for_prefix(word).unwrap_or_else(|| suggest(word, &subcommands)))
 }
 
 fn suggest(word: &str, subcommands: &[&str]) -> String {

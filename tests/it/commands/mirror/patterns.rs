@@ -251,6 +251,22 @@ fn block_can_select_and_keep_all_versions() {
 }
 
 #[test]
+fn host_or_namespace_alone_leads_to_its_pattern() {
+    let fixture = registry();
+
+    for (arguments, pattern) in [
+        ("HOST", "'HOST/**'"),
+        ("https://HOST/", "'HOST/**'"),
+        ("HOST/acme", "'HOST/acme/**'"),
+        ("localhost:8443/acme/", "'localhost:[PORT]/acme/**'"),
+        ("copy --from https://HOST:8443", "'HOST:8443/**'"),
+    ] {
+        let outcome = run(&fixture, &format!("mirror {arguments} --to mirror"));
+        assert_says(&outcome.expect_code(2), pattern);
+    }
+}
+
+#[test]
 fn kind_without_a_listing_fails_only_if_the_host_offers_it() {
     for (unlisted, other, narrower, expected) in [
         ("providers", "modules", "HOST/other/*/*", "other/vpc/aws@2"),
