@@ -113,11 +113,19 @@ impl Table {
 fn longest_words(rows: &[Vec<String>]) -> Vec<usize> {
     let longest = |column: usize| {
         let cells = rows.iter().filter_map(|row| row.get(column));
-        let words = cells.flat_map(|cell| cell.split([' ', '\n']));
+        let words = cells.flat_map(|cell| words(cell));
         words.map(|word| word.chars().count()).max().unwrap_or(0)
     };
 
     (0..rows.iter().map(Vec::len).max().unwrap_or(0)).map(longest).collect()
+}
+
+/// A size with its unit counts as one word.
+fn words(cell: &str) -> Vec<&str> {
+    match cell.split_once(' ') {
+        Some((_, "B" | "KiB" | "MiB" | "GiB")) => vec![cell],
+        Some(_) | None => cell.split([' ', '\n']).collect(),
+    }
 }
 
 #[cfg(test)]
@@ -131,6 +139,20 @@ mod tests {
 
         let text = table.render_within(None).to_string();
         assert!(text.ends_with(&format!("{}…  y\n", "x".repeat(MAX_CELL_CHARS))));
+    }
+
+    #[test]
+    fn size_stays_on_one_line() {
+        for size in ["151 B", "12.5 MiB"] {
+            let mut table = Table::new(&["address", "size", "verified as"]);
+            let row = ["tf.example.com/acme/net", size, "signed by a known key"];
+            table.add_row(row.map(str::to_owned).to_vec());
+
+            for width in 30..60 {
+                let text = table.render_within(Some(width)).to_string();
+                assert!(text.contains(size), "{text}");
+            }
+        }
     }
 
     #[test]
