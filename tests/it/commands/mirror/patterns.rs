@@ -267,6 +267,17 @@ fn host_or_namespace_alone_leads_to_its_pattern() {
 }
 
 #[test]
+fn private_host_that_refuses_the_listing_asks_for_a_login() {
+    let fixture = registry();
+    fixture.registry.route("/v1/providers/", Reply::status(401));
+    let host = fixture.registry.host();
+
+    let outcome = run(&fixture, &format!("mirror {host}/*/* --to mirror")).expect_code(4);
+
+    assert_says(&outcome, "provender login localhost:[PORT]");
+}
+
+#[test]
 fn kind_without_a_listing_fails_only_if_the_host_offers_it() {
     for (unlisted, other, narrower, expected) in [
         ("providers", "modules", "HOST/other/*/*", "other/vpc/aws@2"),
