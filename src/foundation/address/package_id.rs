@@ -2,12 +2,14 @@
 
 use std::fmt;
 
+use serde::{Deserialize, Serialize};
+
 use crate::address::platform::Platform;
 use crate::address::provider::ProviderAddr;
 use crate::version::Version;
 
 /// A provider package: address, version and platform.
-#[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct PackageId {
     /// The source address, which names the origin registry even for a mirrored package.
     pub addr: ProviderAddr,

@@ -3,11 +3,14 @@
 use std::fmt;
 use std::str::FromStr;
 
+use serde::{Deserialize, Serialize};
+
 use crate::hash::digest::Sha256Digest;
 use crate::serde_string::{deserialize_from_string, serialize_as_string};
 
 /// Distinguishes a downloaded package from others with the same name.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum PackageIdentity {
     /// A git repository at this commit.
     Commit(CommitId),

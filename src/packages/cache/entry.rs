@@ -18,6 +18,7 @@ use provender_protocols::signature::Verdict;
 
 use crate::cache::error::CacheError;
 use crate::cache::layout::CacheLayout;
+use crate::cache::lifecycle::EntryKey;
 use crate::cache::packages::PackageCache;
 use crate::cache::record::CacheRecord;
 use crate::provider::verify::{
@@ -128,7 +129,7 @@ impl CacheEntry {
             return Ok(Some(archive));
         }
 
-        fs::touch(&self.layout().lock(self.digest));
+        self.cache.mark_used(EntryKey::Provider(self.digest));
         if let Some(mut record) = record
             && record.archive != archive.fingerprint()
         {
@@ -150,7 +151,7 @@ impl CacheEntry {
     ) -> Result<Option<(VerifiedPackage, PublishedHashes)>, CacheError> {
         let real_id = self.cache.real_id(id);
         let verification =
-            self.read_record().and_then(|mut record| record.verifications.remove(&real_id));
+            self.read_record().and_then(|record| record.verification(&real_id).cloned());
         let Some(verification) = verification else {
             return Ok(None);
         };
@@ -238,7 +239,7 @@ impl CacheEntry {
                 archive: self.persist_archive(file)?,
                 contents: contents.clone(),
                 files: None,
-                verifications: BTreeMap::new(),
+                verifications: Vec::new(),
             },
         };
 
@@ -317,7 +318,7 @@ impl CacheEntry {
         fs::remove_dir_all(&layout.unpacked(self.digest))?;
         fs::remove_dir_all(&layout.archive(self.digest))?;
 
-        for id in record.iter().flat_map(|record| record.verifications.keys()) {
+        for id in record.iter().flat_map(CacheRecord::packages) {
             fs::remove_dir_all(&layout.index_entry(id, self.digest))?;
         }
 
@@ -333,9 +334,8 @@ impl CacheEntry {
     }
 
     fn write_record(&self, record: &CacheRecord) -> Result<(), CacheError> {
-        self.cache.mark_grown();
         let path = self.layout().record(self.digest);
-        Ok(fs::write_atomically(&path, record.render().as_bytes(), Durability::Unsynced)?)
+        self.cache.insert_record(EntryKey::Provider(self.digest), &path, record)
     }
 
     /// Whether the unpacked files are exactly those that were recorded.
@@ -369,7 +369,7 @@ impl CacheEntry {
             archive,
             contents: ContentHashes::new(package.id().addr.ty(), &contents),
             files: Some(files),
-            verifications: BTreeMap::new(),
+            verifications: Vec::new(),
         })
     }
 
@@ -399,9 +399,7 @@ impl CacheEntry {
         record.verifications = old.map(|old| old.verifications.clone()).unwrap_or_default();
         let verification =
             CachedVerification { verdict: package.verdict().clone(), published: published.clone() };
-        if record.verifications.get(id).is_none_or(|old| verification.replaces(old)) {
-            record.verifications.insert(id.clone(), verification);
-        }
+        record.add_verification(id, verification);
 
         let index_entry = self.layout().index_entry(id, self.digest);
         if !index_entry.unchecked().exists() {
@@ -422,7 +420,7 @@ impl CacheEntry {
             self.write_record(record)?;
         }
 
-        fs::touch(&self.layout().lock(self.digest));
+        self.cache.mark_used(EntryKey::Provider(self.digest));
         Ok(())
     }
 

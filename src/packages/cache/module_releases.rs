@@ -12,20 +12,17 @@ use serde::{Deserialize, Serialize};
 
 use provender_foundation::address::{ModuleAddr, PackageDir, Tool};
 use provender_foundation::fs;
-use provender_foundation::fs::{Durability, RootedPath};
+use provender_foundation::fs::RootedPath;
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
 
 use crate::cache::error::CacheError;
+use crate::cache::lifecycle::{read_json, write_json};
 use crate::cache::modules::ModuleCacheKey;
 use crate::cache::packages::PackageCache;
 
-const FORMAT_VERSION: &str = "1.0";
-const SUPPORTED_MAJOR_PREFIX: &str = "1.";
-const MAX_ENTRY_BYTES: u64 = 1 << 20;
-
 /// The location of a module version's package, as its registry last returned it.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct CachedRelease {
     /// Identifies the package's source in the cache.
     pub(crate) key: ModuleCacheKey,
@@ -42,13 +39,10 @@ pub struct ModuleReleaseIndex {
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-struct ReleaseJson {
-    format_version: String,
+struct IndexEntry {
     address: String,
-    version: String,
-    key: String,
-    source: String,
-    subdir: String,
+    version: ModuleVersion,
+    release: CachedRelease,
 }
 
 impl PackageCache {
@@ -73,11 +67,8 @@ impl ModuleReleaseIndex {
         let modules = self.cache.modules();
         let mut versions = Vec::new();
         for name in fs::file_names(dir.unchecked())? {
-            let Ok(bytes) = fs::read_capped(dir.join(&name).unchecked(), MAX_ENTRY_BYTES) else {
-                continue;
-            };
-            let release =
-                parse_entry(&bytes, addr).filter(|(_, release)| modules.has_source(release.key));
+            let release = read_entry(&dir.join(&name), addr)
+                .filter(|(_, release)| modules.has_source(release.key));
             versions.extend(release.map(|(version, _)| version));
         }
 
@@ -91,9 +82,7 @@ impl ModuleReleaseIndex {
         tool: Tool,
         version: &ModuleVersion,
     ) -> Option<CachedRelease> {
-        let bytes =
-            fs::read_capped(self.path(addr, tool, version).unchecked(), MAX_ENTRY_BYTES).ok()?;
-        let (stored_version, release) = parse_entry(&bytes, addr)?;
+        let (stored_version, release) = read_entry(&self.path(addr, tool, version), addr)?;
         (stored_version == *version).then_some(release)
     }
 
@@ -110,23 +99,12 @@ impl ModuleReleaseIndex {
         version: &ModuleVersion,
         release: &CachedRelease,
     ) -> Result<(), CacheError> {
-        let document = ReleaseJson {
-            format_version: FORMAT_VERSION.to_owned(),
+        let entry = IndexEntry {
             address: addr.to_string(),
-            version: version.to_string(),
-            key: release.key.digest().to_string(),
-            source: release.source.clone(),
-            subdir: release.subdir.to_string(),
+            version: version.clone(),
+            release: release.clone(),
         };
-        let text = serde_json::to_string_pretty(&document).expect("texts make JSON");
-
-        let path = self.path(addr, tool, version);
-        let current = fs::read_capped(path.unchecked(), MAX_ENTRY_BYTES);
-        if current.is_ok_and(|current| current == text.as_bytes()) {
-            return Ok(());
-        }
-
-        Ok(fs::write_atomically(&path, text.as_bytes(), Durability::Unsynced)?)
+        write_json(&self.path(addr, tool, version), &entry)
     }
 
     fn path(&self, addr: &ModuleAddr, tool: Tool, version: &ModuleVersion) -> RootedPath {
@@ -142,20 +120,9 @@ impl ModuleReleaseIndex {
     }
 }
 
-/// Parses an entry. File systems may treat two module addresses as the same path, so the address in
+/// Reads an entry. File systems may treat two module addresses as the same path, so the address in
 /// the entry decides.
-fn parse_entry(bytes: &[u8], addr: &ModuleAddr) -> Option<(ModuleVersion, CachedRelease)> {
-    let document: ReleaseJson = serde_json::from_slice(bytes).ok()?;
-    if !document.format_version.starts_with(SUPPORTED_MAJOR_PREFIX)
-        || document.address != addr.to_string()
-    {
-        return None;
-    }
-
-    let release = CachedRelease {
-        key: ModuleCacheKey::from_digest(document.key.parse().ok()?),
-        source: document.source,
-        subdir: document.subdir.parse().ok()?,
-    };
-    Some((document.version.parse().ok()?, release))
+fn read_entry(path: &RootedPath, addr: &ModuleAddr) -> Option<(ModuleVersion, CachedRelease)> {
+    let entry: IndexEntry = read_json(path)?;
+    (entry.address == addr.to_string()).then_some((entry.version, entry.release))
 }

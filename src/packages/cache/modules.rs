@@ -21,6 +21,7 @@
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
+use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 use provender_foundation::fs;
@@ -30,29 +31,21 @@ use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 use crate::cache::entry::CacheCorruption;
 use crate::cache::error::CacheError;
 use crate::cache::layout::{CacheLayout, parse_digest};
+use crate::cache::lifecycle::{EntryKey, read_json, write_json};
 use crate::cache::module_record::{ModuleCacheRecord, format_identity, parse_identity};
 use crate::cache::packages::PackageCache;
 
-/// A record is one line of text.
-const MAX_RECORD_BYTES: u64 = 1 << 20;
 const LATEST_FILE_NAME: &str = "latest";
-/// How much of a damaged `latest` file is reported.
-const MAX_EXCERPT_CHARS: usize = 80;
 const RECORD_SUFFIX: &str = ".json";
 
 /// The SHA-256 of a module source's text. All cached packages of that source are stored under it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct ModuleCacheKey(Sha256Digest);
 
 impl ModuleCacheKey {
     /// The key for a source's exact text, including secrets.
     pub(crate) fn from_source(source: &str) -> Self {
         Self(Sha256Digest(Sha256::digest(source).into()))
-    }
-
-    /// Restores a key from its [`Self::digest`].
-    pub(crate) fn from_digest(digest: Sha256Digest) -> Self {
-        Self(digest)
     }
 
     /// The digest of the source's text.
@@ -93,10 +86,9 @@ impl ModuleCache {
         self.latest(key).is_some()
     }
 
-    /// The last known identity of the source, if that package is cached. Without a valid `latest`
-    /// file, the only package of the source. Blocks.
+    /// The last known identity of the source, if that package is cached. Blocks.
     pub(crate) fn latest(&self, key: ModuleCacheKey) -> Option<PackageIdentity> {
-        let latest = self.read_latest(key).or_else(|| self.sole_identity(key))?;
+        let latest = read_json(&self.dir(key).join(LATEST_FILE_NAME))?;
         self.contains(key, &latest).then_some(latest)
     }
 
@@ -104,22 +96,6 @@ impl ModuleCache {
     pub(crate) fn contains(&self, key: ModuleCacheKey, identity: &PackageIdentity) -> bool {
         // In a shared cache, anyone can forge a record.
         !self.cache.is_shared() && self.read_record(key, identity).is_some()
-    }
-
-    fn read_latest(&self, key: ModuleCacheKey) -> Option<PackageIdentity> {
-        let text =
-            fs::read_capped(self.dir(key).join(LATEST_FILE_NAME).unchecked(), MAX_RECORD_BYTES)
-                .ok()?;
-        parse_identity(str::from_utf8(&text).ok()?)
-    }
-
-    fn sole_identity(&self, key: ModuleCacheKey) -> Option<PackageIdentity> {
-        let names = fs::file_names(self.dir(key).unchecked()).ok()?;
-        let records = names.iter().filter_map(|name| name.strip_suffix(RECORD_SUFFIX));
-        let mut identities = records.filter_map(parse_identity);
-
-        let only = identities.next()?;
-        identities.next().is_none().then_some(only)
     }
 
     /// Whether a download would add the `expected` package, or else the first one of its source.
@@ -161,7 +137,7 @@ impl ModuleCache {
             return None;
         }
 
-        self.touch(key, identity);
+        self.cache.mark_used(EntryKey::Module(identity));
         Some(self.tree_path(key, identity)?.unchecked().to_owned())
     }
 
@@ -185,7 +161,7 @@ impl ModuleCache {
 
         let copied = fs::copy_tree_hashed(tree.unchecked(), dest);
         if copied.as_ref().is_ok_and(|copied| *copied == record.content) {
-            self.touch(key, identity);
+            self.cache.mark_used(EntryKey::Module(identity));
             return Ok(true);
         }
 
@@ -225,11 +201,10 @@ impl ModuleCache {
 
         // The package may already be cached, for example if the same archive was downloaded again.
         if self.is_intact(key, identity)? {
-            self.touch(key, identity);
+            self.cache.mark_used(EntryKey::Module(identity));
             return self.set_latest(key, identity);
         }
 
-        self.cache.mark_grown();
         let staged = TempDir::create_beside(&target)?;
         let content = staged.path().join("tree");
         fs::create_dir_all(&content)?;
@@ -248,7 +223,7 @@ impl ModuleCache {
         // The old record does not match the new tree, so a process that reads now uses neither.
         fs::move_into_place(&content, &target, Durability::Unsynced)?;
         let path = self.record_path(key, identity);
-        fs::write_atomically(&path, record.render().as_bytes(), Durability::Unsynced)?;
+        self.cache.insert_record(EntryKey::Module(identity), &path, &record)?;
         self.set_latest(key, identity)
     }
 
@@ -258,54 +233,7 @@ impl ModuleCache {
         key: ModuleCacheKey,
         identity: &PackageIdentity,
     ) -> Result<(), CacheError> {
-        let Some(name) = format_identity(identity) else {
-            return Ok(());
-        };
-
-        let path = self.dir(key).join(LATEST_FILE_NAME);
-        let current = fs::read_capped(path.unchecked(), MAX_RECORD_BYTES);
-        if current.is_ok_and(|current| current == name.as_bytes()) {
-            return Ok(());
-        }
-
-        Ok(fs::write_atomically(&path, name.as_bytes(), Durability::Unsynced)?)
-    }
-
-    /// Like [`Self::set_latest`], but only if there is no valid `latest` file. Blocks.
-    pub(crate) fn repair_latest(
-        &self,
-        key: ModuleCacheKey,
-        identity: &PackageIdentity,
-    ) -> Result<(), CacheError> {
-        match self.read_latest(key) {
-            Some(_) => Ok(()),
-            None => self.set_latest(key, identity),
-        }
-    }
-
-    /// Deletes invalid `latest` files, and returns what they contained. Blocks.
-    pub(crate) fn remove_corrupted_latest_files(&self) -> Result<Vec<CacheCorruption>, CacheError> {
-        let mut corruptions = Vec::new();
-        for key in self.keys()? {
-            let path = self.dir(key).join(LATEST_FILE_NAME);
-            if !path.unchecked().exists() || self.read_latest(key).is_some() {
-                continue;
-            }
-
-            let bytes = fs::read_capped(path.unchecked(), MAX_RECORD_BYTES).unwrap_or_default();
-            let text = String::from_utf8_lossy(&bytes);
-            let text: String = text.chars().take(MAX_EXCERPT_CHARS).collect();
-
-            let _lock = self.lock(key)?;
-            fs::remove_dir_all(&path)?;
-            corruptions.push(CacheCorruption {
-                path: path.unchecked().to_owned(),
-                actual: Some(text.escape_debug().to_string()),
-                expected: "the name of a package".to_owned(),
-            });
-        }
-
-        Ok(corruptions)
+        write_json(&self.dir(key).join(LATEST_FILE_NAME), identity)
     }
 
     /// Lists all packages, sorted by key and identity. Blocks.
@@ -430,9 +358,8 @@ impl ModuleCache {
         key: ModuleCacheKey,
         identity: &PackageIdentity,
     ) -> Option<ModuleCacheRecord> {
-        let bytes =
-            fs::read_capped(self.record_path(key, identity).unchecked(), MAX_RECORD_BYTES).ok()?;
-        ModuleCacheRecord::parse(&bytes).filter(|record| record.identity == *identity)
+        read_json::<ModuleCacheRecord>(&self.record_path(key, identity))
+            .filter(|record| record.identity == *identity)
     }
 
     fn keys(&self) -> Result<Vec<ModuleCacheKey>, CacheError> {
@@ -448,20 +375,13 @@ impl ModuleCache {
 
     fn stat(&self, key: ModuleCacheKey, identity: &PackageIdentity) -> Option<CachedModule> {
         let record = self.read_record(key, identity)?;
-        let metadata = self.record_path(key, identity).unchecked().metadata();
         Some(CachedModule {
             key,
             identity: identity.clone(),
             source: record.source,
             bytes: record.content.bytes,
-            last_used: metadata.and_then(|metadata| metadata.modified()).ok(),
+            last_used: self.cache.last_used(EntryKey::Module(identity)),
         })
-    }
-
-    /// Sets the time of the record, which is the time of the last use. This fails in a read-only
-    /// cache, but nothing is deleted from one either.
-    fn touch(&self, key: ModuleCacheKey, identity: &PackageIdentity) {
-        fs::touch(&self.record_path(key, identity));
     }
 
     /// Deletes the record first, so that it never describes missing files.

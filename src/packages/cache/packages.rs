@@ -20,7 +20,6 @@
 //! - a record or directory from another program: parsed strictly, links refused, paths built only
 //!   from digests and validated values.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -35,10 +34,8 @@ use provender_protocols::signature::{GpgEnforcement, RevokedKeys, Verdict};
 use crate::cache::dir_hashes::DirHashCache;
 use crate::cache::error::CacheError;
 use crate::cache::layout::{CacheLayout, parse_digest};
+use crate::cache::lifecycle::{EntryKey, read_json};
 use crate::cache::record::CacheRecord;
-
-/// A record for thousands of files has a few hundred kilobytes.
-const MAX_RECORD_BYTES: u64 = 64 << 20;
 
 /// Backup programs skip directories that contain this file.
 const CACHEDIR_TAG_NAME: &str = "CACHEDIR.TAG";
@@ -310,12 +307,8 @@ impl PackageCache {
     /// The record of an archive, trusted or not. A record that is damaged or about another archive
     /// is ignored.
     pub(crate) fn read_record(&self, digest: Sha256Digest) -> Option<CacheRecord> {
-        let bytes = provender_foundation::fs::read_capped(
-            self.layout.record(digest).unchecked(),
-            MAX_RECORD_BYTES,
-        )
-        .ok()?;
-        CacheRecord::parse(&bytes).filter(|record| record.digest == digest)
+        read_json::<CacheRecord>(&self.layout.record(digest))
+            .filter(|record| record.digest == digest)
     }
 
     fn stat(&self, digest: Sha256Digest) -> CachedProvider {
@@ -324,8 +317,6 @@ impl PackageCache {
         let files =
             provender_foundation::fs::fingerprint_files(self.layout.unpacked(digest).unchecked())
                 .unwrap_or_default();
-        let modified = fs::metadata(self.layout.lock(digest).unchecked())
-            .and_then(|metadata| metadata.modified());
 
         CachedProvider {
             digest,
@@ -336,7 +327,7 @@ impl PackageCache {
             archive_bytes: size(self.layout.archive(digest).unchecked())
                 + size(self.layout.partial(digest).unchecked()),
             unpacked_bytes: files.values().map(|fingerprint| fingerprint.size).sum(),
-            last_used: modified.ok(),
+            last_used: self.last_used(EntryKey::Provider(digest)),
         }
     }
 }

@@ -100,18 +100,7 @@ pub(crate) async fn verify_cache(
     let checked: Vec<_> = checks.buffered(jobs).collect().await;
     let findings = checked.into_iter().collect::<Result<Vec<_>, _>>()?;
 
-    let modules = cache.modules();
-    let latest_files = run_blocking(move || modules.remove_corrupted_latest_files()).await?;
-    let latest_files = latest_files.into_iter().map(|corruption| CacheFinding {
-        packages: Vec::new(),
-        module: None,
-        corruption,
-    });
-
-    Ok(CacheVerification {
-        contents,
-        findings: findings.into_iter().flatten().chain(latest_files).collect(),
-    })
+    Ok(CacheVerification { contents, findings: findings.into_iter().flatten().collect() })
 }
 
 /// Deletes the damaged cache files of `packages`, whose installed files were found damaged. The

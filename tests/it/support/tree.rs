@@ -67,6 +67,14 @@ pub fn restore(from: &Path, to: &Path) {
     }
 }
 
+/// Sets the modification time of all files below `root`.
+pub fn set_modified(root: &Path, time: std::time::SystemTime) {
+    for name in names(root).iter().filter(|name| !name.ends_with('/')) {
+        let file = fs::File::options().write(true).open(root.join(name));
+        file.and_then(|file| file.set_modified(time)).expect("the time can be set");
+    }
+}
+
 fn list_entries(root: &Path, describe: &dyn Fn(&[u8]) -> String) -> Vec<String> {
     let mut lines = Vec::new();
     if root.is_dir() {

@@ -10,6 +10,7 @@ use std::str::FromStr;
 
 use crate::address::git_name::contains_git_dir;
 use crate::address::module::subdir::{clean_path, split};
+use crate::serde_string::{deserialize_from_string, serialize_as_string};
 
 /// A directory in a package. `Display` separates its parts by `/`, and prints `.` for the package
 /// itself. A source may contain the wildcards `*` and `?` instead of a name.
@@ -82,6 +83,9 @@ impl FromStr for PackageDir {
         Ok(Self(clean))
     }
 }
+
+serialize_as_string!(PackageDir);
+deserialize_from_string!(PackageDir);
 
 impl fmt::Display for PackageDir {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

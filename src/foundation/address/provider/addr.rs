@@ -13,7 +13,7 @@ use crate::address::hostname::Hostname;
 use crate::address::provider::error::ProviderAddrError;
 use crate::address::provider::part::{normalize_type, parse_host, parse_namespace, parse_type};
 use crate::address::tool::Tool;
-use crate::serde_string::serialize_as_string;
+use crate::serde_string::{deserialize_from_string, serialize_as_string};
 
 const LEGACY_NAMESPACE: &str = "-";
 const DEFAULT_NAMESPACE: &str = "hashicorp";
@@ -220,6 +220,7 @@ impl fmt::Display for ProviderAddr {
 }
 
 serialize_as_string!(ProviderAddr);
+deserialize_from_string!(ProviderAddr);
 
 impl FromStr for ProviderAddr {
     type Err = ProviderAddrError;

@@ -7,6 +7,7 @@ use std::fs;
 use std::io::{self, Write};
 use std::path::Path;
 
+use serde::{Deserialize, Serialize};
 use sha2::Digest;
 use walkdir::DirEntry;
 
@@ -19,7 +20,7 @@ use crate::fs::tree::walk::{WalkLimits, metadata, walk};
 use crate::hash::{Sha256Digest, Sha256Hasher};
 
 /// The digest and size of a directory tree.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TreeDigest {
     /// Identifies the tree.
     pub digest: Sha256Digest,

@@ -92,16 +92,7 @@ impl ModuleCacheClient {
         let key = origin.cache_key();
         let dest = dest.to_owned();
 
-        let restored = run_blocking(move || {
-            let restored = copy_from_cache(&cache, key, identity, &dest)?;
-            let Some(restored) = restored else {
-                return Ok(None);
-            };
-            // If no latest package is recorded, record this one, although a newer one may exist.
-            cache.repair_latest(key, &restored).unwrap_or_else(log_error);
-            Ok(Some(restored))
-        });
-
+        let restored = run_blocking(move || copy_from_cache(&cache, key, identity, &dest));
         Self::ok_or_warn(restored.await).flatten()
     }
 

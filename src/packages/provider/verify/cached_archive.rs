@@ -16,6 +16,8 @@ use std::path::PathBuf;
 use std::sync::OnceLock;
 use std::time::SystemTime;
 
+use serde::{Deserialize, Serialize};
+
 use provender_foundation::address::PackageId;
 use provender_foundation::fs;
 use provender_foundation::fs::{DiskError, FileFingerprint, TempFile};
@@ -42,7 +44,7 @@ pub(crate) struct CachedArchive {
 }
 
 /// The cached result of verifying a package.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct CachedVerification {
     /// The verdict at that time.
     pub(crate) verdict: Verdict,

@@ -1,10 +1,12 @@
 //! The two `h1:` hashes of a provider archive.
 
+use serde::{Deserialize, Serialize};
+
 use provender_foundation::archive::PackageContents;
 use provender_foundation::hash::PackageHash;
 
 /// The `h1:` hashes of an archive whose contents were validated for one provider type.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ContentHashes {
     /// The provider type, e.g. `aws`.
     pub(crate) ty: String,

@@ -2,11 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use serde::{Deserialize, Serialize};
+
 use provender_foundation::hash::{HashScheme, PackageHash};
 
 /// Hashes that were published with a package, grouped by how far they are trusted once the package
 /// is verified (facts/providers 3.11).
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PublishedHashes {
     pub(crate) trust_source: TrustSource,
     /// The `zh:` hashes of all platforms in a signed document. Empty without a signature.
@@ -19,7 +21,8 @@ pub struct PublishedHashes {
 }
 
 /// What authenticates a package, from weakest to strongest.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum TrustSource {
     /// A mirror. This only counts for projects that use a mirror.
     #[default]
@@ -36,7 +39,7 @@ pub enum TrustSource {
 }
 
 /// Identifies a signing key, so that revocation and expiry can be checked later.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SignerIdentity {
     /// The fingerprint of the primary key, in upper-case hex digits.
     pub(crate) fingerprint: String,

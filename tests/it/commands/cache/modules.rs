@@ -10,7 +10,7 @@ use crate::commands::fixture::{HOST, without_digests};
 use crate::commands::module_fixture::{ModuleFixture, file};
 use crate::support::Reply;
 use crate::support::archive::{zh, zip};
-use crate::support::tree::names;
+use crate::support::tree::{names, set_modified};
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
@@ -256,9 +256,7 @@ fn with_filled_cache() -> ModuleFixture {
     let archive = fixture.server.url("/a.zip?token=x");
     fixture.root("a", [("x", &archive)]);
     fixture.install("a", []).expect_code(0);
-    let name = tree(&fixture).with_extension("json");
-    let record = fs::File::options().write(true).open(name).unwrap();
-    record.set_modified(SystemTime::now() - DAY * 30).unwrap();
+    set_modified(&fixture.fixture.cx.cache().join("v1/locks"), SystemTime::now() - DAY * 30);
 
     fixture.root("a", [("x", &repository.source("?ref=v1"))]);
     fixture.install("a", []).expect_code(0);
