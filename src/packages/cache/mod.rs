@@ -1,7 +1,8 @@
 //! The package cache: providers and modules by content, shared by all projects of a user.
 //!
 //! - `packages` has `PackageCache` and its trust rules; `layout` lists its files.
-//! - `lifecycle` inserts entries of all kinds, and marks them as used.
+//! - `lifecycle` inserts entries of all kinds, and marks them as used; `kept` marks those that
+//!   stay installed.
 //! - Providers: `entry` reads and changes one archive under a lock, `record` is its JSON record,
 //!   `queries` looks up hashes and signatures, and `link_mode` says how files are installed.
 //! - Modules: `modules` stores their files, `module_record` is their JSON record, and
@@ -15,6 +16,7 @@ mod dir_hashes;
 mod entry;
 mod error;
 mod gc;
+mod kept;
 mod layout;
 mod lifecycle;
 mod link_mode;

@@ -98,6 +98,17 @@ impl ModuleCache {
         !self.cache.is_shared() && self.read_record(key, identity).is_some()
     }
 
+    /// Marks the `locked` package of a source as used or, if that is not cached, its latest one.
+    /// Blocks.
+    pub(crate) fn mark_used(&self, key: ModuleCacheKey, locked: Option<&PackageIdentity>) {
+        let locked = locked.filter(|locked| self.read_record(key, locked).is_some());
+        let identity = locked.cloned().or_else(|| read_json(&self.dir(key).join(LATEST_FILE_NAME)));
+
+        if let Some(identity) = identity {
+            self.cache.mark_used(EntryKey::Module(&identity));
+        }
+    }
+
     /// Whether a download would add the `expected` package, or else the first one of its source.
     /// Blocks.
     pub(crate) fn would_add(

@@ -25,6 +25,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::SystemTime;
 
+use parking_lot::{Mutex, MutexGuard};
+
 use provender_foundation::address::{Hostname, PackageId, Platform, ProviderAddr};
 use provender_foundation::fs::{DiskError, Durability, RootedPath, TempDir, TempFile};
 use provender_foundation::hash::Sha256Digest;
@@ -33,6 +35,7 @@ use provender_protocols::signature::{GpgEnforcement, RevokedKeys, Verdict};
 
 use crate::cache::dir_hashes::DirHashCache;
 use crate::cache::error::CacheError;
+use crate::cache::kept::KeptPackages;
 use crate::cache::layout::{CacheLayout, parse_digest};
 use crate::cache::lifecycle::{EntryKey, read_json};
 use crate::cache::record::CacheRecord;
@@ -55,6 +58,7 @@ pub struct PackageCache {
     backend_host: Option<Hostname>,
     /// Whether this handle or a clone of it has added anything.
     has_grown: Arc<AtomicBool>,
+    kept: Arc<Mutex<KeptPackages>>,
     /// The directory of a temporary cache, which is deleted with the last handle.
     temporary: Option<Arc<TempDir>>,
 }
@@ -125,6 +129,7 @@ impl PackageCache {
             enforcement: GpgEnforcement::default(),
             backend_host: None,
             has_grown: Arc::default(),
+            kept: Arc::default(),
             temporary: None,
         }
     }
@@ -169,6 +174,10 @@ impl PackageCache {
 
     pub(crate) fn revocations(&self) -> &RevokedKeys {
         &self.revocations
+    }
+
+    pub(crate) fn kept(&self) -> MutexGuard<'_, KeptPackages> {
+        self.kept.lock()
     }
 
     pub(crate) fn mark_grown(&self) {

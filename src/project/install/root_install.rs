@@ -159,6 +159,10 @@ impl<'a> RootInstall<'a> {
             return Ok(cached.map(|cached| self.cached_result(id.clone(), Action::Kept, cached)));
         }
 
+        if let Some(cache) = self.installer(fetcher).cached_fetcher.cache() {
+            cache.keep_provider(id);
+        }
+
         if let Some(lock) = self.matching_lock(id, fetcher.cache).await
             && self.make_executable(id).await.is_ok()
         {

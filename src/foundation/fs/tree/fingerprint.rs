@@ -201,10 +201,18 @@ pub fn backdate_files(dir: &RootedPath) -> Result<(), DiskError> {
     Ok(())
 }
 
-/// Sets the modification time of the file at `path` to now. Creates the file if it is missing. A
-/// failure is only logged: the file may be read-only, or belong to another user.
+/// Sets the modification time of the empty file at `path` to now. Creates the file if it is missing.
+/// A failure is only logged: the file may be read-only.
 pub fn touch(path: &RootedPath) {
-    let touched = path.checked().and_then(|path| set_modified(path, SystemTime::now()));
+    let touch = |path: &Path| {
+        let file = OpenOptions::new().write(true).create(true).truncate(false).open(path)?;
+        // Only the owner may set a time, but truncation updates it for any writer.
+        file.set_modified(SystemTime::now()).or_else(|_| file.set_len(0))
+    };
+
+    let touched = path
+        .checked()
+        .and_then(|path| touch(path).map_err(DiskError::wrap("set the time of", path)));
     touched.unwrap_or_else(|error| log_failure(&error));
 }
 

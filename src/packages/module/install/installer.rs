@@ -45,6 +45,7 @@ use crate::report::{Action, ModuleOutcome, Reporter, WriteMode, module_span};
 /// Installs the modules of all root modules in a run.
 pub struct ModuleInstaller<'i> {
     module_fetcher: CachedModuleFetcher<'i>,
+    cache: Option<PackageCache>,
     /// Holds the packages that installed modules are compared with.
     scratch: ScratchDir,
     tracked_files: TrackedFiles<'i>,
@@ -104,6 +105,7 @@ impl<'i> ModuleInstaller<'i> {
     ) -> Self {
         Self {
             module_fetcher: CachedModuleFetcher::new(resolver, cache),
+            cache: cache.cloned(),
             scratch: ScratchDir::new(temp_dir),
             tracked_files: TrackedFiles::new(&resolver.getter.git),
             changed_files,
@@ -176,6 +178,20 @@ impl<'i> ModuleInstaller<'i> {
             tree.manifest = modules_dir.read_manifest(root.tool)?;
             walk = start_walk(root)?;
         }
+    }
+
+    /// Marks the cached package of a module that stays installed as used.
+    pub(super) fn mark_used(
+        &self,
+        call: &UnresolvedCall,
+        kept: &KeptModule,
+        locked: Option<&LockedModule>,
+    ) {
+        let Some(cache) = &self.cache else { return };
+
+        let version = kept.entry.version.as_ref();
+        let identity = locked.map(|locked| &locked.identity);
+        cache.keep_module(self.resolver().tool(), &call.source, version, identity);
     }
 
     /// Reads the manifest and the install records of `root`.
@@ -394,6 +410,8 @@ impl TreeInstaller<'_, '_> {
     }
 
     fn keep(&mut self, call: UnresolvedCall, kept: KeptModule) {
+        self.installer.mark_used(&call, &kept, self.lock_check.lock_entry(&call));
+
         let KeptModule { entry, package, record, changes, warning } = kept;
         self.outcomes.push(ModuleOutcome::for_call(&call, entry.version.as_ref(), Action::Kept));
         self.walk.resolve_call(&call.key, package, entry.dir, entry.version);

@@ -1,0 +1,56 @@
+//! Marks packages as used that a run keeps installed, and so does not read from the cache. The
+//! next job may need them from there.
+
+use std::collections::BTreeSet;
+
+use provender_foundation::address::{ModuleSource, PackageId, Tool};
+use provender_foundation::hash::PackageIdentity;
+use provender_foundation::version::ModuleVersion;
+
+use crate::cache::lifecycle::EntryKey;
+use crate::cache::modules::ModuleCacheKey;
+use crate::cache::packages::PackageCache;
+
+/// The packages that this run has marked. Thousands of root modules may keep the same ones.
+#[derive(Debug, Default)]
+pub(crate) struct KeptPackages {
+    providers: BTreeSet<PackageId>,
+    modules: BTreeSet<(ModuleSource, Option<ModuleVersion>, Option<PackageIdentity>)>,
+}
+
+impl PackageCache {
+    /// Marks the entries of package `id` as used. Blocks at the first call for a package.
+    pub fn keep_provider(&self, id: &PackageId) {
+        if !self.kept().providers.insert(self.real_id(id)) {
+            return;
+        }
+
+        for digest in self.archive_digests(id).unwrap_or_default() {
+            self.mark_used(EntryKey::Provider(digest));
+        }
+    }
+
+    /// Marks the package of an installed module as used. Blocks at the first call for a package.
+    pub(crate) fn keep_module(
+        &self,
+        tool: Tool,
+        source: &ModuleSource,
+        version: Option<&ModuleVersion>,
+        locked: Option<&PackageIdentity>,
+    ) {
+        if !self.kept().modules.insert((source.clone(), version.cloned(), locked.cloned())) {
+            return;
+        }
+
+        let key = match source {
+            ModuleSource::Registry(module) => version
+                .and_then(|version| self.module_releases().find(&module.addr, tool, version))
+                .map(|release| release.key),
+            ModuleSource::Remote(module) => Some(ModuleCacheKey::from_source(module.package())),
+            ModuleSource::Local(_) => None,
+        };
+        if let Some(key) = key {
+            self.modules().mark_used(key, locked);
+        }
+    }
+}
