@@ -72,8 +72,9 @@ pub use tree::copy::{CopyMethod, CopyOptions, copy_tree, copy_tree_hashed};
 pub use tree::digest::{TreeDigest, hash_tree};
 pub use tree::directory::{TempDir, create_dir_all, remove_dir_all};
 pub use tree::fingerprint::{
-    FileFingerprint, backdate_and_fingerprint, backdate_files, fingerprint_files,
-    fingerprint_paths, fingerprint_tree, list_dirs_recursively, touch, wait_for_clock_tick,
+    FileFingerprint, PortableFingerprint, backdate_and_fingerprint, backdate_files,
+    fingerprint_files, fingerprint_paths, fingerprint_tree, list_dirs_recursively,
+    restore_fingerprints, touch, wait_for_clock_tick,
 };
 pub use tree::list::{file_names, sorted_entries};
 pub use tree::unshare::break_hard_links;

@@ -14,16 +14,16 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::archive::hash_directory;
-use provender_foundation::fs::{DiskError, Durability, FileFingerprint, RootedPath};
+use provender_foundation::fs::{DiskError, FileFingerprint, RootedPath};
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 
-const MAX_ENTRY_BYTES: u64 = 64 << 10;
+use crate::cache::lifecycle::{read_json, write_json};
 
 #[derive(Debug, Serialize, Deserialize)]
 struct DirHashEntry {
     /// One directory with these files.
     path: PathBuf,
-    h1: String,
+    h1: PackageHash,
 }
 
 /// The entries on disk, and the hashes that this run has already found. Clones share the latter.
@@ -58,7 +58,7 @@ impl DirHashCache {
 
         let cell = Arc::clone(self.hashes.lock().entry(key).or_default());
         let h1 = cell.get_or_init(|| {
-            let stored = read_entry(&self.entry_path(key)).and_then(|entry| entry.h1.parse().ok());
+            let stored = read_json(&self.entry_path(key)).map(|entry: DirHashEntry| entry.h1);
             stored.or_else(|| {
                 let h1 = hash_directory(dir).ok()?;
                 if !has_fingerprint(dir, key) {
@@ -76,30 +76,34 @@ impl DirHashCache {
     /// Stores the hash of `dir` under its fingerprint `key`. A failure is only logged.
     pub(crate) fn insert(&self, dir: &Path, key: Sha256Digest, h1: &PackageHash) {
         let path = provender_foundation::fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned());
-        // Paths that are not text cannot be stored, and the cache may be read-only.
-        let Ok(text) = serde_json::to_string(&DirHashEntry { path, h1: h1.to_string() }) else {
-            return;
-        };
 
-        if let Err(error) = provender_foundation::fs::write_atomically(
-            &self.entry_path(key),
-            text.as_bytes(),
-            Durability::Unsynced,
-        ) {
-            tracing::debug!("{error}: {}", error.source);
+        // Paths that are not text cannot be stored, and the cache may be read-only.
+        if path.to_str().is_some()
+            && let Err(error) =
+                write_json(&self.entry_path(key), &DirHashEntry { path, h1: h1.clone() })
+        {
+            tracing::debug!("{error}");
         }
     }
 
-    /// Stores the hash that `dir` has while its files have these fingerprints.
-    pub(crate) fn insert_files(
+    /// Stores the hash of all directories with hard links to these `files` of `dir`.
+    pub(crate) fn insert_for_hard_links(
         &self,
         dir: &Path,
-        files: &BTreeMap<String, FileFingerprint>,
+        mut files: BTreeMap<String, FileFingerprint>,
         h1: &PackageHash,
     ) {
-        if let Ok(dirs) = provender_foundation::fs::list_dirs_recursively(dir) {
-            self.insert(dir, entry_key(files, &dirs), h1);
+        let Ok(dirs) = provender_foundation::fs::list_dirs_recursively(dir) else { return };
+        for file in files.values_mut() {
+            file.changed_ns = 0;
         }
+
+        let key = entry_key(&files, &dirs);
+        let cell = Arc::clone(self.hashes.lock().entry(key).or_default());
+        cell.get_or_init(|| {
+            self.insert(dir, key, h1);
+            Some(h1.clone())
+        });
     }
 
     /// Removes the entries of directories that have changed or no longer exist.
@@ -110,7 +114,7 @@ impl DirHashCache {
                 fingerprint_dir(&entry.path)
                     .is_ok_and(|key| key.is_some_and(|key| self.entry_path(key) == entry_path))
             };
-            if !read_entry(&entry_path).is_some_and(is_current)
+            if !read_json(&entry_path).is_some_and(is_current)
                 && let Err(error) = provender_foundation::fs::remove_dir_all(&entry_path)
             {
                 tracing::debug!("{error}: {}", error.source);
@@ -130,12 +134,6 @@ impl DirHashCache {
     fn entry_path(&self, key: Sha256Digest) -> RootedPath {
         self.dir.join(format!("{key}.json"))
     }
-}
-
-fn read_entry(entry_path: &RootedPath) -> Option<DirHashEntry> {
-    let bytes =
-        provender_foundation::fs::read_capped(entry_path.unchecked(), MAX_ENTRY_BYTES).ok()?;
-    serde_json::from_slice(&bytes).ok()
 }
 
 /// Identifies the content of a directory without reading it; `None` if it could change without

@@ -2,7 +2,6 @@
 //!
 //! For threats see `packages`.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
@@ -11,16 +10,17 @@ use provender_foundation::address::PackageId;
 use provender_foundation::archive::hash_directory;
 use provender_foundation::fs;
 use provender_foundation::fs::{
-    DiskError, Durability, FileFingerprint, FileLock, TempDir, TempFile,
+    DiskError, Durability, FileFingerprint, FileLock, RootedPath, TempDir, TempFile,
 };
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_protocols::signature::Verdict;
 
 use crate::cache::error::CacheError;
 use crate::cache::layout::CacheLayout;
-use crate::cache::lifecycle::EntryKey;
+use crate::cache::lifecycle::{EntryKey, write_json};
 use crate::cache::packages::PackageCache;
 use crate::cache::record::CacheRecord;
+use crate::cache::unpacked::UnpackedFiles;
 use crate::provider::verify::{
     CachedArchive, CachedVerification, CheckLevel, ContentHashes, IntactArchive, PublishedHashes,
     VerifiedPackage,
@@ -38,10 +38,17 @@ pub struct CacheEntry {
 /// A provider package in the cache: its unpacked directory and that directory's `h1:` hash.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CachedPackage {
-    /// The unpacked files; `None` if they were unpacked for another provider type, or if a
-    /// read-only cache does not have them unchanged.
-    pub(crate) unpacked: Option<PathBuf>,
+    pub(crate) unpacked: PathBuf,
     pub(crate) h1_directory: PackageHash,
+}
+
+/// What an entry has to hold to replace a download.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum NeededContent {
+    /// The record is enough.
+    Hashes,
+    /// The unpacked files, or the archive.
+    Files,
 }
 
 /// A damaged file or directory of an entry.
@@ -79,9 +86,9 @@ impl PackageCache {
         Ok(CacheEntry { cache: self.clone(), digest, lock })
     }
 
-    /// Whether an archive can still be used although the cache is not writable.
+    /// Whether an entry can still be used although the cache is not writable.
     fn is_read_only_hit(&self, error: &DiskError, digest: Sha256Digest) -> bool {
-        error.is_access_denied() && self.has_archive(digest)
+        error.is_access_denied() && (self.has_archive(digest) || self.read_record(digest).is_some())
     }
 }
 
@@ -94,28 +101,45 @@ impl CacheEntry {
         self.digest
     }
 
-    /// The archive, if it exists and matches its digest. A damaged archive is deleted together with
-    /// everything derived from it. Blocks, and hashes the archive unless its record is current.
-    pub(crate) fn archive(&self) -> Result<Option<IntactArchive>, CacheError> {
+    /// The archive of package `id`, if the entry has what is `needed`. Checks the archive's file
+    /// only if it will be read. Blocks.
+    pub(crate) fn find(
+        &self,
+        id: &PackageId,
+        needed: NeededContent,
+    ) -> Result<Option<IntactArchive>, CacheError> {
+        let Some(record) = self.read_record() else { return self.archive(CheckLevel::Content) };
+
+        if let Some(contents) = record.contents_for(id)
+            && (needed == NeededContent::Hashes || self.has_intact_files(&record))
+        {
+            self.mark_used();
+            let path = self.layout().archive(self.digest).unchecked().to_owned();
+            let archive =
+                IntactArchive::from_record(path, self.digest, record.size, contents.clone());
+            return Ok(Some(archive));
+        }
+
+        // Whatever has damaged the files may also have damaged the archive.
+        self.archive(if record.files.is_some() {
+            CheckLevel::Content
+        } else {
+            CheckLevel::Metadata
+        })
+    }
+
+    /// The archive, if it exists and matches its digest. A damaged one is deleted. Blocks.
+    pub(crate) fn archive(&self, level: CheckLevel) -> Result<Option<IntactArchive>, CacheError> {
         let record = self.read_record();
-        let is_consistent =
-            |record: &CacheRecord| record.files.is_none() || self.has_intact_files(record);
-        let check_level = match &record {
-            Some(record) if is_consistent(record) => CheckLevel::Metadata,
-            // The files have to be unpacked again, so the archive's bytes must be correct.
-            Some(_) | None => CheckLevel::Content,
+        let cached = CachedArchive {
+            path: self.layout().archive(self.digest).unchecked().to_owned(),
+            digest: self.digest,
+            fingerprint: record.as_ref().and_then(|record| record.archive),
+            content_hashes: record.as_ref().and_then(|record| record.contents.clone()),
         };
 
-        let path: PathBuf = self.layout().archive(self.digest).unchecked().to_owned();
-        let exists = path.symlink_metadata().is_ok();
-        let cached = CachedArchive {
-            path,
-            digest: self.digest,
-            fingerprint: record.as_ref().map(|record| record.archive),
-            content_hashes: record.as_ref().map(|record| record.contents.clone()),
-        };
-        let Some(archive) = IntactArchive::check(cached, check_level)? else {
-            if exists {
+        let Some(archive) = IntactArchive::check(cached, level)? else {
+            if self.cache.has_archive(self.digest) {
                 tracing::info!(
                     "{} in the package cache is damaged and will be downloaded again",
                     self.digest
@@ -125,20 +149,13 @@ impl CacheEntry {
             return Ok(None);
         };
 
-        if self.is_read_only() {
-            return Ok(Some(archive));
+        // After a restore, the new fingerprint saves the next use from reading the archive.
+        if record.is_some_and(|record| record.archive != archive.fingerprint()) {
+            self.edit_record(|record| record.archive = archive.fingerprint())
+                .unwrap_or_else(|error| tracing::debug!("{error}"));
         }
 
-        self.cache.mark_used(EntryKey::Provider(self.digest));
-        if let Some(mut record) = record
-            && record.archive != archive.fingerprint()
-        {
-            // The archive was copied or restored unchanged. With the new fingerprint, the next use
-            // need not read it.
-            record.archive = archive.fingerprint();
-            self.write_record(&record).unwrap_or_else(|error| tracing::debug!("{error}"));
-        }
-
+        self.mark_used();
         Ok(Some(archive))
     }
 
@@ -148,6 +165,7 @@ impl CacheEntry {
         &self,
         id: &PackageId,
         locked: &[PackageHash],
+        needed: NeededContent,
     ) -> Result<Option<(VerifiedPackage, PublishedHashes)>, CacheError> {
         let real_id = self.cache.real_id(id);
         let verification =
@@ -166,7 +184,7 @@ impl CacheEntry {
             return Ok(None);
         }
 
-        let Some(archive) = self.archive()? else {
+        let Some(archive) = self.find(id, needed)? else {
             return Ok(None);
         };
 
@@ -175,7 +193,8 @@ impl CacheEntry {
     }
 
     /// Adds a package, its archive if it is new, its verdict and the hashes published with it.
-    /// Unpacks the files unless they are already there unchanged. Blocks.
+    /// Unpacks the files unless they are already there unchanged. Returns `None` if they are for
+    /// another provider type, or if a read-only cache lacks them. Blocks.
     ///
     /// Fails if the archive is not a valid package, or the entry cannot be written. The entry is
     /// then as usable as before, and `file` still holds the archive if it was not moved into the
@@ -185,66 +204,73 @@ impl CacheEntry {
         package: &VerifiedPackage,
         published: &PublishedHashes,
         file: &mut Option<TempFile>,
-    ) -> Result<CachedPackage, CacheError> {
+    ) -> Result<Option<CachedPackage>, CacheError> {
         let old = self.read_record();
-        let mut record = match &old {
-            Some(record) if file.is_none() && self.has_intact_files(record) => record.clone(),
-            Some(_) | None if self.is_read_only() => {
-                let h1_directory = package.content_hashes_or_inspect()?.h1_directory;
-                return Ok(CachedPackage { unpacked: None, h1_directory });
-            }
-            Some(_) | None => self.unpack(package, file)?,
-        };
-        self.record_verification(&mut record, old.as_ref(), package, published)?;
+        let mut record = old.clone().unwrap_or_else(|| CacheRecord::new(package));
+        record.was_installed = true;
 
-        let matches_type = record.contents.ty == package.id().addr.ty();
-        Ok(CachedPackage {
-            unpacked: matches_type
-                .then(|| self.layout().unpacked(self.digest).unchecked().to_owned()),
-            h1_directory: record.contents.h1_directory,
+        if file.is_none() && self.has_intact_files(&record) {
+            // The files are usable even if the disk is full, and there may be no archive.
+            self.complete(&mut record, old.as_ref(), package, published)
+                .unwrap_or_else(|error| tracing::info!("{error}"));
+        } else if self.is_read_only() {
+            return Ok(None);
+        } else {
+            self.unpack(&mut record, package, file)?;
+            self.complete(&mut record, old.as_ref(), package, published)?;
+        }
+
+        Ok(self.cached_package(&record, package.id()))
+    }
+
+    /// The unpacked files of package `id`, if the entry has them unchanged. Blocks.
+    pub(crate) fn unpacked_files(&self, id: &PackageId) -> Option<CachedPackage> {
+        let record = self.read_record().filter(|record| self.has_intact_files(record))?;
+        self.cached_package(&record, id)
+    }
+
+    fn cached_package(&self, record: &CacheRecord, id: &PackageId) -> Option<CachedPackage> {
+        Some(CachedPackage {
+            unpacked: self.layout().unpacked(self.digest).unchecked().to_owned(),
+            h1_directory: record.contents_for(id)?.h1_directory.clone(),
         })
     }
 
-    /// The unpacked files of `package` and their `h1:` hash, if the entry has them unchanged. Blocks.
-    pub(crate) fn unpacked_files(
-        &self,
-        package: &VerifiedPackage,
-    ) -> Option<(PathBuf, PackageHash)> {
-        let record = self.read_record()?;
-        let is_usable =
-            record.contents.ty == package.id().addr.ty() && self.has_intact_files(&record);
-
-        let dir = self.layout().unpacked(self.digest).unchecked().to_owned();
-        is_usable.then_some((dir, record.contents.h1_directory))
-    }
-
-    /// Adds the archive and its verification without unpacking it, for callers that only need the
-    /// hashes. As in [`CacheEntry::insert`], `file` is taken when it is moved into the cache.
-    /// Blocks.
-    ///
-    /// Fails if the archive is not a valid package, or the entry cannot be written.
-    pub fn insert_archive(
+    /// Like [`Self::insert`], but does not unpack the archive. Blocks.
+    pub(crate) fn insert_archive(
         &self,
         package: &VerifiedPackage,
         published: &PublishedHashes,
         file: &mut Option<TempFile>,
-    ) -> Result<ContentHashes, CacheError> {
-        let contents = package.content_hashes_or_inspect()?;
-
+        needed: NeededContent,
+    ) -> Result<(), CacheError> {
         let old = self.read_record();
-        let mut record = match &old {
-            Some(record) if file.is_none() => record.clone(),
-            Some(_) | None => CacheRecord {
-                digest: self.digest,
-                archive: self.persist_archive(file)?,
-                contents: contents.clone(),
-                files: None,
-                verifications: Vec::new(),
-            },
-        };
+        let mut record = old.clone().unwrap_or_else(|| CacheRecord::new(package));
+        record.contents.get_or_insert(package.content_hashes_or_inspect()?);
+        record.was_installed |= needed == NeededContent::Files;
 
-        self.record_verification(&mut record, old.as_ref(), package, published)?;
-        Ok(contents)
+        if file.is_some() || old.is_none() {
+            record.archive = Some(self.persist_archive(file)?);
+        }
+        self.complete(&mut record, old.as_ref(), package, published)
+    }
+
+    /// Like [`Self::insert_archive`] for an untrusted cache, which gets a copy of the archive. Its
+    /// record only serves to list the package. Blocks.
+    pub(crate) fn insert_copy(
+        &self,
+        package: &VerifiedPackage,
+        published: &PublishedHashes,
+    ) -> Result<(), CacheError> {
+        if !self.cache.has_archive(self.digest) {
+            let copy = TempFile::create_beside(&self.cache.new_archive_path())?;
+            fs::copy_into(package.path(), &copy)?;
+            self.persist_archive(&mut Some(copy))?;
+        }
+
+        let old = self.cache.read_record(self.digest);
+        let mut record = old.clone().unwrap_or_else(|| CacheRecord::new(package));
+        self.complete(&mut record, old.as_ref(), package, published)
     }
 
     /// Compares the archive and the files with the recorded hashes. Changes nothing. Blocks.
@@ -252,15 +278,13 @@ impl CacheEntry {
         let mut corruptions = Vec::new();
         let record = self.read_record();
         let archive = self.layout().archive(self.digest);
-        let actual = match archive.unchecked().symlink_metadata() {
-            Ok(_) => Some(fs::sha256_file(archive.unchecked())?.to_string()),
-            // Another process deleted the entry.
-            Err(_) if record.is_none() => return Ok(corruptions),
-            Err(_) => None,
-        };
+        let exists = self.cache.has_archive(self.digest);
+        let is_recorded = record.as_ref().is_some_and(|record| record.archive.is_some());
 
+        let actual =
+            if exists { Some(fs::sha256_file(archive.unchecked())?.to_string()) } else { None };
         let expected = self.digest.to_string();
-        if actual.as_ref() != Some(&expected) {
+        if (exists || is_recorded) && actual.as_ref() != Some(&expected) {
             corruptions.push(CacheCorruption {
                 path: archive.unchecked().to_owned(),
                 actual,
@@ -281,33 +305,39 @@ impl CacheEntry {
     ) -> Result<(), CacheError> {
         let archive = self.layout().archive(self.digest);
         if corruptions.iter().any(|corruption| corruption.path == *archive.unchecked()) {
-            return self.remove_archive();
+            return self.remove();
         }
 
-        if corruptions.is_empty() || self.is_read_only() {
-            return Ok(());
-        }
-        let Some(record) = self.read_record() else {
-            return Ok(());
-        };
-
-        self.write_record(&CacheRecord { files: None, ..record })?;
-        fs::remove_dir_all(&self.layout().unpacked(self.digest))?;
-        Ok(())
+        if corruptions.is_empty() { Ok(()) } else { self.remove_files() }
     }
 
-    /// Deletes the entry, including a partial download of its archive. Blocks.
+    /// Deletes only the archive. Blocks.
+    pub(crate) fn remove_archive(&self) -> Result<(), CacheError> {
+        self.remove_part(&self.layout().archive(self.digest), |record| record.archive = None)
+    }
+
+    /// Deletes only the unpacked files. Blocks.
+    pub(crate) fn remove_files(&self) -> Result<(), CacheError> {
+        self.remove_part(&self.layout().unpacked(self.digest), |record| record.files = None)
+    }
+
+    fn remove_part(
+        &self,
+        path: &RootedPath,
+        unlist: impl FnOnce(&mut CacheRecord),
+    ) -> Result<(), CacheError> {
+        if self.is_read_only() {
+            return Ok(());
+        }
+
+        // Deleting has to work on a full disk. Each use checks that the recorded parts exist.
+        self.edit_record(unlist).unwrap_or_else(|error| tracing::info!("{error}"));
+        Ok(fs::remove_dir_all(path)?)
+    }
+
+    /// Deletes the entry, including a partial download. The record goes first, so that it never
+    /// describes missing files. Blocks.
     pub(crate) fn remove(&self) -> Result<(), CacheError> {
-        self.remove_archive()?;
-        if !self.is_read_only() {
-            fs::remove_dir_all(&self.layout().partial(self.digest))?;
-        }
-        Ok(())
-    }
-
-    /// Deletes the archive and everything derived from it. The record goes first, so that it never
-    /// describes missing files.
-    fn remove_archive(&self) -> Result<(), CacheError> {
         if self.is_read_only() {
             return Ok(());
         }
@@ -317,6 +347,7 @@ impl CacheEntry {
         fs::remove_dir_all(&layout.record(self.digest))?;
         fs::remove_dir_all(&layout.unpacked(self.digest))?;
         fs::remove_dir_all(&layout.archive(self.digest))?;
+        fs::remove_dir_all(&layout.partial(self.digest))?;
 
         for id in record.iter().flat_map(CacheRecord::packages) {
             fs::remove_dir_all(&layout.index_entry(id, self.digest))?;
@@ -333,44 +364,59 @@ impl CacheEntry {
         self.cache.trusted_record(self.digest)
     }
 
-    fn write_record(&self, record: &CacheRecord) -> Result<(), CacheError> {
-        let path = self.layout().record(self.digest);
-        self.cache.insert_record(EntryKey::Provider(self.digest), &path, record)
+    /// Changes the record, if there is one. That does not count as a use.
+    fn edit_record(&self, edit: impl FnOnce(&mut CacheRecord)) -> Result<(), CacheError> {
+        match self.cache.read_record(self.digest) {
+            Some(mut record) if !self.is_read_only() => {
+                edit(&mut record);
+                write_json(&self.layout().record(self.digest), &record)
+            }
+            Some(_) | None => Ok(()),
+        }
     }
 
-    /// Whether the unpacked files are exactly those that were recorded.
+    fn mark_used(&self) {
+        self.cache.mark_used(EntryKey::Provider(self.digest));
+    }
+
+    /// Whether the unpacked files are those that were recorded. Reads them only if their modes or
+    /// times have changed.
     fn has_intact_files(&self, record: &CacheRecord) -> bool {
-        let dir = self.layout().unpacked(self.digest);
-        let is_real_dir = !dir.unchecked().is_symlink();
-        is_real_dir
-            && fs::fingerprint_files(dir.unchecked())
-                .is_ok_and(|files| record.files == Some(as_hard_linked(files)))
+        let Some(files) = UnpackedFiles::new(&self.cache, record) else { return false };
+        if files.prepare_for_linking() {
+            return true;
+        }
+
+        tracing::info!("checking the changed files of {} in the package cache", self.digest);
+        if !self.is_read_only() {
+            files.repair().unwrap_or_else(|error| tracing::info!("{error}: {}", error.source));
+        }
+        files.prepare_for_linking() || files.is_equivalent()
     }
 
-    /// Unpacks the archive to a temporary directory, then moves both into place.
+    /// Unpacks the archive to a temporary directory, moves both into place, and adds them to
+    /// `record`.
     fn unpack(
         &self,
+        record: &mut CacheRecord,
         package: &VerifiedPackage,
         file: &mut Option<TempFile>,
-    ) -> Result<CacheRecord, CacheError> {
+    ) -> Result<(), CacheError> {
         let unpacked = self.layout().unpacked(self.digest);
         let staged = TempDir::create_beside(&unpacked)?;
         let contents = package.unpack(staged.path())?;
-        let files = as_hard_linked(fs::backdate_and_fingerprint(staged.path())?);
+        let files = fs::backdate_and_fingerprint(staged.path())?;
 
-        let archive = self.persist_archive(file)?;
+        record.contents = Some(ContentHashes::new(package.id().addr.ty(), &contents));
+        record.files =
+            Some(files.iter().map(|(name, file)| (name.clone(), file.portable())).collect());
+        record.archive = Some(self.persist_archive(file)?);
+
         staged.persist(&unpacked)?;
         if let Some(dir_hashes) = self.cache.dir_hashes() {
-            dir_hashes.insert_files(unpacked.unchecked(), &files, &contents.h1_directory);
+            dir_hashes.insert_for_hard_links(unpacked.unchecked(), files, &contents.h1_directory);
         }
-
-        Ok(CacheRecord {
-            digest: self.digest,
-            archive,
-            contents: ContentHashes::new(package.id().addr.ty(), &contents),
-            files: Some(files),
-            verifications: Vec::new(),
-        })
+        Ok(())
     }
 
     /// Moves `file` into place as the archive, if there is one, and returns the archive's
@@ -383,8 +429,9 @@ impl CacheEntry {
         Ok(FileFingerprint::read(archive.unchecked())?)
     }
 
-    /// Writes `record` with the verifications from `old` and the verification of `package`.
-    fn record_verification(
+    /// Adds the verification of `package` to `record` and the index, and writes the record unless it
+    /// equals the `old` one.
+    fn complete(
         &self,
         record: &mut CacheRecord,
         old: Option<&CacheRecord>,
@@ -396,7 +443,6 @@ impl CacheEntry {
         }
 
         let id = &self.cache.real_id(package.id());
-        record.verifications = old.map(|old| old.verifications.clone()).unwrap_or_default();
         let verification =
             CachedVerification { verdict: package.verdict().clone(), published: published.clone() };
         record.add_verification(id, verification);
@@ -416,19 +462,20 @@ impl CacheEntry {
             }
         }
 
-        if old != Some(&*record) {
-            self.write_record(record)?;
+        if old == Some(&*record) {
+            self.mark_used();
+            return Ok(());
         }
 
-        self.cache.mark_used(EntryKey::Provider(self.digest));
-        Ok(())
+        let path = self.layout().record(self.digest);
+        self.cache.insert_record(EntryKey::Provider(self.digest), &path, record)
     }
 
     fn check_unpacked_files(&self, record: &CacheRecord) -> Option<CacheCorruption> {
         record.files.as_ref()?;
         let path = self.layout().unpacked(self.digest);
         let actual = hash_dir(path.unchecked());
-        let expected = record.contents.h1_directory.to_string();
+        let expected = record.contents.as_ref()?.h1_directory.to_string();
 
         (actual.as_ref() != Some(&expected)).then_some(CacheCorruption {
             path: path.unchecked().to_owned(),
@@ -436,16 +483,6 @@ impl CacheEntry {
             expected,
         })
     }
-}
-
-/// The fingerprints that the files have while they are installed by hard links.
-fn as_hard_linked(
-    mut files: BTreeMap<String, FileFingerprint>,
-) -> BTreeMap<String, FileFingerprint> {
-    for file in files.values_mut() {
-        file.changed_ns = 0;
-    }
-    files
 }
 
 fn hash_dir(dir: &Path) -> Option<String> {

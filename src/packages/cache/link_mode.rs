@@ -6,7 +6,7 @@
 //!
 //! Cached files stay writable. Without a lock file, `terraform init` unpacks a provider over its
 //! installed files, and fails if they are read-only. The cache then sees another modification time,
-//! and unpacks its archive again.
+//! and checks the files again.
 
 use std::str::FromStr;
 

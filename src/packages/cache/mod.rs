@@ -4,7 +4,8 @@
 //! - `lifecycle` inserts entries of all kinds, and marks them as used; `kept` marks those that
 //!   stay installed.
 //! - Providers: `entry` reads and changes one archive under a lock, `record` is its JSON record,
-//!   `queries` looks up hashes and signatures, and `link_mode` says how files are installed.
+//!   `unpacked` checks its files, `queries` looks up hashes and signatures, and `link_mode` says
+//!   how files are installed.
 //! - Modules: `modules` stores their files, `module_record` is their JSON record, and
 //!   `module_releases` maps registry versions to them.
 //! - `dir_hashes` caches the `h1:` hashes of installed directories.
@@ -27,6 +28,7 @@ mod packages;
 mod queries;
 mod record;
 mod summary;
+mod unpacked;
 mod verify;
 
 pub use commands::{
@@ -34,7 +36,7 @@ pub use commands::{
 };
 pub use contents::CacheContents;
 pub(crate) use dir_hashes::fingerprint_new_dir;
-pub use entry::{CacheEntry, CachedPackage};
+pub use entry::{CacheEntry, CachedPackage, NeededContent};
 pub use error::CacheError;
 pub use gc::CacheGcRequest;
 pub(crate) use gc::trim_cache;

@@ -5,7 +5,7 @@
 //! - every user can write to the cache, or it is in the checkout: only its bytes are used, after
 //!   they have been copied and hashed. New caches are accessible only to their owner;
 //! - a program writes to unpacked files in the cache, or to hard links to them: their fingerprints
-//!   are compared at each use, and a directory that differs is unpacked from the archive again;
+//!   are compared at each use, and a directory with other content is replaced;
 //! - a damaged archive: noticed by its fingerprint, confirmed by its digest, dropped and downloaded
 //!   again;
 //! - a mirror's claim about a package reaches projects that use the registry: each verification is
@@ -28,7 +28,7 @@ use std::time::SystemTime;
 use parking_lot::{Mutex, MutexGuard};
 
 use provender_foundation::address::{Hostname, PackageId, Platform, ProviderAddr};
-use provender_foundation::fs::{DiskError, Durability, RootedPath, TempDir, TempFile};
+use provender_foundation::fs::{DiskError, Durability, RootedPath, TempDir};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::Version;
 use provender_protocols::signature::{GpgEnforcement, RevokedKeys, Verdict};
@@ -218,6 +218,11 @@ impl PackageCache {
         self.layout.archive(digest).unchecked().symlink_metadata().is_ok()
     }
 
+    /// Whether there is an archive or an unpacked directory, damaged or not.
+    pub(crate) fn has_files(&self, digest: Sha256Digest) -> bool {
+        self.has_archive(digest) || self.layout.unpacked(digest).unchecked().is_dir()
+    }
+
     /// The path next to which temporary files for new archives are created.
     pub(crate) fn new_archive_path(&self) -> RootedPath {
         self.mark_grown();
@@ -242,22 +247,6 @@ impl PackageCache {
         let addr = addr.resolve_alias(self.backend_host.as_ref());
         let names = list_names(self.layout.version_index(&addr, version).unchecked())?;
         Ok(names.iter().filter_map(|name| name.parse().ok()).collect())
-    }
-
-    /// Copies an archive to a [shared](Self::is_shared) cache, unless it already has one.
-    /// Blocks.
-    pub(crate) fn insert_shared(
-        &self,
-        digest: Sha256Digest,
-        archive: &Path,
-    ) -> Result<(), CacheError> {
-        if !self.has_archive(digest) {
-            let target = self.layout.archive(digest);
-            let copy = TempFile::create_beside(&target)?;
-            provender_foundation::fs::copy_into(archive, &copy)?;
-            copy.persist(&target, Durability::Synced)?;
-        }
-        Ok(())
     }
 
     /// Lists the provider archives, sorted by digest. Blocks.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::hash::{PackageHash, Sha256Digest};
+use provender_foundation::hash::PackageHash;
 use provender_foundation::version::Version;
 
 use crate::cache::error::CacheError;
@@ -13,16 +13,12 @@ use crate::cache::packages::PackageCache;
 use crate::provider::verify::ContentHashes;
 
 impl PackageCache {
-    /// The known contents of all cached archives of package `id`, with the archives' digests.
-    /// Blocks.
-    fn known_contents(
-        &self,
-        id: &PackageId,
-    ) -> Result<Vec<(Sha256Digest, ContentHashes)>, CacheError> {
+    /// The known contents of all cached archives of package `id`. Blocks.
+    fn known_contents(&self, id: &PackageId) -> Result<Vec<ContentHashes>, CacheError> {
         let digests = self.archive_digests(id)?.into_iter();
-        let known =
-            digests.filter_map(|digest| Some((digest, self.trusted_record(digest)?.contents)));
-        Ok(known.filter(|(_, contents)| contents.ty == id.addr.ty()).collect())
+        Ok(digests
+            .filter_map(|digest| self.trusted_record(digest)?.contents_for(id).cloned())
+            .collect())
     }
 
     /// The platforms that these locked `hashes` of a provider cover, as far as the cache knows its
@@ -38,7 +34,7 @@ impl PackageCache {
         let mut locked = BTreeMap::new();
         for platform in self.platforms(addr, version)? {
             let id = PackageId { addr: addr.clone(), version: version.clone(), platform };
-            let known = self.known_contents(&id)?.into_iter().map(|(_, known)| known.h1_directory);
+            let known = self.known_contents(&id)?.into_iter().map(|known| known.h1_directory);
             let known: Vec<_> = known.filter(|hash| hashes.contains(hash)).collect();
             if !known.is_empty() {
                 locked.insert(id.platform, known);
@@ -53,8 +49,8 @@ impl PackageCache {
         archives
             .iter()
             .filter_map(|hash| hash.as_str().strip_prefix("zh:")?.parse().ok())
-            .filter_map(|digest| self.trusted_record(digest))
-            .flat_map(|record| [record.contents.h1_zip, record.contents.h1_directory])
+            .filter_map(|digest| self.trusted_record(digest)?.contents)
+            .flat_map(|contents| [contents.h1_zip, contents.h1_directory])
             .collect()
     }
 

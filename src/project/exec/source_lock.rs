@@ -13,6 +13,7 @@ use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::fs::DiskError;
 use provender_foundation::hash::PackageHash;
+use provender_packages::cache::NeededContent;
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::provider::{
     CachedFetcher, LockedHashes, PackageSource, ProvidersDir, check_provider_release,
@@ -105,7 +106,10 @@ pub(super) async fn accept_source_lock(
         let mut verified = published_hashes(source, &id).await;
         if source_lock.had_providers
             && installed.as_ref().is_some_and(|hash| !verified.contains(hash))
-            && fetcher.lookup(&id, LockedHashes::Required(installed.as_slice())).await?.is_none()
+            && fetcher
+                .lookup(&id, LockedHashes::Required(installed.as_slice()), NeededContent::Hashes)
+                .await?
+                .is_none()
         {
             tracing::warn!(
                 "cannot tell whether {id} has come with the unit's source; run `provender verify --registry` before you commit its lock file"

@@ -7,6 +7,7 @@ use provender_foundation::address::{PackageId, Platform, ProviderRequest};
 use provender_foundation::fs::RootedPath;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::Prereleases;
+use provender_packages::cache::NeededContent;
 use provender_packages::provider::{
     CachedFetcher, LockedHashes, Necessity, PackageError, PackageSource, PlatformChoice, Prepared,
     ProviderFetcher, ProviderRequirement, ProvidersDir, VersionChoice, WorkerSlot, resolve,
@@ -127,7 +128,7 @@ async fn is_verified(
     };
 
     let locked_hashes = LockedHashes::Locked(std::slice::from_ref(&h1));
-    let cached = installer.cached_fetcher.lookup(id, locked_hashes).await?;
+    let cached = installer.cached_fetcher.lookup(id, locked_hashes, NeededContent::Hashes).await?;
     Ok(cached.is_some())
 }
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use provender_foundation::address::PackageId;
 use provender_foundation::hash::PackageHash;
 use provender_foundation::task::{run_blocking, run_cpu_bound};
-use provender_packages::cache::CacheError;
+use provender_packages::cache::{CacheError, NeededContent};
 use provender_packages::provider::verify::{PublishedHashes, UnpackedPackage};
 use provender_packages::provider::{
     AcquiredPackage, CachedFetcher, LocatedPackage, LockedHashes, PackageError, PackageLocation,
@@ -54,7 +54,12 @@ impl ProviderInstaller<'_> {
         id: PackageId,
         locked_hashes: LockedHashes<'_>,
     ) -> Result<InstallJob, PackageError> {
-        if !self.cached_fetcher.cached_digests(&id, locked_hashes).await?.is_empty() {
+        if !self
+            .cached_fetcher
+            .cached_digests(&id, locked_hashes, NeededContent::Files)
+            .await?
+            .is_empty()
+        {
             return Ok(InstallJob { id, meta: None });
         }
 
@@ -72,7 +77,11 @@ impl ProviderInstaller<'_> {
     ) -> Result<InstalledProvider, PackageError> {
         let meta = match job.meta {
             Some(meta) => meta,
-            None => match self.cached_fetcher.locate(&job.id, locked_hashes).await? {
+            None => match self
+                .cached_fetcher
+                .locate(&job.id, locked_hashes, NeededContent::Files)
+                .await?
+            {
                 LocatedPackage::Announced(meta) => *meta,
                 LocatedPackage::Cached(cached) => {
                     return self.install_archive(*cached, locked_hashes).await;
@@ -87,7 +96,10 @@ impl ProviderInstaller<'_> {
         let plugin_cache = self.plugin_cache_for(meta.trust);
         let unpack_mode =
             plugin_cache.map_or(UnpackMode::Files, |cache| cache.unpack_mode(&meta.id));
-        let acquired = self.cached_fetcher.fetch(&meta, &target, slot, unpack_mode).await?;
+        let acquired = self
+            .cached_fetcher
+            .fetch(&meta, &target, slot, unpack_mode, NeededContent::Files)
+            .await?;
         self.install_archive(acquired, locked_hashes).await
     }
 
@@ -97,7 +109,7 @@ impl ProviderInstaller<'_> {
         id: &PackageId,
         locked_hashes: LockedHashes<'_>,
     ) -> Result<Option<InstalledProvider>, PackageError> {
-        match self.cached_fetcher.lookup(id, locked_hashes).await? {
+        match self.cached_fetcher.lookup(id, locked_hashes, NeededContent::Files).await? {
             Some(acquired) => self.install_archive(acquired, locked_hashes).await.map(Some),
             None => Ok(None),
         }
@@ -130,7 +142,9 @@ impl ProviderInstaller<'_> {
             None => None,
         };
         let h1 = if let Some(h1) = linked {
-            tolerate_cache_error(run_blocking(move || acquired.keep_archive()).await)?;
+            tolerate_cache_error(
+                run_blocking(move || acquired.keep_archive(NeededContent::Files)).await,
+            )?;
             h1
         } else {
             let providers_dir = self.providers_dir.clone();

@@ -13,7 +13,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs::break_hard_links;
 use provender_foundation::hash::HashScheme;
 use provender_foundation::task::run_blocking;
-use provender_packages::cache::{CacheError, LinkMode, PackageCache};
+use provender_packages::cache::{CacheError, LinkMode, NeededContent, PackageCache};
 use provender_packages::module::InstalledModules;
 use provender_packages::provider::verify::PublishedHashes;
 use provender_packages::provider::{
@@ -267,7 +267,10 @@ impl<'a> RootInstall<'a> {
 
         let installer = self.installer(fetcher);
         if self.is_dry_run() {
-            let cached = installer.cached_fetcher.lookup(id, self.locked_hashes(id)).await?;
+            let cached = installer
+                .cached_fetcher
+                .lookup(id, self.locked_hashes(id), NeededContent::Files)
+                .await?;
             return Ok(cached.map(|_| self.dry_run_result(id.clone(), Action::WouldInstall, None)));
         }
 

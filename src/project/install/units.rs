@@ -9,6 +9,7 @@ use provender_configuration::{ModuleWalk, RootModule};
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_packages::cache::NeededContent;
 use provender_packages::module::{InstalledModules, ModuleInstaller, ScratchDir};
 use provender_packages::provider::verify::LockMatch;
 use provender_packages::provider::{
@@ -47,7 +48,7 @@ impl<'c> ProviderCacher<'c> {
         temp_dir: &'c Path,
     ) -> Self {
         let cached_fetcher = CachedFetcher { source, fetcher };
-        Self(PackageHasher { cached_fetcher, temp_dir })
+        Self(PackageHasher { cached_fetcher, temp_dir, needed: NeededContent::Files })
     }
 
     /// The cached package that a locked hash matches. Makes no requests.

@@ -7,6 +7,7 @@ use provender_foundation::address::{PackageId, Tool};
 use provender_foundation::fs::{RootedPath, TempDir};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::task::{run_blocking, run_cpu_bound};
+use provender_packages::cache::NeededContent;
 use provender_packages::provider::verify::{
     ContentHashes, PackageExpectation, PublishedHashes, UnpackedPackage,
 };
@@ -23,6 +24,8 @@ pub struct PackageHasher<'a> {
     pub(crate) cached_fetcher: CachedFetcher<'a>,
     /// Directory for packages that no cache stores.
     pub(crate) temp_dir: &'a Path,
+    /// What the cache has to hold afterwards.
+    pub(crate) needed: NeededContent,
 }
 
 /// The hashes that may be locked for a package.
@@ -61,7 +64,7 @@ impl<'a> PackageHasher<'a> {
         temp_dir: &'a Path,
     ) -> Self {
         let cached_fetcher = CachedFetcher { source, fetcher };
-        Self { cached_fetcher, temp_dir }
+        Self { cached_fetcher, temp_dir, needed: NeededContent::Hashes }
     }
 
     /// Takes the hashes from the cache, if a `locked` hash matches the cached package. Otherwise
@@ -72,7 +75,11 @@ impl<'a> PackageHasher<'a> {
         id: &PackageId,
         locked: &[PackageHash],
     ) -> Result<HashLookup, PackageError> {
-        let meta = match self.cached_fetcher.locate(id, LockedHashes::Locked(locked)).await? {
+        let meta = match self
+            .cached_fetcher
+            .locate(id, LockedHashes::Locked(locked), self.needed)
+            .await?
+        {
             LocatedPackage::Announced(meta) => *meta,
             LocatedPackage::Cached(cached) => {
                 return self.hash_archive(*cached).await.map(HashLookup::Known);
@@ -91,7 +98,7 @@ impl<'a> PackageHasher<'a> {
         id: &PackageId,
         locked: &[PackageHash],
     ) -> Result<Option<HashedPackage>, PackageError> {
-        match self.cached_fetcher.lookup(id, LockedHashes::Locked(locked)).await? {
+        match self.cached_fetcher.lookup(id, LockedHashes::Locked(locked), self.needed).await? {
             Some(acquired) => self.hash_archive(acquired).await.map(Some),
             None => Ok(None),
         }
@@ -136,7 +143,9 @@ impl<'a> PackageHasher<'a> {
 
         let target = scratch_dir.path().join(meta.id.platform.to_string());
         self.hash_archive(
-            self.cached_fetcher.fetch(meta, &target, slot, UnpackMode::HashesOnly).await?,
+            self.cached_fetcher
+                .fetch(meta, &target, slot, UnpackMode::HashesOnly, self.needed)
+                .await?,
         )
         .await
     }
@@ -203,7 +212,8 @@ impl<'a> PackageHasher<'a> {
 
         let published = acquired.published.clone();
         let package = Arc::clone(&acquired.package);
-        let contents = run_cpu_bound(move || inspect_and_cache(acquired)).await?;
+        let needed = self.needed;
+        let contents = run_cpu_bound(move || inspect_and_cache(acquired, needed)).await?;
 
         Ok(HashedPackage {
             verdict: package.verdict().clone(),
@@ -216,8 +226,11 @@ impl<'a> PackageHasher<'a> {
 }
 
 /// The hashes of an archive's contents. The cache stores them with the archive, unless its disk fails.
-fn inspect_and_cache(acquired: AcquiredPackage) -> Result<ContentHashes, PackageError> {
+fn inspect_and_cache(
+    acquired: AcquiredPackage,
+    needed: NeededContent,
+) -> Result<ContentHashes, PackageError> {
     let contents = acquired.package.content_hashes_or_inspect()?;
-    tolerate_cache_error(acquired.keep_archive())?;
+    tolerate_cache_error(acquired.keep_archive(needed))?;
     Ok(contents)
 }

@@ -12,6 +12,11 @@ use std::path::{Path, PathBuf};
 
 use crate::fs::system::types::{Identity, ReadableBy};
 
+/// Sets the permissions of an existing file, without the special bits.
+pub(crate) fn change_mode(path: &Path, mode: u32) -> io::Result<()> {
+    std::fs::set_permissions(path, Permissions::from_mode(mode & 0o777))
+}
+
 /// Sets the mode of a new temporary file. The umask still applies.
 pub(crate) fn set_mode(options: &mut OpenOptions, readable_by: ReadableBy) {
     let mode = match readable_by {

@@ -36,6 +36,10 @@ const MAX_PLAIN_PATH_LEN: usize = 200;
 
 pub(crate) fn set_mode(_options: &mut OpenOptions, _readable_by: ReadableBy) {}
 
+pub(crate) fn change_mode(_path: &Path, _mode: u32) -> io::Result<()> {
+    Ok(())
+}
+
 pub(crate) fn set_private_dir_mode(_builder: &mut tempfile::Builder<'_, '_>) {}
 
 pub(crate) fn copy_mode(_original: &Metadata, _file: &File) {}

@@ -40,11 +40,28 @@ pub struct FileFingerprint {
     /// When anything about the file last changed, including its names, in nanoseconds since 1970.
     /// Programs cannot set this time. 0 if the system has none, and for a file with several hard
     /// links: each new link would change it.
-    #[serde(default)]
     pub changed_ns: i64,
 }
 
+/// The part of a [`FileFingerprint`] that `tar` and `zip` preserve. Any program can set it, so it
+/// only suits trusted files.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PortableFingerprint {
+    /// In bytes.
+    pub size: u64,
+    /// When the content last changed, in whole seconds since 1970.
+    pub mtime: u64,
+    /// The permissions; 0 if the system has none.
+    pub mode: u32,
+}
+
 impl FileFingerprint {
+    /// What remains of the fingerprint after the file was archived and restored.
+    pub fn portable(&self) -> PortableFingerprint {
+        let mtime = Duration::from_nanos(self.mtime_ns.unsigned_abs()).as_secs();
+        PortableFingerprint { size: self.size, mtime, mode: self.mode }
+    }
+
     /// The fingerprint of the file at `path`. Does not follow links.
     ///
     /// Fails if `path` is missing, inaccessible or not a regular file.
@@ -190,11 +207,39 @@ pub fn backdate_and_fingerprint(
 pub fn backdate_files(dir: &RootedPath) -> Result<(), DiskError> {
     let dir = dir.checked()?;
 
-    let time = SystemTime::now() - BACKDATE_BY;
+    // Zip files store only even seconds.
+    let since_epoch = UNIX_EPOCH.elapsed().unwrap_or_default().saturating_sub(BACKDATE_BY);
+    let time = UNIX_EPOCH + Duration::from_secs(since_epoch.as_secs() / 2 * 2);
+
     for entry in walk(dir, WalkLimits::default()) {
         let entry = entry?;
         if entry.file_type().is_file() {
             set_modified(entry.path(), time).unwrap_or_else(|error| log_failure(&error));
+        }
+    }
+
+    Ok(())
+}
+
+/// Gives the files below `dir` the modes and times in `files`, whose keys are those of
+/// [`fingerprint_files`].
+///
+/// Fails if `dir` has a symlink below its root, or a file cannot be listed or changed.
+pub fn restore_fingerprints(
+    dir: &RootedPath,
+    files: &BTreeMap<String, PortableFingerprint>,
+) -> Result<(), DiskError> {
+    for entry in walk(dir.checked()?, WalkLimits::default()) {
+        let entry = entry?;
+        let path = entry.path();
+
+        if entry.file_type().is_file()
+            && let Some(file) = files.get(&path_key(entry.relative_path()))
+            && let Some(time) = UNIX_EPOCH.checked_add(Duration::from_secs(file.mtime))
+        {
+            system::change_mode(path, file.mode)
+                .map_err(DiskError::wrap("set the mode of", path))?;
+            set_modified(path, time)?;
         }
     }
 

@@ -10,7 +10,7 @@ use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::task::run_blocking;
 use provender_protocols::signature::GpgEnforcement;
 
-use crate::cache::{CacheEntry, CacheError, PackageCache};
+use crate::cache::{CacheEntry, CacheError, NeededContent, PackageCache};
 use crate::provider::error::PackageError;
 use crate::provider::fetch::cache_access::{lock_entry, tolerate_cache_error, warn_cache_unusable};
 use crate::provider::fetch::fetcher::{ProviderFetcher, VerifiedDownload, open_download_file};
@@ -70,10 +70,10 @@ impl AcquiredPackage {
     /// entry. Blocks.
     ///
     /// Fails if the archive is not a valid package, or the entry cannot be written.
-    pub fn keep_archive(mut self) -> Result<(), CacheError> {
+    pub fn keep_archive(mut self, needed: NeededContent) -> Result<(), CacheError> {
         let Some(entry) = &self.entry else { return Ok(()) };
         let published = self.recorded.as_ref().unwrap_or(&self.published);
-        entry.insert_archive(&self.package, published, &mut self.file).map(drop)
+        entry.insert_archive(&self.package, published, &mut self.file, needed)
     }
 }
 
@@ -92,8 +92,8 @@ impl CachedFetcher<'_> {
         Some(self.fetcher.cache?.with_backend_host(self.source.policy().rules.backend_host()))
     }
 
-    /// Archives in the cache that may be the package. Empty if the package is not locked, or if the
-    /// cache is shared.
+    /// Entries of the cache that may have what is `needed` of the package. Empty if the package is
+    /// not locked, or if the cache is shared.
     ///
     /// Fails if the cache reports an error that is not about the disk. A disk error counts as a
     /// cache miss.
@@ -101,6 +101,7 @@ impl CachedFetcher<'_> {
         &self,
         id: &PackageId,
         locked_hashes: LockedHashes<'_>,
+        needed: NeededContent,
     ) -> Result<Vec<Sha256Digest>, PackageError> {
         let (Some(cache), Some(_)) = (self.cache(), locked_hashes.hashes()) else {
             return Ok(Vec::new());
@@ -110,7 +111,12 @@ impl CachedFetcher<'_> {
         }
 
         let id = id.clone();
-        let candidates = run_blocking(move || cache.archive_digests(&id)).await;
+        let candidates = run_blocking(move || {
+            let mut digests = cache.archive_digests(&id)?;
+            digests.retain(|digest| needed == NeededContent::Hashes || cache.has_files(*digest));
+            Ok(digests)
+        })
+        .await;
         Ok(tolerate_cache_error(candidates)?.unwrap_or_default())
     }
 
@@ -123,12 +129,13 @@ impl CachedFetcher<'_> {
         &self,
         id: &PackageId,
         locked_hashes: LockedHashes<'_>,
+        needed: NeededContent,
     ) -> Result<Option<AcquiredPackage>, PackageError> {
         let (Some(cache), Some(locked)) = (self.cache(), locked_hashes.hashes()) else {
             return Ok(None);
         };
 
-        let candidates = self.cached_digests(id, locked_hashes).await?;
+        let candidates = self.cached_digests(id, locked_hashes, needed).await?;
         // A denied version is not taken from the cache, so that the source reports the reason.
         let is_denied = !candidates.is_empty()
             && matches!(self.source.denial_reason(&id.addr, &id.version).await, Ok(Some(_)));
@@ -144,7 +151,7 @@ impl CachedFetcher<'_> {
             let id = id.clone();
             let hashes = locked.to_vec();
             let handle = Arc::clone(&entry);
-            let cached = run_blocking(move || handle.lookup(&id, &hashes)).await;
+            let cached = run_blocking(move || handle.lookup(&id, &hashes, needed)).await;
             let cached = tolerate_cache_error(cached)?.flatten();
 
             if let Some((package, published)) = cached
@@ -174,8 +181,9 @@ impl CachedFetcher<'_> {
         &self,
         id: &PackageId,
         locked_hashes: LockedHashes<'_>,
+        needed: NeededContent,
     ) -> Result<LocatedPackage, PackageError> {
-        let Some(cached) = self.lookup(id, locked_hashes).await? else {
+        let Some(cached) = self.lookup(id, locked_hashes, needed).await? else {
             return Ok(LocatedPackage::Announced(Box::new(self.source.package_meta(id).await?)));
         };
 
@@ -225,6 +233,7 @@ impl CachedFetcher<'_> {
         target: &RootedPath,
         slot: &WorkerSlot,
         unpack_mode: UnpackMode,
+        needed: NeededContent,
     ) -> Result<AcquiredPackage, PackageError> {
         let cache = if meta.trust == SourceTrust::Trusted { self.cache() } else { None };
         let (own, shared) = match cache.as_ref() {
@@ -234,23 +243,29 @@ impl CachedFetcher<'_> {
 
         if let Some(cache) = own
             && let Some(acquired) =
-                self.fetch_into_cache(meta, cache, slot, unpack_mode.clone()).await?
+                self.fetch_into_cache(meta, cache, slot, unpack_mode.clone(), needed).await?
         {
             return Ok(acquired);
         }
 
         let file = open_download_file(meta, target)?;
-        let Some(shared) = shared.cloned() else {
+        let Some(shared) = shared else {
             let fetched = self.fetcher.fetch_into(meta, file, slot, unpack_mode).await?;
             return Ok(AcquiredPackage::from_download(meta, fetched, None));
         };
 
         // A shared cache only saves downloads: its archives are copied out and hashed.
         let fetched = self.fetcher.fetch(meta, target, file, slot, unpack_mode).await?;
-        let digest = fetched.package.digest();
-        let archive = fetched.package.path().to_owned();
-        tolerate_cache_error(run_blocking(move || shared.insert_shared(digest, &archive)).await)?;
-        Ok(AcquiredPackage::from_download(meta, fetched, None))
+        let acquired = AcquiredPackage::from_download(meta, fetched, None);
+        if let Some(entry) = self.lock_entry_for(shared, None, &acquired.package).await? {
+            let package = Arc::clone(&acquired.package);
+            let published = acquired.published.clone();
+            tolerate_cache_error(
+                run_blocking(move || entry.insert_copy(&package, &published)).await,
+            )?;
+        }
+
+        Ok(acquired)
     }
 
     /// Finds the package in `cache`, or downloads it there. `None` if the cache's disk fails.
@@ -260,6 +275,7 @@ impl CachedFetcher<'_> {
         cache: &PackageCache,
         slot: &WorkerSlot,
         unpack_mode: UnpackMode,
+        needed: NeededContent,
     ) -> Result<Option<AcquiredPackage>, PackageError> {
         let reporter = self.fetcher.reporter;
 
@@ -267,7 +283,9 @@ impl CachedFetcher<'_> {
         if let Some(digest) = expected_digest(meta).await? {
             entry = lock_entry(cache, digest, &meta.id, reporter).await?;
             let Some(handle) = entry.clone() else { return Ok(None) };
-            let archive = tolerate_cache_error(run_blocking(move || handle.archive()).await)?;
+            let id = meta.id.clone();
+            let archive =
+                tolerate_cache_error(run_blocking(move || handle.find(&id, needed)).await)?;
             let Some(archive) = archive else { return Ok(None) };
 
             if let Some(archive) = archive {

@@ -120,7 +120,7 @@ impl ProviderFetcher<'_> {
         partial_file.discard();
 
         if self.is_redistributing() {
-            let start = archive.fingerprint().size.saturating_sub(POSSESSION_CHECK_BYTES);
+            let start = archive.size().saturating_sub(POSSESSION_CHECK_BYTES);
             let truncated = file.file().set_len(start);
             truncated.map_err(DiskError::wrap("write", file.path()))?;
 
@@ -274,7 +274,7 @@ impl ProviderFetcher<'_> {
         };
         let cached = run_blocking({
             let entry = Arc::clone(&entry);
-            move || entry.archive()
+            move || entry.archive(CheckLevel::Metadata)
         });
         let Some(archive) = tolerate_cache_error(cached.await)?.flatten() else {
             return Ok(None);

@@ -138,11 +138,12 @@ impl PluginCache {
         }
 
         let files = self.entries.create_staging_dir(&id)?;
-        let h1 = match cache_entry.and_then(|entry| entry.unpacked_files(package)) {
-            Some((cached, h1)) => {
-                let method = copy_tree(&cached, files.path(), LinkMode::Copy.copy_options())?;
+        let h1 = match cache_entry.and_then(|entry| entry.unpacked_files(&id)) {
+            Some(cached) => {
+                let method =
+                    copy_tree(&cached.unpacked, files.path(), LinkMode::Copy.copy_options())?;
                 tracing::info!("installed the files of {id} by {method}");
-                h1
+                cached.h1_directory
             }
             None => package.unpack(files.path())?.h1_directory,
         };

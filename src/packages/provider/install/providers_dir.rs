@@ -282,13 +282,13 @@ impl ProvidersDir {
     pub fn stage_cached(
         &self,
         package: &VerifiedPackage,
-        cached: CachedPackage,
+        cached: Option<CachedPackage>,
         entry: Arc<CacheEntry>,
     ) -> Result<StagedPackage, CacheError> {
-        match cached.unpacked {
+        match cached {
             None => self.stage(package),
-            Some(files) => {
-                let content = StagedContent::Cached { files, _entry: entry };
+            Some(cached) => {
+                let content = StagedContent::Cached { files: cached.unpacked, _entry: entry };
                 Ok(self.staged_package(package.id(), cached.h1_directory, content))
             }
         }

@@ -99,12 +99,14 @@ pub(crate) enum CheckLevel {
     Content,
 }
 
-/// An archive on disk that matches its recorded digest. It is not yet tied to a package.
+/// An archive that matches its digest, or that a trusted record describes. It is not yet tied to a
+/// package.
 #[derive(Debug, Clone)]
 pub(crate) struct IntactArchive {
     path: PathBuf,
     digest: Sha256Digest,
-    fingerprint: FileFingerprint,
+    size: u64,
+    fingerprint: Option<FileFingerprint>,
     content_hashes: Option<ContentHashes>,
 }
 
@@ -128,13 +130,30 @@ impl IntactArchive {
         Ok(Some(Self {
             path: cached.path,
             digest: cached.digest,
-            fingerprint,
+            size: fingerprint.size,
+            fingerprint: Some(fingerprint),
             content_hashes: cached.content_hashes,
         }))
     }
 
-    /// The fingerprint of the file when it was checked.
-    pub(crate) fn fingerprint(&self) -> FileFingerprint {
+    /// An archive as a trusted record describes it, for callers that do not need its bytes. The file
+    /// need not exist.
+    pub(crate) fn from_record(
+        path: PathBuf,
+        digest: Sha256Digest,
+        size: u64,
+        content_hashes: ContentHashes,
+    ) -> Self {
+        Self { path, digest, size, fingerprint: None, content_hashes: Some(content_hashes) }
+    }
+
+    /// In bytes.
+    pub(crate) fn size(&self) -> u64 {
+        self.size
+    }
+
+    /// The fingerprint of the cached file, if it was checked.
+    pub(crate) fn fingerprint(&self) -> Option<FileFingerprint> {
         self.fingerprint
     }
 
@@ -152,7 +171,7 @@ impl IntactArchive {
 
         Ok(Some(Self {
             path: file.path().to_owned(),
-            fingerprint: FileFingerprint::read(file.path())?,
+            size: FileFingerprint::read(file.path())?.size,
             ..self
         }))
     }
@@ -203,7 +222,7 @@ impl IntactArchive {
             id: id.clone(),
             path: self.path,
             digest: self.digest,
-            size: self.fingerprint.size,
+            size: self.size,
         };
         let hashes = self.content_hashes.filter(|hashes| hashes.ty == id.addr.ty());
         (package, hashes)

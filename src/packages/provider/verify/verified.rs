@@ -1,5 +1,6 @@
 //! Packages before and after verification, as two types.
 
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
@@ -141,6 +142,12 @@ impl VerifiedPackage {
             Some(contents) => contents.clone(),
             None => unpack(self.path(), dest, self.id().addr.ty())?,
         };
+
+        // The archive of a package that a cache's record describes has not been checked yet.
+        if self.content_hashes.get().is_some_and(|known| known.h1_zip != contents.h1_zip) {
+            let source = io::Error::other("it has changed since it was verified");
+            return Err(ArchiveError::Read { path: self.path().to_owned(), source });
+        }
 
         self.remember_hashes(&contents);
         Ok(contents)

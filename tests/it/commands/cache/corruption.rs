@@ -56,7 +56,8 @@ fn flip_byte(path: &Path) {
 #[test]
 fn tampered_archive_is_dropped_and_fetched_again() {
     let fixture = with_warm_cache();
-    let (archive, _) = fixture.cached("1.0.0");
+    let (archive, unpacked) = fixture.cached("1.0.0");
+    fs::remove_dir_all(unpacked).unwrap();
     flip_byte(&archive);
 
     assert_installs_original(&fixture);
@@ -67,7 +68,8 @@ fn tampered_archive_is_dropped_and_fetched_again() {
 fn short_and_missing_archives_are_fetched_again() {
     for damage in [truncate as fn(&Path), delete] {
         let fixture = with_warm_cache();
-        let (archive, _) = fixture.cached("1.0.0");
+        let (archive, unpacked) = fixture.cached("1.0.0");
+        fs::remove_dir_all(unpacked).unwrap();
         damage(&archive);
         assert_installs_original(&fixture);
     }
@@ -184,32 +186,6 @@ fn damaged_or_missing_record_is_rebuilt() {
 
         fixture.uninstall_in("b");
         assert_installs_original(&fixture);
-    }
-}
-
-#[test]
-fn cache_that_was_moved_or_restored_is_used_again() {
-    let fixture = with_warm_cache();
-    let cache = fixture.cx.cache();
-    let moved = fixture.cx.path("moved");
-    copy_all(&cache, &moved);
-    fs::remove_dir_all(&cache).unwrap();
-    fs::rename(&moved, &cache).unwrap();
-
-    assert_installs_original(&fixture);
-    assert_eq!(fixture.downloads("acme/net", "1.0.0"), 0);
-}
-
-fn copy_all(from: &Path, to: &Path) {
-    fs::create_dir_all(to).unwrap();
-    for entry in fs::read_dir(from).unwrap() {
-        let entry = entry.unwrap();
-        let target = to.join(entry.file_name());
-        if entry.file_type().unwrap().is_dir() {
-            copy_all(&entry.path(), &target);
-        } else {
-            fs::copy(entry.path(), target).unwrap();
-        }
     }
 }
 
