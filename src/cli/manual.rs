@@ -641,7 +641,9 @@ const JSON_RESULTS: &[(&str, &str)] = &[
         "cache info, cache gc, cache clean",
         "`packages`, `summary` and `cache`, which has `directory`, the number of `archives`, \
          `archive_bytes` and `unpacked_bytes`, `modules` (objects with `source`, `package` and \
-         `bytes`) and their `module_bytes`, all at the end of the command.",
+         `bytes`) and their `module_bytes`, all at the end of the command. A provider's `size` \
+         includes its unpacked files. `cache gc` and `cache clean` also have `redundant_bytes`, \
+         the size of the deleted files that `packages` does not list.",
     ),
     (
         "cache verify",

@@ -45,8 +45,8 @@ pub(crate) enum CacheCommand {
     Verify,
     /// Delete packages from the cache
     ///
-    /// Without `--max-size` and `--unused-for`, deletes only leftovers of killed runs. Installed
-    /// packages are not affected.
+    /// Always deletes leftovers of killed runs, and the files that `install` and `lock` do not need,
+    /// such as the archive of an unpacked provider. Installed packages are not affected.
     #[command(alias = "prune", args = shared_options(&[Group::CacheDir]))]
     #[command(short_help_adds = &["check", "cache-dir", "json"])]
     #[command(example = "cache gc --max-size 5GiB")]

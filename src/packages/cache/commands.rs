@@ -77,6 +77,8 @@ pub struct CacheGcReport {
     /// The packages that were deleted, or would be.
     #[serde(flatten)]
     pub summary: Summary,
+    /// The size of the other deleted files, such as the archives of unpacked providers.
+    pub redundant_bytes: u64,
     #[serde(skip)]
     pub removed: CacheContents,
     #[serde(skip)]
@@ -136,6 +138,7 @@ impl CacheDir {
         Ok(CacheGcReport {
             cache: self.totals(&outcome.kept),
             summary: outcome.summary,
+            redundant_bytes: outcome.redundant_bytes,
             removed: outcome.removed,
             write_mode: request.write_mode,
             failure: None,
@@ -147,7 +150,7 @@ impl CacheDir {
 
         CacheTotals {
             directory: self.dir.clone(),
-            archives: archives.len(),
+            archives: archives.iter().filter(|entry| entry.archive_bytes > 0).count(),
             archive_bytes: archives.iter().map(|entry| entry.archive_bytes).sum(),
             unpacked_bytes: archives.iter().map(|entry| entry.unpacked_bytes).sum(),
             module_bytes: modules.iter().map(|module| module.bytes).sum(),

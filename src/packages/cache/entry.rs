@@ -76,6 +76,14 @@ impl PackageCache {
         Ok(Some(CacheEntry { cache: self.clone(), digest, lock }))
     }
 
+    /// Like [`Self::try_lock_entry`], but also `None` if the entry is read-only.
+    pub(crate) fn try_lock_for_removal(
+        &self,
+        digest: Sha256Digest,
+    ) -> Result<Option<CacheEntry>, CacheError> {
+        Ok(self.try_lock_entry(digest)?.filter(|entry| !entry.is_read_only()))
+    }
+
     /// Locks the entry of `digest`, and waits if another process holds the lock. Blocks.
     pub(crate) fn lock_entry(&self, digest: Sha256Digest) -> Result<CacheEntry, CacheError> {
         let on_wait = || tracing::warn!("waiting for another process that uses the package cache");

@@ -1,5 +1,6 @@
 //! `cache gc`: deletes entries that have not been used for a long time, or that exceed the cache's
-//! size limit. Every run that adds to the cache also deletes the entries over the limit.
+//! size limit, and compacts the others. Every run that adds to the cache also deletes the entries
+//! over the limit.
 
 use std::time::{Duration, SystemTime};
 
@@ -38,6 +39,8 @@ pub(crate) struct CacheGcOutcome {
     pub(crate) summary: Summary,
     pub(crate) removed: CacheContents,
     pub(crate) kept: CacheContents,
+    /// The size of the deleted files that `summary` does not list.
+    pub(crate) redundant_bytes: u64,
 }
 
 enum Entry {
@@ -77,7 +80,7 @@ impl Entry {
         }
 
         match self {
-            Self::Archive(archive) => match cache.try_lock_entry(archive.digest)? {
+            Self::Archive(archive) => match cache.try_lock_for_removal(archive.digest)? {
                 Some(entry) => entry.remove().map(|()| true),
                 None => Ok(false),
             },
@@ -107,7 +110,7 @@ pub(crate) async fn trim_cache(cache: PackageCache) -> Result<(), CacheError> {
     run_blocking(move || {
         cache.remove_stale_temps()?;
         if cache.has_grown() {
-            evict(&cache, &request)?;
+            evict(&cache, cache.contents()?, &request)?;
         }
         Ok(())
     })
@@ -121,7 +124,14 @@ pub(crate) async fn collect_cache_garbage(
 ) -> Result<CacheGcOutcome, Diagnostic> {
     let cache = cache.clone();
     let work = move || {
-        let mut outcome = evict(&cache, &request)?;
+        // Compact first, so that more packages fit into the size limit.
+        let mut contents = cache.contents()?;
+        let compacted_bytes = compact_all(&cache, &mut contents.archives, request.write_mode)?;
+        let mut outcome = evict(&cache, contents, &request)?;
+
+        let unnamed = outcome.removed.archives.iter().filter(|entry| entry.packages.is_empty());
+        outcome.redundant_bytes = compacted_bytes + unnamed.map(CachedProvider::bytes).sum::<u64>();
+
         if request.write_mode == WriteMode::Write {
             cache.remove_stale_files()?;
             cache.modules().remove_stale_files()?;
@@ -133,8 +143,27 @@ pub(crate) async fn collect_cache_garbage(
     run_blocking(work).await
 }
 
-fn evict(cache: &PackageCache, request: &CacheGcRequest) -> Result<CacheGcOutcome, CacheError> {
-    let contents = cache.contents()?;
+/// Returns the number of freed bytes.
+fn compact_all(
+    cache: &PackageCache,
+    providers: &mut [CachedProvider],
+    write_mode: WriteMode,
+) -> Result<u64, CacheError> {
+    let mut freed = 0;
+    for provider in providers {
+        let before = provider.bytes();
+        cache.compact(provider, write_mode)?;
+        freed += before - provider.bytes();
+    }
+
+    Ok(freed)
+}
+
+fn evict(
+    cache: &PackageCache,
+    contents: CacheContents,
+    request: &CacheGcRequest,
+) -> Result<CacheGcOutcome, CacheError> {
     let archives = contents.archives.into_iter().map(Entry::Archive);
     let modules = contents.modules.into_iter().map(Entry::Module);
     let mut entries: Vec<Entry> = archives.chain(modules).collect();
@@ -147,10 +176,10 @@ fn evict(cache: &PackageCache, request: &CacheGcRequest) -> Result<CacheGcOutcom
     for entry in entries {
         let is_old = request.unused_for.is_some_and(|limit| {
             let age = request.now.duration_since(entry.last_used());
-            age.is_ok_and(|age| age >= limit)
+            age.unwrap_or_default() >= limit
         });
         let is_module = matches!(entry, Entry::Module(_));
-        let is_over_limit = request.max_size.is_some_and(|limit| bytes > limit)
+        let is_over_limit = request.max_size.is_some_and(|limit| bytes > limit || limit == 0)
             || (is_module && request.max_module_size.is_some_and(|limit| module_bytes > limit));
 
         if (is_old || is_over_limit) && entry.remove(cache, request.write_mode)? {
@@ -206,7 +235,9 @@ mod tests {
         for (max_size, max_module_size, removed) in
             [(None, None, 0), (Some(12), Some(12), 0), (None, Some(9), 1), (Some(4), Some(9), 2)]
         {
-            let outcome = evict(&cache, &request(max_size, max_module_size)).unwrap();
+            let outcome =
+                evict(&cache, cache.contents().unwrap(), &request(max_size, max_module_size))
+                    .unwrap();
             assert_eq!(outcome.removed.modules.len(), removed);
         }
     }

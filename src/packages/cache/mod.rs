@@ -9,9 +9,10 @@
 //! - Modules: `modules` stores their files, `module_record` is their JSON record, and
 //!   `module_releases` maps registry versions to them.
 //! - `dir_hashes` caches the `h1:` hashes of installed directories.
-//! - `commands` has the `cache` commands, which use `contents`, `gc` and `verify`.
+//! - `commands` has the `cache` commands, which use `contents`, `compact`, `gc` and `verify`.
 
 mod commands;
+mod compact;
 mod contents;
 mod dir_hashes;
 mod entry;

@@ -88,7 +88,7 @@ pub struct CachedProvider {
 
 impl CachedProvider {
     /// The size of the archive and the unpacked files.
-    pub(crate) fn bytes(&self) -> u64 {
+    pub fn bytes(&self) -> u64 {
         self.archive_bytes + self.unpacked_bytes
     }
 }

@@ -9,7 +9,7 @@ impl CacheContents {
         let packages = self.archives.iter().flat_map(|archive| {
             let packages = archive.packages.iter().cloned();
             packages.map(move |(id, verdict)| {
-                PackageOutcome::new(id, action, Some(verdict), Some(archive.archive_bytes))
+                PackageOutcome::new(id, action, Some(verdict), Some(archive.bytes()))
             })
         });
         let modules = self.modules.iter();

@@ -52,7 +52,15 @@ impl Report for CacheGcReport {
             printer.output(cached_module_lines(&self.removed.modules));
         }
 
-        self.summary.print_summary(printer);
+        let has_packages = !self.summary.packages.is_empty() || !self.summary.modules.is_empty();
+        if has_packages || self.redundant_bytes == 0 {
+            self.summary.print_summary(printer);
+        }
+        if self.redundant_bytes > 0 {
+            let verb = if is_dry_run { "would remove" } else { "removed" };
+            let size = format_bytes(self.redundant_bytes);
+            printer.result(format!("{verb} {size} of redundant files"));
+        }
 
         let label = if is_dry_run { "would remain" } else { "remaining" };
         printer.note_result([format!("{label}: {}", cache_totals(&self.cache))]);
@@ -94,13 +102,13 @@ fn provider_lines(entries: &[CachedProvider]) -> Lines {
     }
 
     rows.sort_by_key(|((id, _), entry)| (id, entry.digest));
-    let mut table = Table::new(&["address", "version", "platform", "archive", "verification"]);
+    let mut table = Table::new(&["address", "version", "platform", "size", "verification"]);
     for ((id, verdict), entry) in rows {
         table.add_row(vec![
             id.addr.to_string(),
             id.version.to_string(),
             id.platform.to_string(),
-            format_bytes(entry.archive_bytes),
+            format_bytes(entry.bytes()),
             describe_verdict(verdict),
         ]);
     }

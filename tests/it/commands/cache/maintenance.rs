@@ -47,10 +47,10 @@ fn info_lists_packages_and_sizes() {
     assert_snapshot!(fixture.run(["cache", "info"]), @"
     code: 0
     --- stdout
-    address                         version  platform     archive  verification
-    registry.example.test/acme/net  1.0.0    linux_amd64  1.3 KiB  signed by [KEY]
-    registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB  signed by [KEY]
-    registry.example.test/acme/net  2.0.0    linux_amd64  1.3 KiB  signed by [KEY]
+    address                         version  platform     size     verification
+    registry.example.test/acme/net  1.0.0    linux_amd64  2.4 KiB  signed by [KEY]
+    registry.example.test/acme/net  1.1.0    linux_amd64  2.4 KiB  signed by [KEY]
+    registry.example.test/acme/net  2.0.0    linux_amd64  2.4 KiB  signed by [KEY]
     3 archives (4.1 KiB, unpacked 3.1 KiB) in [TEMP]/cache
     --- stderr
     ");
@@ -144,10 +144,11 @@ fn gc_by_age_deletes_unused_packages() {
     code: 0
     --- stdout
     action  address                         version  platform     size
-    remove  registry.example.test/acme/net  1.0.0    linux_amd64  1.3 KiB
-    would remove 1 package (1.3 KiB)
+    remove  registry.example.test/acme/net  1.0.0    linux_amd64  1.0 KiB
+    would remove 1 package (1.0 KiB)
+    would remove 4.1 KiB of redundant files
     --- stderr
-    would remain: 2 archives (2.7 KiB, unpacked 2.0 KiB) in [TEMP]/cache
+    would remain: 0 archives (0 B, unpacked 2.0 KiB) in [TEMP]/cache
     ");
     assert_eq!(versions(&fixture), ["1.0.0", "1.1.0", "2.0.0"]);
 
@@ -185,12 +186,12 @@ fn using_an_entry_updates_its_last_use() {
 fn gc_by_size_deletes_the_least_recently_used_first() {
     let fixture = with_filled_cache();
 
-    let outcome = fixture.run(["cache", "gc", "--max-size", "5KiB", "--json"]);
+    let outcome = fixture.run(["cache", "gc", "--max-size", "3KiB", "--json"]);
     let json = outcome.expect_code(0).result();
     assert_eq!(json["packages"][0]["action"], "removed");
     assert_eq!(json["packages"][0]["version"], "1.0.0");
     assert_eq!(json["summary"]["removed"], 1);
-    assert_eq!(json["cache"]["archives"], 2);
+    assert_eq!(json["cache"]["archives"], 0);
     assert_eq!(versions(&fixture), ["1.1.0", "2.0.0"]);
 
     fixture.run(["cache", "gc", "--max-size", "0B"]).expect_code(0);
