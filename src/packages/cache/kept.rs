@@ -31,7 +31,7 @@ impl PackageCache {
     }
 
     /// Marks the package of an installed module as used. Blocks at the first call for a package.
-    pub(crate) fn keep_module(
+    pub fn keep_module(
         &self,
         tool: Tool,
         source: &ModuleSource,

@@ -13,6 +13,7 @@ use provender_foundation::address::{
 use provender_foundation::archive::hash_module;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint, with_causes};
 use provender_foundation::task::run_blocking;
+use provender_packages::cache::PackageCache;
 use provender_packages::context::{Clients, Purpose, RunContext};
 use provender_packages::module::{ModuleRecord, ModulesDir, is_locked_package};
 use provender_packages::provider::check_provider_release;
@@ -115,6 +116,28 @@ impl Selections {
             .partition(|(key, record)| before.modules.get(key) != Some(record));
 
         (added, kept)
+    }
+
+    /// Marks the selected packages as used in `cache`. Blocks.
+    pub(super) fn mark_used(
+        self,
+        cache: &PackageCache,
+        tool: Tool,
+        module_lock: Option<&ModuleLock>,
+        rules: &ReleaseRules,
+    ) {
+        let cache = cache.with_backend_host(rules.backend_host());
+        for (addr, lock) in self.providers {
+            let version = lock.version.clone();
+            cache.keep_provider(&PackageId { addr, version, platform: Platform::current() });
+        }
+
+        for (key, record) in self.modules {
+            let Some(source) = recorded_source(&record, tool, rules) else { continue };
+            let locked = module_lock.and_then(|lock| lock.calls.get(key.as_str()));
+            let identity = locked.map(|locked| &locked.identity);
+            cache.keep_module(tool, &source, record.version.as_ref(), identity);
+        }
     }
 
     pub(super) fn is_empty(&self) -> bool {

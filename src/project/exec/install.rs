@@ -259,10 +259,24 @@ impl<'a> CallInstaller<'a> {
             }
         }
 
+        self.mark_packages_used();
         match unit {
             Some(unit) => self.refresh_providers(unit).await,
             None => Ok(NextStep::run_tool(Vec::new())),
         }
+    }
+
+    /// Keeps `cache gc` from deleting the packages of a job that only plans or applies. Blocks.
+    fn mark_packages_used(&self) {
+        let Some(cache) = self.context.existing_cache() else { return };
+
+        let (selections, _) = Selections::read(&self.root);
+        selections.mark_used(
+            &cache,
+            self.root.tool,
+            self.module_lock.as_ref(),
+            &self.context.policy().rules,
+        );
     }
 
     async fn refresh_providers(&self, unit: &RootModule) -> Result<NextStep, Diagnostic> {
