@@ -4,6 +4,7 @@ mod concurrency;
 mod corruption;
 #[cfg(unix)]
 mod in_place;
+mod lifecycle;
 mod maintenance;
 #[cfg(unix)]
 mod modules;
