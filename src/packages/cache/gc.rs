@@ -2,6 +2,7 @@
 //! size limit, and compacts the others. Every run that adds to the cache also deletes the entries
 //! over the limit.
 
+use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
 
 use provender_foundation::diagnostic::Diagnostic;
@@ -127,6 +128,7 @@ pub(crate) async fn collect_cache_garbage(
         // Compact first, so that more packages fit into the size limit.
         let mut contents = cache.contents()?;
         let compacted_bytes = compact_all(&cache, &mut contents.archives, request.write_mode)?;
+        keep_hashes_of_used_versions(&mut contents.archives);
         let mut outcome = evict(&cache, contents, &request)?;
 
         let unnamed = outcome.removed.archives.iter().filter(|entry| entry.packages.is_empty());
@@ -157,6 +159,25 @@ fn compact_all(
     }
 
     Ok(freed)
+}
+
+/// Gives each entry that has only hashes the last use of its version on any platform. They take no
+/// space, and save `lock` a download.
+fn keep_hashes_of_used_versions(providers: &mut [CachedProvider]) {
+    let mut versions = BTreeMap::new();
+    for provider in &*providers {
+        for (id, _) in &provider.packages {
+            let last_used = versions.entry((id.addr.clone(), id.version.clone())).or_insert(None);
+            *last_used = provider.last_used.max(*last_used);
+        }
+    }
+
+    for provider in providers.iter_mut().filter(|provider| provider.bytes() == 0) {
+        for (id, _) in &provider.packages {
+            let last_used = versions[&(id.addr.clone(), id.version.clone())];
+            provider.last_used = provider.last_used.max(last_used);
+        }
+    }
 }
 
 fn evict(

@@ -316,6 +316,21 @@ fn gc_leaves_one_copy_of_a_provider_and_the_hashes_of_other_platforms() {
 }
 
 #[test]
+fn hashes_of_other_platforms_stay_while_their_version_is_used() {
+    let job = Job::new(Package::Provider, Cache::Trusted);
+    job.run(&format!("lock --platform {FOREIGN}"));
+
+    job.pass_a_day();
+    job.run("install --locked");
+    job.gc();
+    assert_eq!(job.count("records"), 2);
+
+    job.pass_a_day();
+    job.gc();
+    assert_eq!(job.count("records"), 0);
+}
+
+#[test]
 fn command_that_needs_a_deleted_archive_downloads_it() {
     let job = Job::new(Package::Provider, Cache::Trusted);
     job.run(&format!("lock --platform {FOREIGN}"));
