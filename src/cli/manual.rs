@@ -439,9 +439,9 @@ const CACHE_FILES: &[(&str, &str)] = &[
          package; locks, and when each archive was last used.",
     ),
     (
-        "v1/modules/, v1/module-releases/",
-        "Module packages as downloaded, named by the digest of their source and by commit or archive; which \
-         package belongs to which version of a registry module. All contents are hashed at each use.",
+        "v1/modules/, v1/module-sources/, v1/module-releases/",
+        "Module packages as downloaded, named by the digest of their files; which package belongs to which \
+         source, and to which version of a registry module. All contents are hashed at each use.",
     ),
 ];
 

@@ -17,7 +17,7 @@ use provender_protocols::signature::Verdict;
 
 use crate::cache::error::CacheError;
 use crate::cache::layout::CacheLayout;
-use crate::cache::lifecycle::{EntryKey, write_json};
+use crate::cache::lifecycle::write_json;
 use crate::cache::packages::PackageCache;
 use crate::cache::record::CacheRecord;
 use crate::cache::unpacked::UnpackedFiles;
@@ -384,7 +384,7 @@ impl CacheEntry {
     }
 
     fn mark_used(&self) {
-        self.cache.mark_used(EntryKey::Provider(self.digest));
+        self.cache.mark_used(self.digest);
     }
 
     /// Whether the unpacked files are those that were recorded. Reads them only if their modes or
@@ -476,7 +476,7 @@ impl CacheEntry {
         }
 
         let path = self.layout().record(self.digest);
-        self.cache.insert_record(EntryKey::Provider(self.digest), &path, record)
+        self.cache.insert_record(self.digest, &path, record)
     }
 
     fn check_unpacked_files(&self, record: &CacheRecord) -> Option<CacheCorruption> {

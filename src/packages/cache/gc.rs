@@ -85,7 +85,7 @@ impl Entry {
                 Some(entry) => entry.remove().map(|()| true),
                 None => Ok(false),
             },
-            Self::Module(module) => cache.modules().remove(module.key, &module.identity),
+            Self::Module(module) => cache.modules().remove(module.digest),
         }
     }
 
@@ -228,7 +228,7 @@ mod tests {
     use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 
     use super::*;
-    use crate::cache::modules::ModuleCacheKey;
+    use crate::cache::module_sources::ModuleCacheKey;
 
     #[test]
     fn modules_have_their_own_size_limit() {
@@ -238,8 +238,8 @@ mod tests {
 
         let tree = root.path().join("tree");
         std::fs::create_dir(&tree).unwrap();
-        std::fs::write(tree.join("main.tf"), "text").unwrap();
         for name in ["a", "b", "c"] {
+            std::fs::write(tree.join("main.tf"), name.repeat(4)).unwrap();
             let identity = PackageIdentity::Archive(Sha256Digest::compute(name.as_bytes()));
             let key = ModuleCacheKey::from_source(name);
             cache.modules().insert(key, name, &identity, &tree).unwrap();

@@ -7,8 +7,7 @@ use provender_foundation::address::{ModuleSource, PackageId, Tool};
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
 
-use crate::cache::lifecycle::EntryKey;
-use crate::cache::modules::ModuleCacheKey;
+use crate::cache::module_sources::ModuleCacheKey;
 use crate::cache::packages::PackageCache;
 
 /// The packages that this run has marked. Thousands of root modules may keep the same ones.
@@ -26,7 +25,7 @@ impl PackageCache {
         }
 
         for digest in self.archive_digests(id).unwrap_or_default() {
-            self.mark_used(EntryKey::Provider(digest));
+            self.mark_used(digest);
         }
     }
 

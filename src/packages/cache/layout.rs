@@ -7,7 +7,9 @@
 //! v1/index/HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/SHA256
 //!                                   empty files: the known archives of a package
 //! v1/installed/SHA256.json          hashes of installed directories, see `dir_hashes`
-//! v1/modules/, v1/module-releases/  module packages, see `modules`, `module_releases`
+//! v1/modules/SHA256/                the files of modules, see `modules`
+//! v1/module-sources/                pointers to them, see `module_sources`
+//! v1/module-releases/               the sources of registry versions, see `module_releases`
 //! v1/locks/SHA256.lock              locks of entries; the modification time is the last use
 //! ```
 //!
@@ -75,7 +77,7 @@ impl CacheLayout {
     }
 
     /// The directories whose contents are trusted.
-    pub(crate) fn subdirs(&self) -> [RootedPath; 8] {
+    pub(crate) fn subdirs(&self) -> [RootedPath; 9] {
         [
             self.archives(),
             self.unpacked_dirs(),
@@ -84,12 +86,17 @@ impl CacheLayout {
             self.installed(),
             self.index_root(),
             self.modules(),
+            self.module_sources(),
             self.module_releases(),
         ]
     }
 
     pub(crate) fn modules(&self) -> RootedPath {
         self.root.join("modules")
+    }
+
+    pub(crate) fn module_sources(&self) -> RootedPath {
+        self.root.join("module-sources")
     }
 
     pub(crate) fn module_releases(&self) -> RootedPath {

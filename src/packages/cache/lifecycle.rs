@@ -1,5 +1,5 @@
 //! The life cycle of a cache entry, which is the same for providers and modules, and for trusted
-//! and untrusted caches.
+//! and untrusted caches. An entry is named by the digest of a provider's archive or a module's tree.
 //!
 //! 1. **Insert.** The files are moved into place, and [`PackageCache::insert_record`] completes the
 //!    entry.
@@ -16,7 +16,7 @@ use serde::de::DeserializeOwned;
 
 use provender_foundation::fs;
 use provender_foundation::fs::{Durability, RootedPath};
-use provender_foundation::hash::{PackageIdentity, Sha256Digest};
+use provender_foundation::hash::Sha256Digest;
 
 use crate::cache::error::CacheError;
 use crate::cache::packages::PackageCache;
@@ -24,43 +24,27 @@ use crate::cache::packages::PackageCache;
 /// A record for thousands of files has a few hundred kilobytes.
 const MAX_RECORD_BYTES: u64 = 64 << 20;
 
-/// Identifies an entry by its content.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum EntryKey<'k> {
-    /// The digest of the archive.
-    Provider(Sha256Digest),
-    Module(&'k PackageIdentity),
-}
-
 impl PackageCache {
     /// Writes the record of an entry whose files are in place. That counts as a use. Blocks.
     pub(crate) fn insert_record(
         &self,
-        key: EntryKey<'_>,
+        digest: Sha256Digest,
         path: &RootedPath,
         record: &impl Serialize,
     ) -> Result<(), CacheError> {
         self.mark_grown();
-        self.mark_used(key);
+        self.mark_used(digest);
         write_json(path, record)
     }
 
     /// Sets the last use of an entry to now. Does nothing in a read-only cache. Blocks.
-    pub(crate) fn mark_used(&self, key: EntryKey<'_>) {
-        fs::touch(&self.use_marker(key));
+    pub(crate) fn mark_used(&self, digest: Sha256Digest) {
+        fs::touch(&self.layout().lock(digest));
     }
 
     /// When an entry was last used, if known. Blocks.
-    pub(crate) fn last_used(&self, key: EntryKey<'_>) -> Option<SystemTime> {
-        self.use_marker(key).unchecked().symlink_metadata().ok()?.modified().ok()
-    }
-
-    /// The empty file whose modification time is the last use.
-    fn use_marker(&self, key: EntryKey<'_>) -> RootedPath {
-        self.layout().lock(match key {
-            EntryKey::Provider(digest) => digest,
-            EntryKey::Module(identity) => Sha256Digest::compute(identity.to_string().as_bytes()),
-        })
+    pub(crate) fn last_used(&self, digest: Sha256Digest) -> Option<SystemTime> {
+        self.layout().lock(digest).unchecked().symlink_metadata().ok()?.modified().ok()
     }
 }
 

@@ -6,8 +6,8 @@
 //! - Providers: `entry` reads and changes one archive under a lock, `record` is its JSON record,
 //!   `unpacked` checks its files, `queries` looks up hashes and signatures, and `link_mode` says
 //!   how files are installed.
-//! - Modules: `modules` stores their files, `module_record` is their JSON record, and
-//!   `module_releases` maps registry versions to them.
+//! - Modules: `modules` stores their files, `module_sources` maps sources to them, and
+//!   `module_releases` maps registry versions to sources.
 //! - `dir_hashes` caches the `h1:` hashes of installed directories.
 //! - `commands` has the `cache` commands, which use `contents`, `compact`, `gc` and `verify`.
 
@@ -22,8 +22,8 @@ mod kept;
 mod layout;
 mod lifecycle;
 mod link_mode;
-mod module_record;
 mod module_releases;
+mod module_sources;
 mod modules;
 mod packages;
 mod queries;
@@ -44,7 +44,9 @@ pub(crate) use gc::trim_cache;
 pub use link_mode::LinkMode;
 pub(crate) use module_releases::CachedRelease;
 pub use module_releases::ModuleReleaseIndex;
+pub use module_sources::ModuleCacheKey;
+pub(crate) use module_sources::ModulePointer;
+pub use modules::CachedModule;
 pub(crate) use modules::ModuleCache;
-pub use modules::{CachedModule, ModuleCacheKey};
 pub use packages::{CachedProvider, PackageCache};
 pub use verify::{CacheFinding, remove_damaged_packages};

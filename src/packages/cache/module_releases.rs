@@ -18,7 +18,7 @@ use provender_foundation::version::ModuleVersion;
 
 use crate::cache::error::CacheError;
 use crate::cache::lifecycle::{read_json, write_json};
-use crate::cache::modules::ModuleCacheKey;
+use crate::cache::module_sources::ModuleCacheKey;
 use crate::cache::packages::PackageCache;
 
 /// The location of a module version's package, as its registry last returned it.
@@ -53,14 +53,14 @@ impl PackageCache {
 }
 
 impl ModuleReleaseIndex {
-    /// The versions of a module whose packages are cached. Blocks.
+    /// The versions of a module whose packages are cached; none in an untrusted cache. Blocks.
     pub(crate) fn versions(
         &self,
         addr: &ModuleAddr,
         tool: Tool,
     ) -> Result<Vec<ModuleVersion>, CacheError> {
         let dir = self.dir(addr, tool);
-        if !dir.unchecked().is_dir() {
+        if self.cache.is_shared() || !dir.unchecked().is_dir() {
             return Ok(Vec::new());
         }
 
@@ -68,7 +68,7 @@ impl ModuleReleaseIndex {
         let mut versions = Vec::new();
         for name in fs::file_names(dir.unchecked())? {
             let release = read_entry(&dir.join(&name), addr)
-                .filter(|(_, release)| modules.has_source(release.key));
+                .filter(|(_, release)| modules.latest(release.key).is_some());
             versions.extend(release.map(|(version, _)| version));
         }
 
@@ -88,7 +88,7 @@ impl ModuleReleaseIndex {
 
     /// Whether the package of a release is recorded in the cache. Blocks.
     pub(crate) fn is_cached(&self, release: &CachedRelease, identity: &PackageIdentity) -> bool {
-        self.cache.modules().contains(release.key, identity)
+        self.cache.modules().find(release.key, identity).is_some()
     }
 
     /// Records which package a registry returned for a version. Blocks.

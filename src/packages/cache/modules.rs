@@ -1,28 +1,25 @@
-//! Module packages in the package cache: file trees by source and identity.
+//! The files of module packages in the package cache. Equal trees are stored once.
 //!
 //! ```text
-//! v1/modules/KEY/IDENTITY/        the tree as downloaded; KEY is the digest of the source's text
-//! v1/modules/KEY/IDENTITY.json    the expected content of the tree
-//! v1/modules/KEY/latest           the last known identity of the source
-//! v1/locks/KEY.lock               locked while any of these files change
+//! v1/modules/DIGEST/              a tree as downloaded, named by its own digest
+//! v1/modules/DIGEST.json          its size, and the package that first had these files
+//! v1/locks/DIGEST.lock            locked while either changes
 //! v1/locks/module-readers.lock    shared by the processes that read trees in place
 //! ```
 //!
-//! Like the whole cache, it belongs to the user. Threats and mitigations:
+//! A commit or an archive's digest cannot name a tree: a redirect may select a part of the package,
+//! and a server must not replace what another one has supplied. `module_sources` has the pointers.
+//!
+//! Threats and mitigations:
 //! - *files that were changed, by accident or on purpose*: all bytes are hashed when they leave the
 //!   cache, and a tree that differs is dropped instead of used;
-//! - *a tree of another commit or archive under the same source*: the caller specifies the
-//!   identity, which is part of the path and of the record;
-//! - *a process that is killed at any time, or reads while another one writes*: tree and record are
-//!   each moved into place atomically, the record last. If they do not match, they count as absent;
-//! - *passwords and keys in the text of a source*: only the digest of the text is stored, and a
-//!   copy without secrets. Trees in which git stores a password are not cached.
+//! - *a process that is killed at any time, or reads while another one writes*: tree, record and
+//!   pointer are each moved into place atomically, in this order.
 
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use serde::{Deserialize, Serialize};
-use sha2::{Digest as _, Sha256};
 
 use provender_foundation::fs;
 use provender_foundation::fs::{Durability, FileLock, RootedPath, TempDir};
@@ -31,28 +28,11 @@ use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 use crate::cache::entry::CacheCorruption;
 use crate::cache::error::CacheError;
 use crate::cache::layout::{CacheLayout, parse_digest};
-use crate::cache::lifecycle::{EntryKey, read_json, write_json};
-use crate::cache::module_record::{ModuleCacheRecord, format_identity, parse_identity};
+use crate::cache::lifecycle::read_json;
+use crate::cache::module_sources::{ModuleCacheKey, ModulePointer};
 use crate::cache::packages::PackageCache;
 
-const LATEST_FILE_NAME: &str = "latest";
 const RECORD_SUFFIX: &str = ".json";
-
-/// The SHA-256 of a module source's text. All cached packages of that source are stored under it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct ModuleCacheKey(Sha256Digest);
-
-impl ModuleCacheKey {
-    /// The key for a source's exact text, including secrets.
-    pub(crate) fn from_source(source: &str) -> Self {
-        Self(Sha256Digest(Sha256::digest(source).into()))
-    }
-
-    /// The digest of the source's text.
-    pub(crate) fn digest(self) -> Sha256Digest {
-        self.0
-    }
-}
 
 /// The part of the package cache for modules.
 #[derive(Debug, Clone)]
@@ -60,10 +40,10 @@ pub(crate) struct ModuleCache {
     cache: PackageCache,
 }
 
-/// The metadata of a cached module package, from its record.
+/// The metadata of a cached tree, and the package that first had its files.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CachedModule {
-    pub(crate) key: ModuleCacheKey,
+    pub(crate) digest: Sha256Digest,
     pub identity: PackageIdentity,
     /// As shown in messages.
     pub source: String,
@@ -71,6 +51,14 @@ pub struct CachedModule {
     pub bytes: u64,
     /// When the package was last used, if known.
     pub(crate) last_used: Option<SystemTime>,
+}
+
+/// What the `cache` commands show about a tree. No lookup depends on its fields.
+#[derive(Serialize, Deserialize)]
+struct TreeRecord {
+    source: String,
+    identity: PackageIdentity,
+    bytes: u64,
 }
 
 impl PackageCache {
@@ -81,54 +69,19 @@ impl PackageCache {
 }
 
 impl ModuleCache {
-    /// Whether the cache has any package of this source. Blocks.
-    pub(crate) fn has_source(&self, key: ModuleCacheKey) -> bool {
-        self.latest(key).is_some()
-    }
-
-    /// The last known identity of the source, if that package is cached. Blocks.
-    pub(crate) fn latest(&self, key: ModuleCacheKey) -> Option<PackageIdentity> {
-        let latest = read_json(&self.dir(key).join(LATEST_FILE_NAME))?;
-        self.contains(key, &latest).then_some(latest)
-    }
-
-    /// Whether the package has a record. Does not check its files. Blocks.
-    pub(crate) fn contains(&self, key: ModuleCacheKey, identity: &PackageIdentity) -> bool {
-        // In a shared cache, anyone can forge a record.
-        !self.cache.is_shared() && self.read_record(key, identity).is_some()
+    /// Whether the pointers can be believed. If not, a tree may be any package.
+    pub(crate) fn is_trusted(&self) -> bool {
+        !self.cache.is_shared()
     }
 
     /// Marks the `locked` package of a source as used or, if that is not cached, its latest one.
     /// Blocks.
     pub(crate) fn mark_used(&self, key: ModuleCacheKey, locked: Option<&PackageIdentity>) {
-        let locked = locked.filter(|locked| self.read_record(key, locked).is_some());
-        let identity = locked.cloned().or_else(|| read_json(&self.dir(key).join(LATEST_FILE_NAME)));
+        let locked = locked.and_then(|locked| self.find(key, locked));
 
-        if let Some(identity) = identity {
-            self.cache.mark_used(EntryKey::Module(&identity));
+        if let Some(pointer) = locked.or_else(|| self.latest(key)) {
+            self.cache.mark_used(pointer.tree);
         }
-    }
-
-    /// Whether a download would add the `expected` package, or else the first one of its source.
-    /// Blocks.
-    pub(crate) fn would_add(
-        &self,
-        key: ModuleCacheKey,
-        expected: Option<&PackageIdentity>,
-    ) -> bool {
-        let is_cached =
-            expected.map_or_else(|| self.has_source(key), |identity| self.contains(key, identity));
-        !is_cached && !self.cache.is_shared()
-    }
-
-    /// Tells other processes that this one downloads the source; `None` if one of them does.
-    pub(crate) fn try_lock_download(
-        &self,
-        key: ModuleCacheKey,
-    ) -> Result<Option<FileLock>, CacheError> {
-        // The lock of the key itself is taken again to add the package.
-        let name = Sha256Digest::compute(&key.0.0);
-        Ok(FileLock::try_exclusive(&self.layout().lock(name))?)
     }
 
     /// Keeps `cache gc` from deleting any module while the lock exists. A lock for each package
@@ -139,277 +92,201 @@ impl ModuleCache {
 
     /// The directory of a package, which then counts as used. The caller holds
     /// [`Self::lock_for_reading`], verifies the files, and does not change them. Blocks.
-    pub(crate) fn use_in_place(
-        &self,
-        key: ModuleCacheKey,
-        identity: &PackageIdentity,
-    ) -> Option<PathBuf> {
-        if !self.contains(key, identity) {
-            return None;
-        }
-
-        self.cache.mark_used(EntryKey::Module(identity));
-        Some(self.tree_path(key, identity)?.unchecked().to_owned())
+    pub(crate) fn use_in_place(&self, pointer: &ModulePointer) -> PathBuf {
+        self.cache.mark_used(pointer.tree);
+        self.tree_path(pointer.tree).unchecked().to_owned()
     }
 
     /// Copies a package into the empty directory `dest` and returns whether it was complete and
     /// unchanged. If not, `dest` may contain anything, and a damaged tree is dropped. Blocks.
     pub(crate) fn copy_to(
         &self,
-        key: ModuleCacheKey,
-        identity: &PackageIdentity,
+        pointer: &ModulePointer,
         dest: &RootedPath,
     ) -> Result<bool, CacheError> {
-        if self.cache.is_shared() {
-            return Ok(false);
-        }
-        let Some(record) = self.read_record(key, identity) else {
-            return Ok(false);
-        };
-        let Some(tree) = self.tree_path(key, identity) else {
-            return Ok(false);
-        };
+        let digest = pointer.tree;
+        let tree = self.tree_path(digest);
 
-        let copied = fs::copy_tree_hashed(tree.unchecked(), dest);
-        if copied.as_ref().is_ok_and(|copied| *copied == record.content) {
-            self.cache.mark_used(EntryKey::Module(identity));
+        let copied = tree.checked().and_then(|tree| fs::copy_tree_hashed(tree, dest));
+        if copied.as_ref().is_ok_and(|copied| copied.digest == digest) {
+            self.cache.mark_used(digest);
             return Ok(true);
         }
 
-        // Another process may be replacing or deleting the tree. Check again under the lock.
-        let lock = self.lock(key)?;
-        if self.read_record(key, identity).is_none() {
-            // Another process deleted it.
+        // Another process may be replacing or deleting the tree. This checks again under the lock.
+        self.remove_if_corrupted(digest)?;
+        if !self.has_record(digest) {
+            tracing::info!("`{}` is damaged or gone, and will be downloaded again", tree.display());
             return Ok(false);
         }
-        if self.find_corruption(key, identity)?.is_none() {
-            drop(lock);
-            // The problem is at the destination, or the tree was replaced just now.
-            return copied.map(|_| false).map_err(CacheError::from);
-        }
 
-        tracing::info!(
-            "a package of `{}` in the package cache is damaged and will be downloaded again",
-            record.source
-        );
-        self.remove_while_locked(key, identity)?;
-        Ok(false)
+        // The problem is at the destination, or the tree was replaced just now.
+        Ok(copied.map(|_| false)?)
     }
 
-    /// Adds the package with the files in `tree`. `source` is its text without secrets. Blocks.
-    ///
-    /// After a failure, the old package is unchanged.
+    /// Adds the package with the files in `dir`. `source` is its text without secrets. Blocks.
     pub(crate) fn insert(
         &self,
         key: ModuleCacheKey,
         source: &str,
         identity: &PackageIdentity,
-        tree: &Path,
-    ) -> Result<(), CacheError> {
-        let Some(target) = self.tree_path(key, identity) else {
-            return Ok(());
-        };
-
-        // The package may already be cached, for example if the same archive was downloaded again.
-        if self.is_intact(key, identity)? {
-            self.cache.mark_used(EntryKey::Module(identity));
-            return self.set_latest(key, identity);
+        dir: &Path,
+    ) -> Result<ModulePointer, CacheError> {
+        // An archive that is not locked is downloaded in every run, and need not be copied again.
+        if let Some(known) = self.find(key, identity)
+            && (self.is_trusted() || fs::hash_tree(dir)?.digest == known.tree)
+            && self.is_intact(known.tree)
+        {
+            self.cache.mark_used(known.tree);
+            return Ok(known);
         }
 
-        let staged = TempDir::create_beside(&target)?;
+        let tree = self.insert_tree(source, identity, dir)?;
+        let pointer = ModulePointer { key, identity: identity.clone(), tree };
+        self.write_pointer(&pointer)?;
+        Ok(pointer)
+    }
+
+    fn insert_tree(
+        &self,
+        source: &str,
+        identity: &PackageIdentity,
+        dir: &Path,
+    ) -> Result<Sha256Digest, CacheError> {
+        let staged = TempDir::create_beside(&self.layout().modules().join("new"))?;
         let content = staged.path().join("tree");
         fs::create_dir_all(&content)?;
-        let record = ModuleCacheRecord {
-            source: source.to_owned(),
-            identity: identity.clone(),
-            content: fs::copy_tree_hashed(tree, &content)?,
-        };
+        let fs::TreeDigest { digest, bytes } = fs::copy_tree_hashed(dir, &content)?;
 
-        let _lock = self.lock(key)?;
-        if self.is_intact(key, identity)? {
-            // Another process was faster, and a third may be reading its tree.
-            return self.set_latest(key, identity);
+        // An intact tree stays, since another process may be reading it.
+        let _lock = self.lock(digest)?;
+        if self.is_intact(digest) {
+            self.cache.mark_used(digest);
+            return Ok(digest);
         }
 
-        // The old record does not match the new tree, so a process that reads now uses neither.
-        fs::move_into_place(&content, &target, Durability::Unsynced)?;
-        let path = self.record_path(key, identity);
-        self.cache.insert_record(EntryKey::Module(identity), &path, &record)?;
-        self.set_latest(key, identity)
+        self.remove_while_locked(digest)?;
+        fs::move_into_place(&content, &self.tree_path(digest), Durability::Unsynced)?;
+
+        let record = TreeRecord { source: source.to_owned(), identity: identity.clone(), bytes };
+        self.cache.insert_record(digest, &self.record_path(digest), &record)?;
+        Ok(digest)
     }
 
-    /// Records this package as the current one of the source. Blocks.
-    pub(crate) fn set_latest(
-        &self,
-        key: ModuleCacheKey,
-        identity: &PackageIdentity,
-    ) -> Result<(), CacheError> {
-        write_json(&self.dir(key).join(LATEST_FILE_NAME), identity)
-    }
-
-    /// Lists all packages, sorted by key and identity. Blocks.
+    /// Lists all trees, sorted by source and identity. Blocks.
     pub(crate) fn list(&self) -> Result<Vec<CachedModule>, CacheError> {
-        let mut modules = Vec::new();
-        for key in self.keys()? {
-            for name in fs::file_names(self.dir(key).unchecked())? {
-                let identity = name.strip_suffix(RECORD_SUFFIX).and_then(parse_identity);
-                modules.extend(identity.and_then(|identity| self.stat(key, &identity)));
-            }
-        }
+        let digests = self.digests(RECORD_SUFFIX)?.into_iter();
+        let mut modules: Vec<_> = digests.filter_map(|digest| self.stat(digest)).collect();
 
-        modules.sort_by(|a, b| (a.key, &a.identity).cmp(&(b.key, &b.identity)));
+        modules.sort_by(|a, b| (&a.source, &a.identity).cmp(&(&b.source, &b.identity)));
         Ok(modules)
     }
 
-    /// Deletes a package if its files do not match the record, and returns the difference. Blocks.
+    /// Deletes a tree if its files do not match its name, and returns the difference. Blocks.
     pub(crate) fn remove_if_corrupted(
         &self,
-        key: ModuleCacheKey,
-        identity: &PackageIdentity,
+        digest: Sha256Digest,
     ) -> Result<Option<CacheCorruption>, CacheError> {
-        let _lock = self.lock(key)?;
-        let corruption = self.find_corruption(key, identity)?;
-        if corruption.is_some() {
-            self.remove_while_locked(key, identity)?;
-        }
-        Ok(corruption)
-    }
-
-    fn is_intact(
-        &self,
-        key: ModuleCacheKey,
-        identity: &PackageIdentity,
-    ) -> Result<bool, CacheError> {
-        Ok(self.read_record(key, identity).is_some()
-            && self.find_corruption(key, identity)?.is_none())
-    }
-
-    fn find_corruption(
-        &self,
-        key: ModuleCacheKey,
-        identity: &PackageIdentity,
-    ) -> Result<Option<CacheCorruption>, CacheError> {
-        let Some(record) = self.read_record(key, identity) else {
-            return Ok(None);
-        };
-        let Some(path) = self.tree_path(key, identity) else {
-            return Ok(None);
-        };
-
-        let actual =
-            if path.unchecked().is_dir() { Some(fs::hash_tree(path.unchecked())?) } else { None };
-        if actual == Some(record.content) {
+        let _lock = self.lock(digest)?;
+        let actual = self.hash_files(digest)?;
+        if actual == Some(digest) || !self.has_record(digest) {
             return Ok(None);
         }
 
+        self.remove_while_locked(digest)?;
         Ok(Some(CacheCorruption {
-            path: path.unchecked().to_owned(),
-            actual: actual.map(|content| content.digest.to_string()),
-            expected: record.content.digest.to_string(),
+            path: self.tree_path(digest).unchecked().to_owned(),
+            actual: actual.map(|actual| actual.to_string()),
+            expected: digest.to_string(),
         }))
     }
 
-    /// Deletes a package, or returns `false` if a process is reading modules in place. Waits for the
-    /// lock of its source. Blocks.
-    pub(crate) fn remove(
-        &self,
-        key: ModuleCacheKey,
-        identity: &PackageIdentity,
-    ) -> Result<bool, CacheError> {
-        let _lock = self.lock(key)?;
+    /// Deletes a tree, or returns `false` if a process is reading modules in place. Waits for the
+    /// tree's lock. Blocks.
+    pub(crate) fn remove(&self, digest: Sha256Digest) -> Result<bool, CacheError> {
+        let _lock = self.lock(digest)?;
         let Some(_readers) = FileLock::try_exclusive(&self.layout().module_readers_lock())? else {
             return Ok(false);
         };
 
-        self.remove_while_locked(key, identity)?;
+        self.remove_while_locked(digest)?;
         Ok(true)
     }
 
-    /// Removes leftovers of killed processes and trees without a record, and returns their number.
+    /// Removes leftovers of killed processes, trees without a record, and pointers without a tree.
     /// Blocks.
-    pub(crate) fn remove_stale_files(&self) -> Result<usize, CacheError> {
-        let mut removed = 0;
-        for key in self.keys()? {
-            let dir = self.dir(key);
-            removed += fs::remove_stale_temps(&dir)?;
+    pub(crate) fn remove_stale_files(&self) -> Result<(), CacheError> {
+        let dir = self.layout().modules();
+        if dir.checked()?.is_dir() {
+            fs::remove_stale_temps(&dir)?;
+        }
 
-            let _lock = self.lock(key)?;
-            for name in fs::file_names(dir.unchecked())? {
-                let orphan = parse_identity(&name)
-                    .filter(|identity| self.read_record(key, identity).is_none());
-                if let Some(identity) = orphan {
-                    self.remove_while_locked(key, &identity)?;
-                    removed += 1;
-                }
+        for digest in self.digests("")? {
+            let _lock = self.lock(digest)?;
+            if !self.has_record(digest) {
+                self.remove_while_locked(digest)?;
             }
         }
 
-        Ok(removed)
+        self.remove_stale_pointers()
     }
 
-    fn layout(&self) -> &CacheLayout {
+    pub(super) fn has_record(&self, digest: Sha256Digest) -> bool {
+        read_json::<TreeRecord>(&self.record_path(digest)).is_some()
+    }
+
+    fn is_intact(&self, digest: Sha256Digest) -> bool {
+        self.has_record(digest)
+            && self.hash_files(digest).is_ok_and(|actual| actual == Some(digest))
+    }
+
+    /// The digest that a tree has now; `None` if it is not a directory.
+    fn hash_files(&self, digest: Sha256Digest) -> Result<Option<Sha256Digest>, CacheError> {
+        let tree = self.tree_path(digest);
+        if !tree.checked().is_ok_and(Path::is_dir) {
+            return Ok(None);
+        }
+
+        Ok(Some(fs::hash_tree(tree.unchecked())?.digest))
+    }
+
+    pub(super) fn layout(&self) -> &CacheLayout {
         self.cache.layout()
     }
 
-    fn dir(&self, key: ModuleCacheKey) -> RootedPath {
-        self.layout().modules().join(key.0.to_string())
+    fn tree_path(&self, digest: Sha256Digest) -> RootedPath {
+        self.layout().modules().join(digest.to_string())
     }
 
-    fn tree_path(&self, key: ModuleCacheKey, identity: &PackageIdentity) -> Option<RootedPath> {
-        format_identity(identity).map(|name| self.dir(key).join(name))
+    fn record_path(&self, digest: Sha256Digest) -> RootedPath {
+        self.layout().modules().join(format!("{digest}{RECORD_SUFFIX}"))
     }
 
-    fn record_path(&self, key: ModuleCacheKey, identity: &PackageIdentity) -> RootedPath {
-        let name = format_identity(identity).unwrap_or_default();
-        self.dir(key).join(format!("{name}{RECORD_SUFFIX}"))
-    }
-
-    fn read_record(
-        &self,
-        key: ModuleCacheKey,
-        identity: &PackageIdentity,
-    ) -> Option<ModuleCacheRecord> {
-        read_json::<ModuleCacheRecord>(&self.record_path(key, identity))
-            .filter(|record| record.identity == *identity)
-    }
-
-    fn keys(&self) -> Result<Vec<ModuleCacheKey>, CacheError> {
+    /// The digests in the names that end in `suffix`.
+    fn digests(&self, suffix: &str) -> Result<Vec<Sha256Digest>, CacheError> {
         let dir = self.layout().modules();
         if !dir.unchecked().is_dir() {
             return Ok(Vec::new());
         }
 
         let names = fs::file_names(dir.unchecked())?;
-        let digests = names.iter().filter_map(|name| parse_digest(name, ""));
-        Ok(digests.map(ModuleCacheKey).collect())
+        Ok(names.iter().filter_map(|name| parse_digest(name, suffix)).collect())
     }
 
-    fn stat(&self, key: ModuleCacheKey, identity: &PackageIdentity) -> Option<CachedModule> {
-        let record = self.read_record(key, identity)?;
-        Some(CachedModule {
-            key,
-            identity: identity.clone(),
-            source: record.source,
-            bytes: record.content.bytes,
-            last_used: self.cache.last_used(EntryKey::Module(identity)),
-        })
+    fn stat(&self, digest: Sha256Digest) -> Option<CachedModule> {
+        let TreeRecord { source, identity, bytes } = read_json(&self.record_path(digest))?;
+        let last_used = self.cache.last_used(digest);
+        Some(CachedModule { digest, identity, source, bytes, last_used })
     }
 
     /// Deletes the record first, so that it never describes missing files.
-    fn remove_while_locked(
-        &self,
-        key: ModuleCacheKey,
-        identity: &PackageIdentity,
-    ) -> Result<(), CacheError> {
-        fs::remove_dir_all(&self.record_path(key, identity))?;
-        if let Some(tree) = self.tree_path(key, identity) {
-            fs::remove_dir_all(&tree)?;
-        }
-        Ok(())
+    fn remove_while_locked(&self, digest: Sha256Digest) -> Result<(), CacheError> {
+        fs::remove_dir_all(&self.record_path(digest))?;
+        Ok(fs::remove_dir_all(&self.tree_path(digest))?)
     }
 
-    fn lock(&self, key: ModuleCacheKey) -> Result<FileLock, CacheError> {
-        Ok(FileLock::exclusive(&self.layout().lock(key.0), warn_about_waiting)?)
+    fn lock(&self, digest: Sha256Digest) -> Result<FileLock, CacheError> {
+        Ok(FileLock::exclusive(&self.layout().lock(digest), warn_about_waiting)?)
     }
 }
 

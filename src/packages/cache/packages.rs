@@ -37,7 +37,7 @@ use crate::cache::dir_hashes::DirHashCache;
 use crate::cache::error::CacheError;
 use crate::cache::kept::KeptPackages;
 use crate::cache::layout::{CacheLayout, parse_digest};
-use crate::cache::lifecycle::{EntryKey, read_json};
+use crate::cache::lifecycle::read_json;
 use crate::cache::record::CacheRecord;
 
 /// Backup programs skip directories that contain this file.
@@ -325,7 +325,7 @@ impl PackageCache {
             archive_bytes: size(self.layout.archive(digest).unchecked())
                 + size(self.layout.partial(digest).unchecked()),
             unpacked_bytes: files.values().map(|fingerprint| fingerprint.size).sum(),
-            last_used: self.last_used(EntryKey::Provider(digest)),
+            last_used: self.last_used(digest),
         }
     }
 }

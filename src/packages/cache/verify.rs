@@ -124,7 +124,7 @@ fn verify_module(
     cache: &ModuleCache,
     module: CachedModule,
 ) -> Result<Vec<CacheFinding>, CacheError> {
-    let corruption = cache.remove_if_corrupted(module.key, &module.identity)?;
+    let corruption = cache.remove_if_corrupted(module.digest)?;
     let finding =
         |corruption| CacheFinding { packages: Vec::new(), module: Some(module.source), corruption };
     Ok(corruption.map(finding).into_iter().collect())

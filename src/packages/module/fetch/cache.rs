@@ -7,6 +7,7 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{Getter, split_query};
 use provender_foundation::archive::ModuleChecksum;
 use provender_foundation::fs;
@@ -16,23 +17,17 @@ use provender_foundation::task::run_blocking;
 use provender_protocols::git::{GitError, GitSource};
 use provender_protocols::registry::SpecifiedModule;
 
-use crate::cache::{CacheError, ModuleCache, ModuleCacheKey, PackageCache};
+use crate::cache::{CacheError, ModuleCache, ModulePointer, PackageCache};
 use crate::module::fetch::package_source::ModulePackageSource;
 use crate::module::getter::ModuleFetcher;
+use crate::module::job::{ModuleJob, ResolvedModuleJob};
+use crate::module::lock::verify::{DownloadedModule, check_package};
 use crate::provider::tolerate_cache_error;
 
 /// The other process may be stopped, or wait for a password. A second download does no harm.
 const MAX_DOWNLOAD_WAIT: Duration = Duration::from_secs(60);
 const ANNOUNCE_WAIT_AFTER: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(25);
-
-/// Whether a fetched package is the one that its source points to now.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Freshness {
-    Current,
-    /// A locked commit. It does not replace the latest package, which `--offline` uses.
-    MayBeOld,
-}
 
 /// An async wrapper around the optional module cache. Cache errors never fail a run.
 pub(crate) struct ModuleCacheClient {
@@ -44,23 +39,32 @@ impl ModuleCacheClient {
         Self { cache: cache.map(PackageCache::modules) }
     }
 
+    /// The cache, if it may supply the package of `job`.
+    pub(crate) fn for_job(&self, _job: &ModuleJob) -> Option<&ModuleCache> {
+        self.cache.as_ref().filter(|cache| cache.is_trusted())
+    }
+
     /// If the cache lacks the package, waits while another process downloads it. Returns a lock
     /// if it is this process's turn.
     pub(crate) async fn await_download(
         &self,
+        ResolvedModuleJob { job, package, .. }: &ResolvedModuleJob,
         origin: &ModulePackageSource,
-        expected: Option<&PackageIdentity>,
     ) -> Option<FileLock> {
         if !origin.is_cacheable() {
             return None;
         }
 
-        let cache = self.cache.as_ref()?;
-        let key = origin.cache_key();
+        let cache = self.for_job(job)?;
+        let key = origin.cache_key(package);
+        let find = || match job.locked_package() {
+            Some(locked) => cache.find(key, &locked.identity),
+            None => cache.latest(key),
+        };
 
         let start = Instant::now();
         let mut is_announced = false;
-        while start.elapsed() < MAX_DOWNLOAD_WAIT && cache.would_add(key, expected) {
+        while start.elapsed() < MAX_DOWNLOAD_WAIT && find().is_none() {
             // In a read-only cache, everybody downloads.
             if let Some(lock) = cache.try_lock_download(key).ok()? {
                 return Some(lock);
@@ -79,87 +83,138 @@ impl ModuleCacheClient {
         None
     }
 
-    /// If the cache has the `expected` package, puts it into the new directory `dest` and returns
-    /// its identity. Otherwise `dest` does not exist. Makes no requests.
-    pub(crate) async fn restore(
+    /// If the cache has the locked package, puts it into the new directory `dest` and returns its
+    /// identity. Otherwise `dest` does not exist. Makes no requests.
+    pub(crate) async fn restore_locked(
         &self,
+        ResolvedModuleJob { job, package, .. }: &ResolvedModuleJob,
         origin: &ModulePackageSource,
-        expected: Option<&PackageIdentity>,
         dest: &RootedPath,
     ) -> Option<PackageIdentity> {
-        let cache = self.cache.clone()?;
-        let identity = expected?.clone();
-        let key = origin.cache_key();
-        let dest = dest.to_owned();
+        let cache = self.for_job(job)?;
+        let locked = job.locked_package()?;
+        let pointer = cache.find(origin.cache_key(package), &locked.identity)?;
 
-        let restored = run_blocking(move || copy_from_cache(&cache, key, identity, &dest));
-        Self::ok_or_warn(restored.await).flatten()
+        restore(cache, pointer, dest).await
     }
 
-    /// Like [`Self::restore`], but for the package that the source points to now, if that is known
-    /// without fetching it.
+    /// Like [`Self::restore_locked`], for a mirror's archive of the locked files. Its digest
+    /// differs from the locked one.
+    pub(crate) async fn restore_repacked(
+        &self,
+        ResolvedModuleJob { job, package, .. }: &ResolvedModuleJob,
+        origin: &ModulePackageSource,
+        dest: &RootedPath,
+    ) -> Option<PackageIdentity> {
+        if !matches!(origin, ModulePackageSource::Mirrored(_) | ModulePackageSource::Cached { .. })
+        {
+            return None;
+        }
+
+        let cache = self.for_job(job)?;
+        let locked = job.locked_package()?;
+        let latest = cache.latest(origin.cache_key(package));
+        let pointer = latest.filter(|latest| latest.identity != locked.identity)?;
+
+        restore_verified(cache, pointer, locked, dest).await
+    }
+
+    /// Like [`Self::restore_locked`], but for the package that the source points to now, if that is
+    /// known without fetching it.
     pub(crate) async fn restore_current(
         &self,
+        resolved: &ResolvedModuleJob,
         origin: &ModulePackageSource,
         getter: &ModuleFetcher,
         dest: &RootedPath,
     ) -> Option<PackageIdentity> {
-        let cache = self.cache.clone()?;
-        let key = origin.cache_key();
-        let cache_handle = cache.clone();
+        let cache = self.cache.clone().filter(ModuleCache::is_trusted)?;
+        let key = origin.cache_key(&resolved.package);
 
         // A first run has nothing in the cache, so no request is needed.
-        let latest = run_blocking(move || cache_handle.latest(key)).await?;
-        let identity = current_identity(origin, latest, getter).await?;
+        let latest = cache.latest(key)?;
+        let pointer = cache.find(key, &current_identity(origin, latest.identity, getter).await?)?;
 
-        let dest = dest.to_owned();
-        let restored = run_blocking(move || {
-            let restored = copy_from_cache(&cache, key, identity, &dest)?;
-            if let Some(restored) = &restored {
-                cache.set_latest(key, restored).unwrap_or_else(log_error);
-            }
-            Ok(restored)
-        });
-
-        Self::ok_or_warn(restored.await).flatten()
+        let identity = restore(&cache, pointer.clone(), dest).await?;
+        run_blocking(move || cache.set_latest(&pointer)).await.unwrap_or_else(log_error);
+        Some(identity)
     }
 
     /// Adds a fetched package to the cache. Its files are in `tree`.
     pub(crate) async fn insert(
         &self,
+        resolved: &ResolvedModuleJob,
         origin: &ModulePackageSource,
-        identity: &PackageIdentity,
+        identity: PackageIdentity,
         tree: &Path,
-        freshness: Freshness,
     ) {
-        if !origin.is_cacheable() {
+        if !origin.is_cacheable() || identity == PackageIdentity::Directory {
             return;
         }
         let Some(cache) = self.cache.clone() else {
             return;
         };
 
-        let key = origin.cache_key();
+        let key = origin.cache_key(&resolved.package);
         let source = origin.redacted();
-        let identity = identity.clone();
+        let may_be_old = resolved.job.is_locked_commit(&identity);
         let tree = tree.to_owned();
 
         let inserted = run_blocking(move || {
-            let latest = match freshness {
-                Freshness::Current => None,
-                Freshness::MayBeOld => cache.latest(key),
-            };
+            let pointer = cache.insert(key, &source, &identity, &tree)?;
 
-            cache.insert(key, &source, &identity, &tree)?;
-            latest.map_or(Ok(()), |latest| cache.set_latest(key, &latest))
+            // A locked commit does not replace the latest package, which `--offline` uses.
+            if may_be_old && cache.latest(key).is_some() {
+                return Ok(());
+            }
+            cache.set_latest(&pointer)
         });
-        Self::ok_or_warn(inserted.await);
+        ok_or_warn(inserted.await);
     }
+}
 
-    fn ok_or_warn<T>(result: Result<T, CacheError>) -> Option<T> {
-        // All errors of this part of the cache are disk errors.
-        tolerate_cache_error(result).ok().flatten()
-    }
+/// Copies a package to the new directory `dest`, which does not exist after a failure.
+async fn restore(
+    cache: &ModuleCache,
+    pointer: ModulePointer,
+    dest: &RootedPath,
+) -> Option<PackageIdentity> {
+    let cache = cache.clone();
+    let dest = dest.to_owned();
+
+    let restored = run_blocking(move || {
+        fs::create_dir_all(&dest)?;
+        let copied = cache.copy_to(&pointer, &dest);
+        if !matches!(copied, Ok(true)) {
+            fs::remove_dir_all(&dest)?;
+        }
+        Ok(copied?.then_some(pointer.identity))
+    });
+    ok_or_warn(restored.await).flatten()
+}
+
+/// Like [`restore`], but keeps the copy only if it is the `locked` package.
+async fn restore_verified(
+    cache: &ModuleCache,
+    pointer: ModulePointer,
+    locked: &LockedModule,
+    dest: &RootedPath,
+) -> Option<PackageIdentity> {
+    let identity = restore(cache, pointer, dest).await?;
+    let copy = DownloadedModule::new(identity, dest.unchecked().to_owned());
+
+    let Err(error) = check_package(&copy, Some(locked)).await else {
+        return Some(copy.identity);
+    };
+
+    tracing::info!("not using the cached package of {}: {error}", locked.label());
+    ok_or_warn(fs::remove_dir_all(dest).map_err(CacheError::from));
+    None
+}
+
+fn ok_or_warn<T>(result: Result<T, CacheError>) -> Option<T> {
+    // All errors of this part of the cache are disk errors.
+    tolerate_cache_error(result).ok().flatten()
 }
 
 /// Only logs a failed write, so that packages from a read-only cache are still used.
@@ -219,20 +274,4 @@ async fn git_commit(module: &SpecifiedModule, getter: &ModuleFetcher) -> Option<
             None
         }
     }
-}
-
-fn copy_from_cache(
-    cache: &ModuleCache,
-    key: ModuleCacheKey,
-    identity: PackageIdentity,
-    dest: &RootedPath,
-) -> Result<Option<PackageIdentity>, CacheError> {
-    fs::create_dir_all(dest)?;
-    let restored = cache.copy_to(key, &identity, dest);
-    if !matches!(restored, Ok(true)) {
-        fs::remove_dir_all(dest)?;
-        return restored.map(|_| None);
-    }
-
-    Ok(Some(identity))
 }

@@ -18,7 +18,7 @@ use provender_foundation::version::ModuleVersion;
 
 use crate::cache::{ModuleReleaseIndex, PackageCache};
 use crate::module::error::ModuleInstallError;
-use crate::module::fetch::cache::{Freshness, ModuleCacheClient};
+use crate::module::fetch::cache::ModuleCacheClient;
 use crate::module::fetch::in_place::InPlacePackages;
 use crate::module::fetch::package_source::ModulePackageSource;
 use crate::module::fetch::scratch_dir::ScratchDir;
@@ -133,7 +133,7 @@ impl<'g> CachedModuleFetcher<'g> {
 
         if let Some(in_place) = &self.in_place
             && let Some(locked) = resolved.job.locked_package()
-            && let Some(downloaded) = in_place.find(&origin, locked).await
+            && let Some(downloaded) = in_place.find(&origin, &resolved.package, locked).await
         {
             scratch.add_cached_package(&downloaded.root_dir);
             return Ok(FetchedModulePackage { downloaded, subdir });
@@ -163,7 +163,9 @@ impl<'g> CachedModuleFetcher<'g> {
         let locked = job.locked_package();
         // A mirror is always asked, since it may deny the version.
         let cached = match &self.releases {
-            Some(releases) if self.resolver.mirror.is_none() => {
+            Some(releases)
+                if self.resolver.mirror.is_none() && self.cache.for_job(job).is_some() =>
+            {
                 lookup_release(releases, (addr, version), tool, locked, is_offline).await
             }
             Some(_) | None => None,
@@ -218,8 +220,8 @@ impl<'g> CachedModuleFetcher<'g> {
         // not stay.
         let content = staged.path().join("package");
 
-        let _download = self.cache.await_download(origin, expected).await;
-        let restored = self.cache.restore(origin, expected, &content).await;
+        let _download = self.cache.await_download(resolved, origin).await;
+        let restored = self.cache.restore_locked(resolved, origin, &content).await;
         let is_restored = restored.is_some();
 
         // Of all sources, only a repository can supply a package other than its current one.
@@ -268,12 +270,11 @@ impl<'g> CachedModuleFetcher<'g> {
         let cached = if is_from_mirror {
             // Only the mirror may say what the source points to.
             None
-        } else if let Some(locked) = resolved.job.locked_package() {
-            // The cache does not have the locked package, and no other package there is of use.
-            self.restore_repacked(origin, locked, content).await?
+        } else if resolved.job.locked_package().is_some() {
+            self.cache.restore_repacked(resolved, origin, content).await
         } else {
             let getter = &self.resolver.getter;
-            self.cache.restore_current(origin, getter, content).await
+            self.cache.restore_current(resolved, origin, getter, content).await
         };
 
         if let Some(identity) = cached {
@@ -303,9 +304,7 @@ impl<'g> CachedModuleFetcher<'g> {
         // The cache also serves runs without the mirror, and only a commit id verifies the files.
         let is_unverified = is_from_mirror && !matches!(identity, PackageIdentity::Commit(_));
         if !is_partial && !is_unverified {
-            let is_locked = resolved.job.is_locked_commit(&identity);
-            let freshness = if is_locked { Freshness::MayBeOld } else { Freshness::Current };
-            self.cache.insert(origin, &identity, content.unchecked(), freshness).await;
+            self.cache.insert(resolved, origin, identity, content.unchecked()).await;
         }
 
         Ok((fetched, renewed))
@@ -331,33 +330,6 @@ impl<'g> CachedModuleFetcher<'g> {
         }
 
         Ok((fetched.module, fetched.renewed.map(|(origin, _)| origin)))
-    }
-
-    /// For offline use behind a mirror: the cache has the mirror's archive of the locked files,
-    /// whose digest differs from the locked one.
-    async fn restore_repacked(
-        &self,
-        origin: &ModulePackageSource,
-        locked: &LockedModule,
-        content: &RootedPath,
-    ) -> Result<Option<PackageIdentity>, ModuleInstallError> {
-        let getter = &self.resolver.getter;
-        if getter.http.is_some() || locked.version.is_none() {
-            return Ok(None);
-        }
-
-        let Some(identity) = self.cache.restore_current(origin, getter, content).await else {
-            return Ok(None);
-        };
-
-        let downloaded = DownloadedModule::new(identity, content.unchecked().to_owned());
-        let checked = check_package(&downloaded, Some(locked)).await;
-        if checked.is_err() {
-            fs::remove_dir_all(content)?;
-            return Ok(None);
-        }
-
-        Ok(Some(downloaded.identity))
     }
 }
 

@@ -19,6 +19,7 @@ use provender_foundation::task::{run_blocking, run_cpu_bound};
 
 use crate::cache::{ModuleCache, ModuleCacheKey, PackageCache};
 use crate::module::fetch::package_source::ModulePackageSource;
+use crate::module::job::ModulePackage;
 use crate::module::lock::verify::{DownloadedModule, check_package};
 
 /// A package once it has been looked up; `None` if it cannot be read in place.
@@ -41,14 +42,20 @@ impl InPlacePackages {
     pub(crate) async fn find(
         &self,
         origin: &ModulePackageSource,
+        package: &ModulePackage,
         locked: &LockedModule,
     ) -> Option<DownloadedModule> {
+        // Files in an untrusted cache could change after they have been hashed.
+        if !self.cache.is_trusted() {
+            return None;
+        }
+
         // A module from this disk is read with the rules of the repository, which exclude caches.
         if matches!(origin, ModulePackageSource::Source(source) if source.module.is_local_path()) {
             return None;
         }
 
-        let key = origin.cache_key();
+        let key = origin.cache_key(package);
         let identity = &locked.identity;
         let cell = Arc::clone(self.packages.lock().entry((key, identity.clone())).or_default());
         let package = cell.get_or_init(|| self.open(key, identity.clone())).await.clone()?;
@@ -81,7 +88,7 @@ fn hash_cached(
     key: ModuleCacheKey,
     identity: PackageIdentity,
 ) -> Option<DownloadedModule> {
-    let dir = fs::canonicalize(cache.use_in_place(key, &identity)?).ok()?;
+    let dir = fs::canonicalize(cache.use_in_place(&cache.find(key, &identity)?)).ok()?;
 
     // The module walk needs the path as text, and refuses modules below `.git`.
     if dir.to_str().is_none() || contains_git_dir(&fs::to_slash_string(&dir)) {

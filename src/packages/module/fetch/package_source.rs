@@ -1,10 +1,12 @@
 //! The location of a module package, once the registry or the cache has been consulted.
 
-use provender_foundation::address::Getter;
+use provender_foundation::address::{Getter, RemoteModule};
+use provender_foundation::archive::ModuleChecksum;
 use provender_foundation::secret::{RedactedUrl, redact_known_secrets};
 use provender_protocols::registry::{DirectArchive, SpecifiedModule};
 
 use crate::cache::ModuleCacheKey;
+use crate::module::job::ModulePackage;
 use crate::module::mirror::MirroredRelease;
 
 /// Where a module package is fetched from.
@@ -34,13 +36,16 @@ impl ModulePackageSource {
         }
     }
 
-    /// The key of its packages in the cache.
-    pub(crate) fn cache_key(&self) -> ModuleCacheKey {
+    /// The key of its packages in the cache, if `package` has led here.
+    pub(crate) fn cache_key(&self, package: &ModulePackage) -> ModuleCacheKey {
         match self {
             Self::Cached { key, .. } => *key,
-            Self::Source(_) | Self::Direct(_) | Self::Mirrored(_) => {
-                ModuleCacheKey::from_source(&self.key())
+            // A registry may sign each address anew, so the version is the only lasting name.
+            Self::Direct(_) => ModuleCacheKey::from_source(&package.key()),
+            Self::Source(source) if is_unchecked_archive(&source.module) => {
+                ModuleCacheKey::from_source(&package.key())
             }
+            Self::Source(_) | Self::Mirrored(_) => ModuleCacheKey::from_source(&self.key()),
         }
     }
 
@@ -64,4 +69,11 @@ impl ModulePackageSource {
             Self::Cached { .. } => false,
         }
     }
+}
+
+/// Whether a source is on a web server or in a bucket, and has no checksum. Only a download shows
+/// which package it has.
+fn is_unchecked_archive(source: &RemoteModule) -> bool {
+    matches!(source.getter(), Getter::Http | Getter::Https | Getter::S3 | Getter::Gcs)
+        && ModuleChecksum::from_url(source.url()).is_none()
 }

@@ -12,6 +12,7 @@ use provender_settings::{BlockedRelease, ReleaseRules};
 
 use crate::cache::{CachedRelease, ModuleReleaseIndex};
 use crate::module::fetch::package_source::ModulePackageSource;
+use crate::module::job::ModulePackage;
 
 /// The package of a version, and the module's directory in it, if the cache is enough to get it:
 /// because it has the locked package, or because the run is offline.
@@ -96,7 +97,7 @@ pub(crate) async fn record_release(
     subdir: &PackageDir,
 ) {
     let release = CachedRelease {
-        key: origin.cache_key(),
+        key: origin.cache_key(&ModulePackage::Release(addr.clone(), version.clone())),
         source: origin.redacted(),
         subdir: subdir.clone(),
     };

@@ -21,8 +21,7 @@ fn locked_fixture() -> Fixture {
 
 /// The directory of the only module in the cache.
 fn cached_package(fixture: &Fixture) -> PathBuf {
-    let keys = fs::read_dir(fixture.cx.cache().join("v1/modules")).unwrap();
-    let entries = keys.flat_map(|key| fs::read_dir(key.unwrap().path()).unwrap());
+    let entries = fs::read_dir(fixture.cx.cache().join("v1/modules")).unwrap();
     entries.map(|entry| entry.unwrap().path()).find(|path| path.is_dir()).unwrap()
 }
 

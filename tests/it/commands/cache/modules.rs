@@ -7,6 +7,7 @@ use std::time::{Duration, SystemTime};
 use insta::assert_snapshot;
 
 use crate::commands::fixture::{HOST, without_digests};
+use crate::commands::install::modules::{far, registry_with_modules};
 use crate::commands::module_fixture::{ModuleFixture, file};
 use crate::support::Reply;
 use crate::support::archive::{zh, zip};
@@ -16,8 +17,7 @@ const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// The only cached tree.
 fn tree(fixture: &ModuleFixture) -> PathBuf {
-    let keys = fs::read_dir(fixture.fixture.cx.cache().join("v1/modules")).unwrap();
-    let entries = keys.flat_map(|key| fs::read_dir(key.unwrap().path()).unwrap());
+    let entries = fs::read_dir(fixture.fixture.cx.cache().join("v1/modules")).unwrap();
     let mut trees = entries.map(|entry| entry.unwrap().path()).filter(|path| path.is_dir());
     let tree = trees.next().unwrap();
     assert_eq!(trees.next(), None);
@@ -212,6 +212,83 @@ fn modules_of_registries_come_from_the_cache_offline() {
 }
 
 #[test]
+fn newly_signed_address_adds_nothing_to_the_cache() {
+    let fixture = registry_with_modules();
+    fixture.cx.write("main.tf", far());
+    let install_from = |location: &str| {
+        let reply = Reply::status(204).header("X-Terraform-Get", location);
+        fixture.registry.route("/v1/modules/acme/far/any/1.0.0/download", reply);
+        let outcome = fixture.install(["--modules-only"]);
+        fixture.uninstall_in(".");
+        outcome
+    };
+
+    install_from("./module.zip?signature=1").expect_code(0);
+    let first = names(&fixture.cx.cache());
+    install_from("./module.zip?signature=2").expect_code(0);
+    assert_eq!(names(&fixture.cx.cache()), first);
+
+    // An address that fails does not hide the cached package.
+    install_from("./expired.zip").expect_code(12);
+    fixture.install(["--modules-only", "--offline"]).expect_code(0);
+}
+
+#[test]
+fn sources_with_equal_files_share_one_tree() {
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
+    repository.commit([("main.tf", "# one\n")], "v1");
+    fixture.server.route("/a.zip", Reply::body(zip(&[file("main.tf", "# one\n")])));
+    let tag = repository.source("?ref=v1");
+    let branch = repository.source("?ref=main");
+    let archive = fixture.server.url("/a.zip");
+    for root in ["a", "b"] {
+        fixture.root(root, [("tag", &tag), ("branch", &branch), ("archive", &archive)]);
+    }
+
+    fixture.install("a", []).expect_code(0);
+    fixture.install("b", ["--offline"]).expect_code(0);
+    assert_eq!(names(&tree(&fixture)), ["main.tf"]);
+
+    fixture.fixture.run(["cache", "gc", "--max-size", "0B"]).expect_code(0);
+    assert_eq!(names(&fixture.fixture.cx.cache().join("v1/module-sources")), [""; 0]);
+}
+
+#[test]
+fn source_cannot_claim_the_commit_of_another() {
+    let fixture = ModuleFixture::new();
+    let private = fixture.repository("private");
+    let query = format!("?ref={}", private.commit([("main.tf", "# private\n")], "v1"));
+    fixture.root("a", [("x", &private.source(&query))]);
+    fixture.install("a", []).expect_code(0);
+
+    let public = fixture.repository("public");
+    public.commit([("main.tf", "# public\n")], "v1");
+    fixture.root("b", [("x", &public.source(&query))]);
+
+    fixture.install("b", []).expect_code(12);
+}
+
+#[test]
+fn redirect_to_a_part_of_an_archive_does_not_replace_the_whole() {
+    let fixture = ModuleFixture::new();
+    let archive = zip(&[file("main.tf", "# whole\n"), file("m/main.tf", "# part\n")]);
+    fixture.server.route("/a.zip", Reply::body(archive));
+    let whole = fixture.server.url("/a.zip");
+    let redirect = Reply::status(204).header("X-Terraform-Get", &format!("{whole}//m"));
+    fixture.server.route("/part", redirect);
+    for root in ["a", "b"] {
+        fixture.root(root, [("whole", &whole), ("part", &fixture.server.url("/part"))]);
+    }
+
+    fixture.install("a", []).expect_code(0);
+    fixture.install("b", ["--offline"]).expect_code(0);
+
+    assert_eq!(fixture.content("b", "whole/main.tf"), "# whole\n");
+    assert_eq!(fixture.content("b", "part/main.tf"), "# part\n");
+}
+
+#[test]
 fn cache_holds_no_plaintext_secret_of_a_source() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
@@ -290,8 +367,7 @@ fn verify_finds_changed_packages_of_modules_and_drops_them() {
     fixture.fixture.run(["cache", "verify"]).expect_code(0);
 
     let modules = fixture.fixture.cx.cache().join("v1/modules");
-    let keys = fs::read_dir(&modules).unwrap().map(|key| key.unwrap().path());
-    let trees = keys.flat_map(|key| fs::read_dir(key).unwrap());
+    let trees = fs::read_dir(&modules).unwrap();
     let trees = trees.map(|entry| entry.unwrap().path()).filter(|path| path.is_dir());
     let is_from_archive = |tree: &PathBuf| fs::read(tree.join("main.tf")).unwrap() == b"# two\n";
     let archive = trees.filter(is_from_archive).collect::<Vec<_>>();

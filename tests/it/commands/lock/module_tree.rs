@@ -26,10 +26,9 @@ fn remove_argument(fixture: &Fixture, argument: &str) {
     fixture.cx.write(LOCK, kept.join("\n") + "\n");
 }
 
-/// The only file or directory in the module cache that matches `predicate`.
-fn cached(fixture: &Fixture, predicate: impl Fn(&PathBuf) -> bool) -> PathBuf {
-    let keys = fs::read_dir(fixture.cx.cache().join("v1/modules")).unwrap();
-    let entries = keys.flat_map(|key| fs::read_dir(key.unwrap().path()).unwrap());
+/// The only file or directory in the directory `dir` of the cache that matches `predicate`.
+fn cached(fixture: &Fixture, dir: &str, predicate: impl Fn(&PathBuf) -> bool) -> PathBuf {
+    let entries = fs::read_dir(fixture.cx.cache().join("v1").join(dir)).unwrap();
     let found: Vec<PathBuf> = entries.map(|entry| entry.unwrap().path()).collect();
     let mut found = found.into_iter().filter(predicate);
 
@@ -80,7 +79,7 @@ fn locked_module_with_a_corrupt_cache_entry_is_downloaded() {
     fixture.cx.write("main.tf", far());
     lock(&fixture, &["--modules-only"]).expect_code(0);
     let corrupt = || {
-        let tree = cached(&fixture, |path| path.is_dir());
+        let tree = cached(&fixture, "modules", |path| path.is_dir());
         fs::write(tree.join("main.tf"), "# evil\n").unwrap();
     };
 
@@ -353,7 +352,7 @@ fn damaged_latest_file_hides_no_locked_package() {
     let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
     lock(&fixture, &["--modules-only"]).expect_code(0);
-    let record = cached(&fixture, |path| path.ends_with("latest"));
+    let record = cached(&fixture, "module-sources", |path| path.extension().unwrap() == "latest");
 
     for damage in ["junk\n", ""] {
         fs::write(&record, damage).unwrap();

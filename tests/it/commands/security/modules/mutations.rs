@@ -62,13 +62,8 @@ fn dir(fixture: &ModuleFixture, root: &str) -> PathBuf {
 
 /// The trees in the cache of modules.
 fn cached(fixture: &ModuleFixture) -> Vec<PathBuf> {
-    let below = |dir: PathBuf| {
-        let entries = fs::read_dir(dir).into_iter().flatten();
-        entries.map(|entry| entry.unwrap().path()).collect::<Vec<_>>()
-    };
-
-    let keys = below(fixture.fixture.cx.cache().join("v1/modules"));
-    let mut trees: Vec<_> = keys.into_iter().filter(|key| key.is_dir()).flat_map(below).collect();
+    let entries = fs::read_dir(fixture.fixture.cx.cache().join("v1/modules")).into_iter().flatten();
+    let mut trees: Vec<_> = entries.map(|entry| entry.unwrap().path()).collect();
     trees.retain(|path| path.is_dir());
     trees.sort();
     trees
