@@ -23,11 +23,11 @@
 //! `files` limits the size of the package.
 
 use std::collections::BTreeMap;
-use std::io;
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use crate::diagnostic::{Classification, Classify, Diagnostic};
-use crate::fs::{ReadBuffer, real_path};
+use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
+use crate::fs::{ReadBuffer, is_owner_executable, open_file, real_path};
 use crate::hash::{ModuleHash, PackageIdentity, Sha256Digest};
 
 use crate::archive::h1::{DirectoryHashError, digest_lines, hash_lines, read_file, relative_name};
@@ -99,6 +99,43 @@ pub fn hash_installable(path: &Path) -> Result<ModuleHashes, ModuleHashError> {
     listing.reject_repository(&root)?;
 
     Ok(combine_lines(&read_listed_lines(&root, listing, None)?))
+}
+
+/// Checks a package whose only evidence will be its hash. The hash leaves out `.git`, modes, and
+/// the files behind links that it does not follow. Blocks.
+///
+/// Fails if the package has a git repository, such a link, or an executable file that is not a
+/// script, or if it cannot be read within the limits.
+pub fn check_hash_coverage(dir: &Path) -> Result<(), Diagnostic> {
+    let listing = ModuleFiles::list(dir, ModuleLimits::default())?;
+    listing.reject_repository(dir)?;
+
+    for (name, file) in list_files(dir, listing, None)? {
+        let problem = match file {
+            PackedFile::Placeholder(_) => "is a symlink that the hash does not follow",
+            PackedFile::Content(path)
+                if is_executable_data(&path).map_err(read_error(&path))? =>
+            {
+                "is executable, but not a script"
+            }
+            PackedFile::Content(_) => continue,
+        };
+        return Err(ExitCode::Verification.error(format!("`{}` {problem}", name.escape_ascii())));
+    }
+
+    Ok(())
+}
+
+/// Whether a file is executable, although it does not start with `#!`.
+fn is_executable_data(path: &Path) -> io::Result<bool> {
+    let file = open_file(path)?;
+    if !is_owner_executable(file.get_ref()) {
+        return Ok(false);
+    }
+
+    let mut start = Vec::new();
+    file.take(2).read_to_end(&mut start)?;
+    Ok(start != b"#!")
 }
 
 fn combine_lines(lines: &[HashLine]) -> ModuleHashes {

@@ -28,7 +28,8 @@ pub use file_list::{FileChanges, FileList, HiddenFiles};
 pub use files::{ModuleFilesError, check_installable, check_size, is_within_limits};
 pub use format::{ModuleFormat, UrlFormat};
 pub use hash::{
-    ModuleHashError, ModuleHashes, digest_module, hash_installable, hash_module, is_visible_copy,
+    ModuleHashError, ModuleHashes, check_hash_coverage, digest_module, hash_installable,
+    hash_module, is_visible_copy,
 };
 pub use limits::ModuleLimits;
 pub use pack::{PackedFiles, pack_module};

@@ -3,13 +3,17 @@
 //! A cached package is only used if its identity is known: the caller has it from the module lock,
 //! the source pins it (a full commit id, a checksum), or the git server confirms that the ref still
 //! points to it. Under `--offline`, the latest cached package is used.
+//!
+//! An untrusted cache supplies only locked packages, and only to `install` and `exec`. The files
+//! are copied first, and the copy is compared with the lock (promise 4). A pull request can bring a
+//! lock that fits its cache, so those files never reach a lock entry or a mirror (promise 3).
 
 use std::path::Path;
 use std::time::{Duration, Instant};
 
 use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{Getter, split_query};
-use provender_foundation::archive::ModuleChecksum;
+use provender_foundation::archive::{ModuleChecksum, check_hash_coverage};
 use provender_foundation::fs;
 use provender_foundation::fs::{FileLock, RootedPath};
 use provender_foundation::hash::PackageIdentity;
@@ -18,6 +22,7 @@ use provender_protocols::git::{GitError, GitSource};
 use provender_protocols::registry::SpecifiedModule;
 
 use crate::cache::{CacheError, ModuleCache, ModulePointer, PackageCache};
+use crate::module::error::ModuleInstallError;
 use crate::module::fetch::package_source::ModulePackageSource;
 use crate::module::getter::ModuleFetcher;
 use crate::module::job::{ModuleJob, ResolvedModuleJob};
@@ -32,16 +37,23 @@ const POLL_INTERVAL: Duration = Duration::from_millis(25);
 /// An async wrapper around the optional module cache. Cache errors never fail a run.
 pub(crate) struct ModuleCacheClient {
     cache: Option<ModuleCache>,
+    /// Whether locked packages may come from an untrusted cache.
+    pub(super) accepts_untrusted: bool,
 }
 
 impl ModuleCacheClient {
     pub(crate) fn new(cache: Option<&PackageCache>) -> Self {
-        Self { cache: cache.map(PackageCache::modules) }
+        Self { cache: cache.map(PackageCache::modules), accepts_untrusted: false }
+    }
+
+    pub(crate) fn is_trusted(&self) -> bool {
+        self.cache.as_ref().is_some_and(ModuleCache::is_trusted)
     }
 
     /// The cache, if it may supply the package of `job`.
-    pub(crate) fn for_job(&self, _job: &ModuleJob) -> Option<&ModuleCache> {
-        self.cache.as_ref().filter(|cache| cache.is_trusted())
+    pub(crate) fn for_job(&self, job: &ModuleJob) -> Option<&ModuleCache> {
+        let is_verified = self.accepts_untrusted && job.locked_package().is_some();
+        self.cache.as_ref().filter(|cache| cache.is_trusted() || is_verified)
     }
 
     /// If the cache lacks the package, waits while another process downloads it. Returns a lock
@@ -95,7 +107,11 @@ impl ModuleCacheClient {
         let locked = job.locked_package()?;
         let pointer = cache.find(origin.cache_key(package), &locked.identity)?;
 
-        restore(cache, pointer, dest).await
+        if cache.is_trusted() {
+            restore(cache, pointer, dest).await
+        } else {
+            restore_verified(cache, pointer, locked, dest).await
+        }
     }
 
     /// Like [`Self::restore_locked`], for a mirror's archive of the locked files. Its digest
@@ -203,13 +219,26 @@ async fn restore_verified(
     let identity = restore(cache, pointer, dest).await?;
     let copy = DownloadedModule::new(identity, dest.unchecked().to_owned());
 
-    let Err(error) = check_package(&copy, Some(locked)).await else {
+    let Err(error) = check_copy(cache, &copy, locked).await else {
         return Some(copy.identity);
     };
 
     tracing::info!("not using the cached package of {}: {error}", locked.label());
     ok_or_warn(fs::remove_dir_all(dest).map_err(CacheError::from));
     None
+}
+
+async fn check_copy(
+    cache: &ModuleCache,
+    copy: &DownloadedModule,
+    locked: &LockedModule,
+) -> Result<(), ModuleInstallError> {
+    if !cache.is_trusted() {
+        let dir = copy.root_dir.clone();
+        run_blocking(move || check_hash_coverage(&dir)).await?;
+    }
+
+    check_package(copy, Some(locked)).await
 }
 
 fn ok_or_warn<T>(result: Result<T, CacheError>) -> Option<T> {

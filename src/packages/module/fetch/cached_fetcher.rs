@@ -38,6 +38,22 @@ struct PackageCopy {
     is_current: bool,
 }
 
+/// A package that was just restored or downloaded.
+struct NewPackage {
+    fetched: FetchedModule,
+    /// See [`PackageCopy::is_current`].
+    is_current: bool,
+    /// The origin that has replaced a refused one. The package is remembered only under that
+    /// origin: otherwise a registry could supply the files for a URL of somebody else.
+    renewed: Option<ModulePackageSource>,
+}
+
+impl NewPackage {
+    fn from_cache(identity: PackageIdentity) -> Self {
+        Self { fetched: FetchedModule::Files(identity), is_current: false, renewed: None }
+    }
+}
+
 /// The uses of a package. Locked while the package is fetched.
 type PackageCopies = Arc<Mutex<Vec<PackageCopy>>>;
 
@@ -78,6 +94,14 @@ impl<'g> CachedModuleFetcher<'g> {
             in_place: cache.map(InPlacePackages::new),
             copies: SyncMutex::default(),
         }
+    }
+
+    /// Like [`Self::new`], but also takes locked packages from an untrusted cache. Its packages
+    /// must not reach a lock entry or a mirror.
+    pub fn for_install(resolver: &'g ModuleResolver, cache: Option<&PackageCache>) -> Self {
+        let mut fetcher = Self::new(resolver, cache);
+        fetcher.cache.accepts_untrusted = true;
+        fetcher
     }
 
     /// The resolver that downloads the packages that are not in the cache.
@@ -170,9 +194,15 @@ impl<'g> CachedModuleFetcher<'g> {
             }
             Some(_) | None => None,
         };
+
+        let is_locked_dir = |dir: &PackageDir| {
+            locked.is_some_and(|locked| {
+                subdir.with_prefix(dir) == Subdir::Literal(locked.directory.clone())
+            })
+        };
         let (origin, registry_subdir) = match cached {
-            Some(cached) => cached,
-            None => self.query_registry(addr, version).await?,
+            Some((origin, dir)) if self.cache.is_trusted() || is_locked_dir(&dir) => (origin, dir),
+            Some(_) | None => self.query_registry(addr, version).await?,
         };
 
         // The call's directory is relative to the directory from the registry (facts/modules 2.3).
@@ -222,19 +252,17 @@ impl<'g> CachedModuleFetcher<'g> {
 
         let _download = self.cache.await_download(resolved, origin).await;
         let restored = self.cache.restore_locked(resolved, origin, &content).await;
-        let is_restored = restored.is_some();
 
         // Of all sources, only a repository can supply a package other than its current one.
         let has_locked_commit = resolved.job.locked_commit().is_some();
         let current = find_copy(&copies, target, None)
             .filter(|copy| !has_locked_commit || copy.downloaded.identity.commit().is_none());
-        let (fetched, renewed) = match (restored, current) {
-            (Some(identity), _) => (FetchedModule::Files(identity), None),
+        let NewPackage { fetched, is_current, renewed } = match (restored, current) {
+            (Some(identity), _) => NewPackage::from_cache(identity),
             (None, Some(current)) => return Ok(current),
             (None, None) => self.fetch_from_source(resolved, origin, &content).await?,
         };
 
-        let is_current = !is_restored && !resolved.job.is_locked_commit(&fetched.identity());
         let downloaded = DownloadedModule::new(fetched.identity(), target.unchecked().to_owned());
         if matches!(fetched, FetchedModule::Files(_)) {
             run_blocking(move || check_installable(content.unchecked())).await?;
@@ -254,15 +282,12 @@ impl<'g> CachedModuleFetcher<'g> {
 
     /// Puts the package that the source points to now, or the locked commit of its branch, into the
     /// new directory `content`.
-    ///
-    /// Also returns the origin that has replaced a refused one. The package is remembered only under
-    /// that origin: otherwise a registry could supply the files for a URL of somebody else.
     async fn fetch_from_source(
         &self,
         resolved: &ResolvedModuleJob,
         origin: &ModulePackageSource,
         content: &RootedPath,
-    ) -> Result<(FetchedModule, Option<ModulePackageSource>), ModuleInstallError> {
+    ) -> Result<NewPackage, ModuleInstallError> {
         let is_from_mirror = matches!(
             origin,
             ModulePackageSource::Source(module) if self.resolver.mirror_for(module).is_some()
@@ -278,7 +303,9 @@ impl<'g> CachedModuleFetcher<'g> {
         };
 
         if let Some(identity) = cached {
-            return Ok((FetchedModule::Files(identity), None));
+            // Calls that are not locked must not get a copy from an untrusted cache.
+            let is_current = self.cache.is_trusted();
+            return Ok(NewPackage { is_current, ..NewPackage::from_cache(identity) });
         }
 
         let located;
@@ -297,6 +324,7 @@ impl<'g> CachedModuleFetcher<'g> {
         let (fetched, renewed) = self.download(resolved, origin, content).await?;
         let origin = renewed.as_ref().unwrap_or(origin);
         let identity = fetched.identity();
+        let is_current = !resolved.job.is_locked_commit(&identity);
 
         // The user may set up git-lfs before the next run.
         let is_partial = matches!(identity, PackageIdentity::Commit(_))
@@ -307,7 +335,7 @@ impl<'g> CachedModuleFetcher<'g> {
             self.cache.insert(resolved, origin, identity, content.unchecked()).await;
         }
 
-        Ok((fetched, renewed))
+        Ok(NewPackage { fetched, is_current, renewed })
     }
 
     /// Downloads a package into `content`. Also returns the origin that has replaced a refused one.

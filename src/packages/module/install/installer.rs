@@ -104,7 +104,7 @@ impl<'i> ModuleInstaller<'i> {
         changed_files: ChangedFiles,
     ) -> Self {
         Self {
-            module_fetcher: CachedModuleFetcher::new(resolver, cache),
+            module_fetcher: CachedModuleFetcher::for_install(resolver, cache),
             cache: cache.cloned(),
             scratch: ScratchDir::new(temp_dir),
             tracked_files: TrackedFiles::new(&resolver.getter.git),

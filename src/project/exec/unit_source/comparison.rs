@@ -142,7 +142,7 @@ impl Comparison<'_> {
         let clients = self.context.clients(Purpose::Install)?;
         let cache = self.context.writable_cache();
         let finder = ChangeFinder {
-            fetcher: &CachedModuleFetcher::new(&clients.modules, cache.as_ref()),
+            fetcher: &CachedModuleFetcher::for_install(&clients.modules, cache.as_ref()),
             scratch: &ScratchDir::new(&self.context.temp_dir()),
             modules_dir: &ModulesDir::for_root(self.unit),
             lock: self.lock,

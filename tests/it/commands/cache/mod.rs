@@ -14,3 +14,5 @@ mod plugin_cache_lock;
 #[cfg(unix)]
 mod restored;
 mod reuse;
+#[cfg(unix)]
+mod untrusted_modules;
