@@ -73,7 +73,8 @@ impl SourceBuilder<'_> {
         };
 
         if self.sources.network_mode == NetworkMode::Offline {
-            let providers = Box::new(OfflineSource::for_network_mirror());
+            let providers =
+                Box::new(OfflineSource::for_network_mirror(self.sources.cache_limitation));
             return Sources { providers, modules: None };
         }
 

@@ -350,7 +350,7 @@ fn for_each_lock(finding: Finding, locks: &PackageLocks<'_>) -> Vec<Finding> {
 
 /// Whether the mirror itself says that it does not have the package.
 fn is_absent(error: &SourceError) -> bool {
-    error.is_not_found() && !matches!(error, SourceError::Offline)
+    error.is_not_found() && !matches!(error, SourceError::Offline(_))
 }
 
 fn size_on_disk(location: &PackageLocation) -> u64 {

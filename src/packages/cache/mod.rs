@@ -8,6 +8,7 @@
 //!   how files are installed.
 //! - Modules: `modules` stores their files, `module_sources` maps sources to them, and
 //!   `module_releases` maps registry versions to sources.
+//! - `limitation` explains why a cache cannot serve `--offline`.
 //! - `dir_hashes` caches the `h1:` hashes of installed directories.
 //! - `commands` has the `cache` commands, which use `contents`, `compact`, `gc` and `verify`.
 
@@ -21,6 +22,7 @@ mod gc;
 mod kept;
 mod layout;
 mod lifecycle;
+mod limitation;
 mod link_mode;
 mod module_releases;
 mod module_sources;
@@ -41,6 +43,7 @@ pub use entry::{CacheEntry, CachedPackage, NeededContent};
 pub use error::CacheError;
 pub use gc::CacheGcRequest;
 pub(crate) use gc::trim_cache;
+pub use limitation::CacheLimitation;
 pub use link_mode::LinkMode;
 pub(crate) use module_releases::CachedRelease;
 pub use module_releases::ModuleReleaseIndex;

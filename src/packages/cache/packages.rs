@@ -38,6 +38,7 @@ use crate::cache::error::CacheError;
 use crate::cache::kept::KeptPackages;
 use crate::cache::layout::{CacheLayout, parse_digest};
 use crate::cache::lifecycle::read_json;
+use crate::cache::limitation::CacheLimitation;
 use crate::cache::record::CacheRecord;
 
 /// Backup programs skip directories that contain this file.
@@ -204,6 +205,16 @@ impl PackageCache {
         let temporary = TempDir::create_private_in(&RootedPath::new(dir))?;
         let cache = Self::open(temporary.path().unchecked())?;
         Ok(Self { temporary: Some(Arc::new(temporary)), ..cache })
+    }
+
+    /// Why a cache in `dir` would be unusable or untrusted. Creates nothing.
+    pub(crate) fn find_limitation(dir: &Path) -> Option<CacheLimitation> {
+        let layout = CacheLayout::new(dir.to_owned());
+        if layout.subdirs().iter().any(|dir| dir.check_no_symlinks().is_err()) {
+            return Some(CacheLimitation::Unavailable);
+        }
+
+        (detect_trust(&layout) == CacheTrust::Untrusted).then_some(CacheLimitation::WorldWritable)
     }
 
     /// The cache in `dir`, if it exists.

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use provender_foundation::diagnostic::{Diagnostic, ResultExt};
 use provender_settings::{Checkout, Environment, default_cache_dir, environment};
 
-use crate::cache::{LinkMode, PackageCache, trim_cache};
+use crate::cache::{CacheLimitation, LinkMode, PackageCache, trim_cache};
 use crate::context::options::RunOptions;
 
 /// The location and settings of a run's package cache, which is opened when it is first needed.
@@ -18,6 +18,8 @@ pub struct RunCache {
     is_in_checkout: bool,
     /// Whether the user named the directory.
     is_explicit: bool,
+    /// Set by `--no-cache`.
+    is_disabled: bool,
     pub link_mode: LinkMode,
     /// Set when the cache is first opened for writing.
     writable: OnceCell<Option<PackageCache>>,
@@ -49,6 +51,7 @@ impl RunCache {
             dir: cache_dir,
             is_in_checkout,
             is_explicit,
+            is_disabled: options.no_cache,
             link_mode,
             writable: OnceCell::new(),
         })
@@ -62,6 +65,18 @@ impl RunCache {
     /// The cache if it exists.
     pub fn open_existing(&self) -> Option<PackageCache> {
         PackageCache::open_existing(self.dir()?).map(|cache| self.configure(cache))
+    }
+
+    /// Why the cache cannot serve `--offline`; `None` if it can, or does not exist yet.
+    pub(crate) fn limitation(&self) -> Option<CacheLimitation> {
+        if self.is_disabled {
+            return Some(CacheLimitation::Disabled);
+        }
+        if self.is_in_checkout {
+            return Some(CacheLimitation::InCheckout);
+        }
+
+        self.dir().map_or(Some(CacheLimitation::Unavailable), PackageCache::find_limitation)
     }
 
     fn configure(&self, cache: PackageCache) -> PackageCache {

@@ -138,6 +138,7 @@ impl RunContext<'_> {
         ModuleResolver {
             mirror,
             is_behind_mirror: sources.is_behind_mirror(),
+            cache_limitation: sources.cache_limitation,
             registry: sources.module_registry(),
             getter: ModuleFetcher {
                 http: self.is_online().then(|| sources.http.clone()),
@@ -222,6 +223,7 @@ impl RunContext<'_> {
         let working_dir = &self.settings.working_dir;
         let credentials = Arc::new(credentials);
         let discovery = self.discovery(tool, &http, &config, Arc::clone(&credentials));
+        let needs_cache = !self.is_online() && purpose.works_from_cache();
         Ok(PackageSources {
             url_rewrites: purpose.url_rewrites(&kind),
             kind,
@@ -236,6 +238,7 @@ impl RunContext<'_> {
             file_names: self.settings.file_names,
             expired_keys: self.expired_keys(tool),
             network_mode: self.settings.network_mode,
+            cache_limitation: if needs_cache { self.cache.limitation() } else { None },
             dir: self.dir.clone(),
             backend_host: self.backend_host.clone(),
             remote: self.shared.remote.for_tool(tool),

@@ -24,6 +24,7 @@ use provender_settings::{
     ProviderInstallation, implied_mirror_dirs,
 };
 
+use crate::cache::CacheLimitation;
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::purpose::SourceKind;
 use crate::context::remote_access::RemoteAccess;
@@ -75,6 +76,8 @@ pub struct PackageSources {
     pub known_signers: KnownSigners,
     pub revocations: RevokedKeys,
     pub network_mode: NetworkMode,
+    /// Why the cache cannot replace the network. Only set for `--offline`.
+    pub cache_limitation: Option<CacheLimitation>,
     /// Base of the relative paths in installation methods: the directory of the root module.
     pub(crate) dir: PathBuf,
     /// What `localterraform.com` stands for. Installation methods see the alias, as in the tools.
@@ -203,7 +206,11 @@ impl PackageSources {
 
     fn registries(&self) -> Box<dyn PackageSource> {
         if self.network_mode == NetworkMode::Offline {
-            return Box::new(OfflineSource::for_origin(self.tool, self.enforcement));
+            return Box::new(OfflineSource::for_origin(
+                self.tool,
+                self.enforcement,
+                self.cache_limitation,
+            ));
         }
 
         let discovery = Arc::clone(&self.discovery);
@@ -231,7 +238,7 @@ impl PackageSources {
     /// A source for the network mirror at `url`. When offline, all its queries fail.
     pub fn network_mirror(&self, url: Url, trust: HashTrust) -> Box<dyn PackageSource> {
         if self.network_mode == NetworkMode::Offline {
-            return Box::new(OfflineSource::for_network_mirror());
+            return Box::new(OfflineSource::for_network_mirror(self.cache_limitation));
         }
 
         let credentials = Arc::clone(&self.credentials);
@@ -242,7 +249,7 @@ impl PackageSources {
     /// A source for the OCI repositories that `template` names. When offline, all its queries fail.
     pub fn oci_mirror(&self, template: &RepositoryTemplate) -> Box<dyn PackageSource> {
         if self.network_mode == NetworkMode::Offline {
-            return Box::new(OfflineSource::for_network_mirror());
+            return Box::new(OfflineSource::for_network_mirror(self.cache_limitation));
         }
 
         Box::new(OciMirrorSource::new(self.remote.registry(&self.http), template.clone()))

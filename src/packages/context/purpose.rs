@@ -64,6 +64,19 @@ pub enum SourceKind {
 }
 
 impl Purpose<'_> {
+    /// Whether a trusted cache that has the packages can replace the network.
+    pub(super) fn works_from_cache(self) -> bool {
+        matches!(
+            self,
+            Self::Install
+                | Self::InstallInto(_)
+                | Self::InstallFromPluginDirs
+                | Self::Resolve
+                | Self::LockLikeTool
+                | Self::VerifyInstalled
+        )
+    }
+
     /// Chooses among the command line (`from`), the mirror that a variable or project file has
     /// `configured`, and the default of this purpose. An invalid `configured` is an error only where
     /// it would be used.

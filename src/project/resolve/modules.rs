@@ -209,9 +209,10 @@ impl<'t> ModuleTree<'t> {
             matches!(self.reading.files, ModuleFiles::Packages | ModuleFiles::PackagesOrInstalled);
         if error.is_offline() && job.locked.is_some() && uses_cache {
             tracing::warn!(
-                "module `{}` from `{}` is not in the package cache, so the locks of what it requires are kept unchecked ({})",
+                "module `{}` from `{}` was not read, so the locks of what it requires are kept unchecked: {} ({})",
                 call.key,
                 call.source.redacted(),
+                self.reading.supplier.resolver().offline_reason(),
                 call.location
             );
             return CallPackage::Unread;

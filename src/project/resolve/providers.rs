@@ -261,7 +261,7 @@ async fn select_for_provider<'r>(
         Err(source) => {
             let is_missing = (source.is_not_found()
                 || matches!(source, SourceError::ProviderNotFound(_)))
-                && !matches!(source, SourceError::Offline);
+                && !matches!(source, SourceError::Offline(_));
             let error = versions_error(addr, source);
 
             let failure = |query: &VersionQuery<'_>| {

@@ -110,8 +110,9 @@ async fn check_unit_values(root: &RootModule, finder: ChangeFinder<'_>) -> Resul
     match finder.fetch(&call, locked).await {
         Ok(_) => {}
         Err(error) if error.is_offline() => tracing::warn!(
-            "cannot check `{}` offline, because it is not in the package cache",
-            locked.source
+            "cannot check `{}` offline, because {}",
+            locked.source,
+            finder.fetcher.resolver().offline_reason()
         ),
         Err(error) => {
             return Err(finder.fetcher.resolver().call_error(

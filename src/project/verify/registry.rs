@@ -233,7 +233,7 @@ fn record_source_error(
     error: SourceError,
 ) {
     let lacks_platform = error.is_missing_platform();
-    let lacks_version = error.is_not_found() && !matches!(error, SourceError::Offline);
+    let lacks_version = error.is_not_found() && !matches!(error, SourceError::Offline(_));
     let kind = if lacks_platform || lacks_version {
         FindingKind::NotPublished
     } else if matches!(error, SourceError::Signature(_))

@@ -67,6 +67,7 @@ fn build_factory(
             mirror: None,
             policy: Arc::default(),
             is_behind_mirror: false,
+            cache_limitation: None,
             version_cache: ModuleVersionCache::default(),
         };
 

@@ -55,6 +55,7 @@ fn archive(case: &Value) -> Result<(), String> {
         policy: Arc::default(),
         mirror: None,
         is_behind_mirror: false,
+        cache_limitation: None,
         version_cache: ModuleVersionCache::default(),
     };
 

@@ -191,6 +191,7 @@ fn resolver(http: &Client, environment: &Environment, tool: Tool) -> ModuleResol
         policy: Arc::default(),
         mirror: None,
         is_behind_mirror: false,
+        cache_limitation: None,
         version_cache: ModuleVersionCache::default(),
     }
 }
@@ -227,7 +228,7 @@ pub(super) async fn install(
         signers: SeenSigners::default(),
     };
     let module = RootModule::new(dir, &Environment::default(), ToolChoice::explicit(tool));
-    let source = OfflineSource::for_origin(tool, GpgEnforcement::Lenient);
+    let source = OfflineSource::for_origin(tool, GpgEnforcement::Lenient, None);
 
     let summary =
         install_root(module, &source, resolver, &fetcher, "linux_amd64", DependencyScope::Modules)

@@ -60,7 +60,9 @@ pub async fn install_module(
         return Err(directory_in_use(request));
     }
 
-    let version = installed.with_context(|| format!("cannot install module `{source}`"))?;
+    let version = installed
+        .map_err(|error| resolver.explain(error))
+        .with_context(|| format!("cannot install module `{source}`"))?;
     let outcome = ModuleOutcome::new("", source, version.as_ref(), Action::Installed);
     fetcher.reporter.on_module_change(&outcome);
     Ok(Summary { modules: vec![outcome], ..Summary::default() })
@@ -84,7 +86,7 @@ pub async fn copy_module(
         let call = UnresolvedCall::from_command_line(0, source.clone(), None);
         resolver.register_call_host(&call);
         let files = staged.path().join("module").checked()?.to_owned();
-        install(resolver, fetcher, call, &files).await?;
+        install(resolver, fetcher, call, &files).await.map_err(|error| resolver.explain(error))?;
         files
     };
 

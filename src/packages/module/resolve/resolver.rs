@@ -24,6 +24,7 @@ use provender_protocols::http::{RetryPolicy, SpecifiedBy};
 use provender_protocols::registry::{ModuleLocation, ModuleRegistryClient, SpecifiedModule};
 use provender_settings::{BlockedRelease, Environment, ReleaseName};
 
+use crate::cache::CacheLimitation;
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::package_source::ModulePackageSource;
 use crate::module::getter::{FetchedModule, ModuleFetchError, ModuleFetcher, Subdir};
@@ -46,6 +47,8 @@ pub struct ModuleResolver {
     pub policy: Arc<ReleasePolicy>,
     /// Whether all providers come from mirrors, as on an air-gapped machine.
     pub is_behind_mirror: bool,
+    /// Why the cache cannot replace the network under `--offline`.
+    pub cache_limitation: Option<CacheLimitation>,
     /// Lets all calls of a module share one list of versions.
     pub version_cache: ModuleVersionCache,
 }
@@ -83,6 +86,7 @@ impl ModuleResolver {
             mirror: None,
             policy: Arc::default(),
             is_behind_mirror: false,
+            cache_limitation: None,
             version_cache: ModuleVersionCache::default(),
         }
     }
@@ -420,6 +424,22 @@ impl ModuleResolver {
         Ok(split_location(&location)?)
     }
 
+    /// Converts `error`. If it is due to `--offline`, adds why the cache was of no use.
+    pub fn explain(&self, error: ModuleInstallError) -> Diagnostic {
+        match self.cache_limitation {
+            Some(limitation) if error.is_offline() => limitation.offline_module_error(),
+            Some(_) | None => error.into(),
+        }
+    }
+
+    /// Why a package was not read under `--offline`, as a clause for warnings.
+    pub fn offline_reason(&self) -> String {
+        match self.cache_limitation {
+            Some(limitation) => limitation.to_string(),
+            None => "it is not in the package cache".to_owned(),
+        }
+    }
+
     /// Turns `error` into "cannot VERB module `KEY`", with the location of the call.
     pub fn call_error(
         &self,
@@ -433,7 +453,7 @@ impl ModuleResolver {
                 let relock = relock_command(&call.key, &mismatch.locked, lock);
                 ExitCode::Verification.error(mismatch.to_string()).hint(mismatch.hint(Some(relock)))
             }
-            None => Diagnostic::from(error),
+            None => self.explain(error),
         };
         if self.is_behind_mirror && self.mirror.is_none() && error.exit_code() == ExitCode::Remote {
             error = error.hint_first("to take modules from a mirror, pass `--mirror MIRROR`");

@@ -442,7 +442,7 @@ mod tests {
     fn select(constraints: &str, choice: &VersionChoice, prereleases: Prereleases) -> Vec<String> {
         let addr = ProviderAddr::parse_canonical("example.com/acme/net").unwrap();
         let available = available_versions(&["1.0.0", "1.2.0", "2.0.0-rc1", "1.1.0"]);
-        let source = OfflineSource::for_network_mirror();
+        let source = OfflineSource::for_network_mirror(None);
         let candidates = VersionCandidates::new(&source, &addr, &available, None);
         let constraints = constraints.parse().unwrap();
 

@@ -335,8 +335,9 @@ fn single_cause(
     matching: &[&ChainedSource],
     mut not_found: Vec<SourceError>,
 ) -> Result<SourceError, Vec<SourceError>> {
-    if not_found.iter().any(|error| matches!(error, SourceError::Offline)) {
-        return Ok(SourceError::Offline);
+    let offline = not_found.iter().position(|error| matches!(error, SourceError::Offline(_)));
+    if let Some(index) = offline {
+        return Ok(not_found.swap_remove(index));
     }
 
     // For `-plugin-dir`, the error must name the method. The option can come from a variable, and

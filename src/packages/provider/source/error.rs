@@ -37,8 +37,9 @@ pub enum SourceError {
     /// The SHA256SUMS document is not authentic.
     #[error(transparent)]
     Signature(Diagnostic),
-    #[error("it is not in the package cache, and `--offline` forbids downloading it")]
-    Offline,
+    /// The source needs the network, which `--offline` forbids.
+    #[error(transparent)]
+    Offline(Diagnostic),
     #[error(transparent)]
     Other(#[from] Diagnostic),
 }
@@ -81,7 +82,7 @@ impl SourceError {
     pub fn is_not_found(&self) -> bool {
         matches!(
             self,
-            Self::NotFound(_) | Self::NoPlatform(_) | Self::NoVersionDocument(_) | Self::Offline
+            Self::NotFound(_) | Self::NoPlatform(_) | Self::NoVersionDocument(_) | Self::Offline(_)
         )
     }
 
@@ -122,10 +123,8 @@ impl Classify for SourceError {
             | Self::Unsupported(error)
             | Self::UrlRefused(error)
             | Self::Signature(error)
+            | Self::Offline(error)
             | Self::Other(error) => error.classify(),
-            Self::Offline => ExitCode::NotFound.hint(
-                "run the command once without `--offline`; locked packages in the cache then need no network",
-            ),
         }
     }
 }

@@ -5,9 +5,11 @@ use std::sync::Arc;
 use futures_util::future::{BoxFuture, FutureExt, ready};
 
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
+use provender_foundation::diagnostic::ExitCode;
 use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::{GpgEnforcement, Verdict};
 
+use crate::cache::CacheLimitation;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::origin::origin_accepts_cached_verdict;
 use crate::provider::source::package_meta::PackageMeta;
@@ -18,6 +20,7 @@ use crate::provider::verify::TrustSource;
 #[derive(Debug)]
 pub struct OfflineSource {
     replaces: ReplacedSource,
+    limitation: Option<CacheLimitation>,
 }
 
 #[derive(Debug)]
@@ -28,15 +31,30 @@ enum ReplacedSource {
 
 impl OfflineSource {
     /// Replaces the origin registries, with the signing rules of `tool`.
-    pub fn for_origin(tool: Tool, enforcement: GpgEnforcement) -> Self {
+    pub fn for_origin(
+        tool: Tool,
+        enforcement: GpgEnforcement,
+        limitation: Option<CacheLimitation>,
+    ) -> Self {
         let replaces = ReplacedSource::Origin { tool, enforcement };
-        Self { replaces }
+        Self { replaces, limitation }
     }
 
     /// Replaces a network mirror.
-    pub fn for_network_mirror() -> Self {
+    pub fn for_network_mirror(limitation: Option<CacheLimitation>) -> Self {
         let replaces = ReplacedSource::NetworkMirror;
-        Self { replaces }
+        Self { replaces, limitation }
+    }
+
+    /// `reason` applies unless the cache could not have helped anyway.
+    fn error(&self, reason: &str) -> SourceError {
+        if let Some(limitation) = self.limitation {
+            return SourceError::Offline(limitation.offline_error());
+        }
+
+        let message = format!("{reason}, and `--offline` forbids downloading it");
+        let hint = "run the command once without `--offline`; locked packages in the cache then need no network";
+        SourceError::Offline(ExitCode::NotFound.error(message).hint(hint))
     }
 }
 
@@ -45,14 +63,14 @@ impl PackageSource for OfflineSource {
         &'a self,
         _addr: &'a ProviderAddr,
     ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
-        ready(Err(SourceError::Offline)).boxed()
+        ready(Err(self.error("the list is never cached"))).boxed()
     }
 
     fn package_meta<'a>(
         &'a self,
         _id: &'a PackageId,
     ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
-        ready(Err(SourceError::Offline)).boxed()
+        ready(Err(self.error("it is not in the package cache"))).boxed()
     }
 
     fn accepts_cached_verdict(

@@ -3,6 +3,8 @@
 use insta::assert_snapshot;
 
 use crate::commands::fixture::{Fixture, HOST};
+use crate::commands::install::modules::{far, registry_with_modules};
+use crate::support::repository;
 
 #[test]
 fn unlocked_provider_is_named() {
@@ -14,7 +16,7 @@ fn unlocked_provider_is_named() {
     1 failure
     --- stderr
     error: cannot find the versions of `registry.example.test/acme/net`
-      caused by: it is not in the package cache, and `--offline` forbids downloading it
+      caused by: the list is never cached, and `--offline` forbids downloading it
 
     hint: run the command once without `--offline`; locked packages in the cache then need no network
     ");
@@ -86,4 +88,50 @@ fn other_commands_report_missing_packages() {
     let error = &outcome.expect_code(12).errors()[0];
     assert_eq!(error["kind"], "not_found");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
+}
+
+/// Checks that offline runs with the option `cache` name `reason`, although online runs came first.
+fn assert_names_reason(fixture: &Fixture, cache: &str, reason: &str) {
+    fixture.root_in("provider", [("acme/net", "1.0.0")]);
+    fixture.cx.write("module/main.tf", far());
+
+    for root in ["provider", "module"] {
+        fixture.install_in(root, [cache]).expect_code(0);
+        fixture.uninstall_in(root);
+
+        let outcome = fixture.install_in(root, [cache, "--offline"]).expect_code(12);
+        assert!(outcome.stderr.contains(reason), "{outcome}");
+        assert!(!outcome.stderr.contains("once without"), "{outcome}");
+    }
+
+    let address = format!("{HOST}/acme/far/any");
+    let outcome = fixture.run(["install", &address, "--dir", "d", cache, "--offline"]);
+    assert!(outcome.stderr.contains(reason), "{outcome}");
+}
+
+#[test]
+fn disabled_cache_is_named_as_the_reason() {
+    assert_names_reason(&registry_with_modules(), "--no-cache", "turns the package cache off");
+}
+
+#[test]
+fn cache_in_the_repository_is_named_as_the_reason() {
+    let fixture = registry_with_modules();
+    repository::init(&fixture.cx.work_dir());
+
+    assert_names_reason(&fixture, "--cache-dir=.cache", "it is inside the repository");
+}
+
+#[test]
+#[cfg(unix)]
+fn world_writable_cache_is_named_as_the_reason() {
+    use std::os::unix::fs::PermissionsExt;
+
+    let fixture = registry_with_modules();
+    let dir = fixture.cx.cache();
+    std::fs::create_dir_all(&dir).unwrap();
+    std::fs::set_permissions(&dir, PermissionsExt::from_mode(0o777)).unwrap();
+
+    let option = format!("--cache-dir={}", dir.display());
+    assert_names_reason(&fixture, &option, "every user can write to it");
 }
