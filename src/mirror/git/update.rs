@@ -182,7 +182,11 @@ impl RepositoryWriter<'_> {
                 .into());
         }
 
-        let origin = self.git.list_refs(source).await?;
+        // An earlier listing may be older than what another writer has stored since.
+        let overwrite = self.overwrite;
+        let changes_nothing = |refs: &Refs| RefUpdate::new(old, refs, overwrite).new == *old;
+        let origin = self.git.list_refs_unless(source, changes_nothing).await?;
+
         let update = RefUpdate::new(old, &origin, self.overwrite);
         if let Some(tag) = update.moved_tags.iter().find(|tag| source.may_refer_to_tag(tag)) {
             return Err(GitError::moved_tag(tag));

@@ -125,6 +125,7 @@ impl RunContext<'_> {
                 _ => LfsPointers::Refuse,
             },
             url_rewrites: sources.url_rewrites,
+            listed_refs: self.shared.listed_refs.clone(),
             ..self.local_git()
         }
     }

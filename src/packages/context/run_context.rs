@@ -10,6 +10,7 @@ use provender_configuration::{ChosenBy, RootModule, ToolChoice};
 use provender_foundation::address::{Hostname, ModuleRequest, Platform, ProviderRequest, Tool};
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
 use provender_foundation::fs::TempDir;
+use provender_protocols::git::ListedRefs;
 use provender_protocols::signature::RevokedKeys;
 use provender_settings::{CliConfig, Environment, ProjectSettings, environment, home_dir};
 
@@ -51,6 +52,7 @@ pub struct SharedState {
     pub(super) revocations: RevokedKeys,
     /// The signers of everything that this run installs or locks.
     pub(super) signers: SeenSigners,
+    pub(super) listed_refs: ListedRefs,
     pub(super) temp: Arc<TempLocation>,
     pub remote: RemoteAccess,
     pub(super) mirrors: Arc<dyn MirrorSourceFactory>,
@@ -81,6 +83,7 @@ impl<'e> RunContext<'e> {
             policies: Mutex::default(),
             revocations: RevokedKeys::default(),
             signers: SeenSigners::default(),
+            listed_refs: ListedRefs::default(),
             remote: RemoteAccess::new(environment, choice.tool, working_dir, &temp),
             temp,
             mirrors,

@@ -16,7 +16,7 @@ use crate::git::client::GitClient;
 use crate::git::command::{CommandKind, GitInput, write_private};
 use crate::git::error::GitError;
 use crate::git::refs::{BRANCH_PREFIX, Head, Refs, is_branch_or_tag, parse_head};
-use crate::git::repository::{GitRepository, list_remote_refs};
+use crate::git::repository::GitRepository;
 use crate::git::source::GitSource;
 
 const SHA256_ID_LEN: usize = 64;
@@ -39,22 +39,6 @@ impl GitClient {
         repository.run(&["config", "transfer.hideRefs", "refs/remotes"], String::new()).await?;
 
         Ok(repository)
-    }
-
-    /// The branches, tags and default branch of the repository of `source`.
-    ///
-    /// Fails if git cannot run, the source is not allowed, or the repository is unreachable,
-    /// missing or denies access.
-    pub async fn list_refs(&self, source: &GitSource) -> Result<Refs, GitError> {
-        let mut attempts = self.start_attempts(source).await?;
-        loop {
-            let workspace = self.create_workspace(Some(attempts.remote())).await?;
-            let names = ["HEAD", "refs/heads/*", "refs/tags/*"];
-            match list_remote_refs(&workspace, &["--symref"], &names).await {
-                Ok(refs) => return Ok(refs),
-                Err(error) => attempts.retry(error).await?,
-            }
-        }
     }
 
     /// Fetches `objects` and their history from `source`, unless `repository` already has them.

@@ -16,6 +16,7 @@ use crate::git::command::{
     CLONE_DIR, CommandKind, GitInput, GitWorkspace, ServerAccess, write_private,
 };
 use crate::git::error::GitError;
+use crate::git::listing::ListedRefs;
 use crate::git::local_repository::{create_sanitized_view, view_url};
 use crate::git::remote::{GitCredentials, GitRemote};
 use crate::git::user_config::{
@@ -58,6 +59,7 @@ pub struct GitClient {
     pub secrets: Vec<Secret>,
     /// The user's git settings, loaded on first use. Clones share them.
     pub user_config: Arc<OnceCell<GitUserConfig>>,
+    pub listed_refs: ListedRefs,
     /// The directory for temporary repositories.
     pub temp_dir: PathBuf,
     /// How long a server may send nothing.
@@ -78,6 +80,7 @@ impl Default for GitClient {
             ssh_command: None,
             secrets: Vec::new(),
             user_config: Arc::default(),
+            listed_refs: ListedRefs::default(),
             temp_dir: std::env::temp_dir(),
             stall_timeout: Duration::from_secs(30),
             // GitHub strongly recommends staying below this size.

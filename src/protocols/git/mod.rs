@@ -8,6 +8,7 @@
 //! - `source` parses and validates a `git::` URL.
 //! - `checkout` has `GitClient::fetch_module`, which writes a repository and its `submodules`.
 //! - `repository` clones and resolves refs; `refs` holds branches and tags as values.
+//! - `listing` asks a server for its branches and tags, once in a run.
 //! - `locked_commit` selects the locked commit of a branch that has moved.
 //! - `bundle` fills a private repository from bundles and from its origin, and writes bundles.
 //! - `access` decides which credentials and settings git gets, and follows redirects.
@@ -27,6 +28,7 @@ mod git_dir;
 mod head;
 mod ignore;
 mod lfs;
+mod listing;
 mod local_repository;
 mod locked_commit;
 mod refs;
@@ -49,6 +51,7 @@ pub use error::GitError;
 pub use head::checked_out_commit;
 pub use ignore::IgnoredFile;
 pub use lfs::LFS_POINTER_START;
+pub use listing::ListedRefs;
 pub use refs::{BRANCH_PREFIX, Head, Refs, TAG_PREFIX};
 pub use repository::{CommitLookup, GitRepository, no_such_ref_error};
 pub use source::{CommitScope, GitSource, LockedCommit, parse_pinned_commit};

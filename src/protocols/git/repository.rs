@@ -10,7 +10,7 @@ use crate::git::client::GitClient;
 use crate::git::command::{CommandKind, GitInput, GitWorkspace};
 use crate::git::error::GitError;
 use crate::git::git_dir::pack_names;
-use crate::git::refs::{DEFAULT_BRANCH_ALIASES, Head, Refs, parse_head};
+use crate::git::refs::{DEFAULT_BRANCH_ALIASES, Head, parse_head};
 use crate::git::remote::GitRemote;
 use crate::git::source::{GitSource, LockedCommit};
 
@@ -117,13 +117,8 @@ impl GitClient {
     /// Fails if git cannot run, the source is not allowed, or the repository is unreachable,
     /// missing or denies access.
     pub async fn current_commit(&self, source: &GitSource) -> Result<Option<CommitId>, GitError> {
-        let reference = source.reference.as_deref().unwrap_or("HEAD");
-        // The commit of a tag is listed only if requested by name.
-        let peeled = format!("{reference}^{{}}");
-        let names = [reference, &peeled];
-
-        let workspace = self.create_workspace(Some(&self.prepare_remote(source).await?)).await?;
-        Ok(list_remote_refs(&workspace, &["--quiet"], &names).await?.resolve(source))
+        let remote = self.prepare_remote(source).await?;
+        Ok(self.remote_refs(&remote).await?.resolve(source))
     }
 }
 
@@ -150,21 +145,6 @@ fn bad_index_error() -> GitError {
 pub fn no_such_ref_error(source: &GitSource) -> GitError {
     let reference = source.reference.as_deref().unwrap_or("HEAD");
     GitError::no_such_ref(reference)
-}
-
-/// Runs `git ls-remote` with `options`, and returns the branches and tags that match `names`.
-pub(crate) async fn list_remote_refs(
-    workspace: &GitWorkspace,
-    options: &[&str],
-    names: &[&str],
-) -> Result<Refs, GitError> {
-    let mut arguments = vec!["ls-remote"];
-    arguments.extend(options);
-    arguments.extend(["--", workspace.address()]);
-    arguments.extend(names);
-
-    let output = workspace.git(CommandKind::Remote, &arguments, GitInput::Nothing).await?;
-    Ok(Refs::parse(&String::from_utf8_lossy(&output)))
 }
 
 impl GitRepository {

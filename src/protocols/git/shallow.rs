@@ -10,7 +10,7 @@ use crate::git::client::GitClient;
 use crate::git::error::GitError;
 use crate::git::refs::{Head, TAG_PREFIX, is_branch_or_tag};
 use crate::git::remote::{GitCredentials, GitRemote};
-use crate::git::repository::{CommitLookup, GitRepository, list_remote_refs};
+use crate::git::repository::{CommitLookup, GitRepository};
 use crate::git::source::GitSource;
 
 /// In a clone, a name that starts with one of these is not that of a branch or tag
@@ -80,8 +80,7 @@ impl GitClient {
             Wanted::Tag(name) | Wanted::TagOrBranch(name) => Some((*name).to_owned()),
             // A server also sends the commits of forks by their ids, which a clone would not have.
             Wanted::Commit(commit) => {
-                let workspace = self.create_workspace(Some(remote)).await?;
-                let refs = list_remote_refs(&workspace, &["--heads", "--tags"], &[]).await?;
+                let refs = self.remote_refs(remote).await?;
                 let Some(name) = refs.name_of(commit) else { return Ok(None) };
                 Some(name.to_owned())
             }
@@ -94,7 +93,7 @@ impl GitClient {
         let is_branch = matches!(repository.head, Some(Head::Branch(_)));
         let is_meant = match &wanted {
             Wanted::Tag(_) => !is_branch,
-            Wanted::TagOrBranch(name) if is_branch => !repository.may_be_hidden(name).await?,
+            Wanted::TagOrBranch(name) if is_branch => !self.may_be_hidden(remote, name).await?,
             Wanted::DefaultBranch | Wanted::TagOrBranch(_) | Wanted::Commit(_) => true,
         };
         if !is_meant {
@@ -118,17 +117,15 @@ impl GitClient {
         };
         Ok(expected.is_none_or(|expected| expected == commit).then_some((repository, commit)))
     }
-}
 
-impl GitRepository {
     /// Whether `git checkout` may take a tag or a commit for the name of this branch.
-    async fn may_be_hidden(&self, branch: &str) -> Result<bool, GitError> {
+    async fn may_be_hidden(&self, remote: &GitRemote, branch: &str) -> Result<bool, GitError> {
         if may_abbreviate_commit(branch) {
             return Ok(true);
         }
 
         let tag = format!("{TAG_PREFIX}{branch}");
-        let refs = list_remote_refs(&self.workspace, &["--tags"], &[&tag]).await?;
+        let refs = self.remote_refs(remote).await?;
         Ok(refs.tag_commit(&tag).is_some())
     }
 }

@@ -226,7 +226,7 @@ async fn fetch(
 }
 
 /// Lists the origin's refs, and records moved tags or a withdrawn repository in the catalog.
-async fn list_refs(monitor: &Monitor, source: &GitSource) -> Result<Refs, Diagnostic> {
+async fn list_refs(monitor: &Monitor, source: &GitSource) -> Result<Arc<Refs>, Diagnostic> {
     let git = monitor.pull().origins(&monitor.host).modules.getter.git;
     let request = Box::pin(async {
         match tokio::time::timeout(REFS_TIMEOUT, git.list_refs(source)).await {

@@ -109,13 +109,13 @@ impl RefsCache {
 
         let list = async || {
             let refs = match mirror {
-                Some(mirror) => mirror.refs(source, &resolver.getter).await,
+                Some(mirror) => mirror.refs(source, &resolver.getter).await.map(Arc::new),
                 None => resolver.getter.git.list_refs(source).await.map_err(Diagnostic::from),
             };
 
             let name = short_repository(&redact_url(&source.url).to_string());
             let message = format!("cannot list the tags and branches of `{name}`");
-            refs.map(Arc::new).map_err(|error| error.context(message))
+            refs.map_err(|error| error.context(message))
         };
 
         Result::clone(&*self.0.get_or_init(key, list).await)

@@ -1,0 +1,118 @@
+//! Lists the branches and tags of remote repositories, each once in a run.
+
+use std::sync::Arc;
+
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::secret::Secret;
+use provender_foundation::task::SingleFlightCache;
+
+use crate::git::client::GitClient;
+use crate::git::command::{CommandKind, GitInput};
+use crate::git::error::GitError;
+use crate::git::refs::Refs;
+use crate::git::remote::{GitCredentials, GitRemote};
+use crate::git::source::GitSource;
+use crate::http::DownloadPurpose;
+
+/// The refs that a run has listed; `None` for a repository whose listing has failed. Clones share
+/// them.
+#[derive(Debug, Clone, Default)]
+pub struct ListedRefs(Arc<SingleFlightCache<RemoteKey, Option<Arc<Refs>>>>);
+
+/// Identifies a repository together with the credentials for it, so that a third party's source
+/// never gets what was listed with the user's login (promise 6).
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+struct RemoteKey {
+    address: Sha256Digest,
+    config: Sha256Digest,
+    ssh_key: Option<Sha256Digest>,
+    is_anonymous: bool,
+}
+
+impl RemoteKey {
+    fn new(remote: &GitRemote) -> Self {
+        let digest = |secret: &Secret| Sha256Digest::compute(secret.expose().as_bytes());
+
+        Self {
+            address: digest(&remote.address),
+            config: digest(&remote.config),
+            ssh_key: remote.source.ssh_key.as_ref().map(digest),
+            is_anonymous: remote.credentials == GitCredentials::Anonymous,
+        }
+    }
+}
+
+impl GitClient {
+    /// The branches, tags and default branch of the repository of `source`.
+    ///
+    /// Fails if git cannot run, the source is not allowed, or the repository is unreachable,
+    /// missing or denies access.
+    pub async fn list_refs(&self, source: &GitSource) -> Result<Arc<Refs>, GitError> {
+        self.list_refs_unless(source, |_| true).await
+    }
+
+    /// Like [`Self::list_refs`], but asks the server again unless the earlier listing `is_usable`.
+    pub async fn list_refs_unless(
+        &self,
+        source: &GitSource,
+        is_usable: impl Fn(&Refs) -> bool + Copy,
+    ) -> Result<Arc<Refs>, GitError> {
+        let mut attempts = self.start_attempts(source).await?;
+        loop {
+            match self.find_or_list(attempts.remote(), is_usable).await {
+                Ok(refs) => return Ok(refs),
+                Err(error) => attempts.retry(error).await?,
+            }
+        }
+    }
+
+    /// One attempt of [`Self::list_refs`].
+    pub(super) async fn remote_refs(&self, remote: &GitRemote) -> Result<Arc<Refs>, GitError> {
+        self.find_or_list(remote, |_| true).await
+    }
+
+    async fn find_or_list(
+        &self,
+        remote: &GitRemote,
+        is_usable: impl Fn(&Refs) -> bool,
+    ) -> Result<Arc<Refs>, GitError> {
+        let list = || Box::pin(self.run_ls_remote(remote));
+
+        // A server runs for weeks, and decides by itself when to ask again.
+        let purpose = self.http.as_ref().map(|http| http.access_rules().purpose());
+        if purpose == Some(DownloadPurpose::PublishOnRequest) {
+            return list().await;
+        }
+
+        let key = RemoteKey::new(remote);
+        let mut own_result = None;
+        let first = async {
+            let result = list().await;
+            own_result.insert(result).as_ref().ok().cloned()
+        };
+        let listed = self.listed_refs.0.get_or_init(key, || first).await;
+
+        if let Some(result) = own_result {
+            return result;
+        }
+        if let Some(refs) = &*listed
+            && is_usable(refs)
+        {
+            return Ok(Arc::clone(refs));
+        }
+
+        // After a failure, the callers do not wait for each other, or their timeouts would add up.
+        let refs = list().await?;
+        self.listed_refs.0.replace(key, Some(Arc::clone(&refs)));
+        Ok(refs)
+    }
+
+    async fn run_ls_remote(&self, remote: &GitRemote) -> Result<Arc<Refs>, GitError> {
+        let workspace = self.create_workspace(Some(remote)).await?;
+        let mut arguments = vec!["ls-remote", "--symref", "--", workspace.address()];
+        arguments.extend(["HEAD", "refs/heads/*", "refs/tags/*"]);
+
+        let output = workspace.git(CommandKind::Remote, &arguments, GitInput::Nothing).await?;
+        Ok(Arc::new(Refs::parse(&String::from_utf8_lossy(&output))))
+    }
+}
