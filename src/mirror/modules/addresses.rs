@@ -6,8 +6,8 @@ use provender_foundation::diagnostic::{Classify, Diagnostic};
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::{LatestVersions, ModuleVersion};
 use provender_packages::module::{
-    FetchedModulePackage, ModuleFetchError, ModuleInstallError, ModuleJob, ModuleVisitor,
-    OfflineVersions, ResolvedModuleJob, module_versions_error, visit_modules,
+    FetchedModulePackage, ModuleFetchError, ModuleInstallError, ModuleJob, ModuleVisit,
+    ModuleVisitor, OfflineVersions, ResolvedModuleJob, module_versions_error, visit_modules,
 };
 use provender_packages::provider::VersionLimit;
 use provender_packages::report::{Action, ModuleOutcome, is_broken_release};
@@ -72,7 +72,8 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
     /// Walks the current trees to their ends, and keeps only their results.
     async fn walk_trees(&mut self, offline: OfflineVersions<'_>) {
         let ModuleRun { origins, options, .. } = *self.run;
-        Box::pin(visit_modules(self, origins, offline, options.jobs)).await;
+        let visit = ModuleVisit { visitor: &mut *self, resolver: origins, offline };
+        Box::pin(visit_modules(vec![visit], options.jobs)).await;
 
         for mut tree in std::mem::take(&mut self.trees) {
             self.run.access.scratch().redact_paths(&mut tree.walk);

@@ -32,7 +32,9 @@ pub use install::by_address::{InstallModuleRequest, copy_module, install_module}
 pub use install::changes::{ChangeFinder, ModuleChanges};
 pub use install::check::ModuleCheck;
 pub use install::decision::ChangedFiles;
-pub use install::installer::{InstalledModules, ModuleInstaller, start_walk};
+pub use install::installer::{
+    InstalledModules, ModuleInstaller, ModulesTarget, install_modules, start_walk,
+};
 pub use install::manifest_format::{ModuleRecord, ModulesManifest, ModulesManifestError};
 pub use install::modules_dir::ModulesDir;
 pub use job::{ModuleJob, ModulePackage, ResolvedModuleJob};
@@ -50,4 +52,4 @@ pub use resolve::resolver::{
 };
 pub use resolve::tags::{GitModule, RefsCache};
 pub use resolve::versions::{list_module_versions, module_versions_error};
-pub use visitor::{ModuleVisitor, fetch_each, visit_modules};
+pub use visitor::{ModuleVisit, ModuleVisitor, fetch_each, visit_modules};

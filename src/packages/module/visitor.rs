@@ -3,11 +3,12 @@
 //!
 //! Works level by level: the modules that are on disk are read, then the packages of all modules
 //! that they call are obtained at once, each only once, and so on until every call is done.
+//! Only the requests overlap. Calls are read and recorded in a fixed order.
 
 use std::collections::BTreeMap;
 
 use futures_util::{StreamExt, stream};
-use tracing::{Instrument, Span};
+use tracing::Instrument;
 
 use provender_foundation::diagnostic::{ExitCode, Scope};
 use provender_foundation::hash::PackageIdentity;
@@ -40,41 +41,101 @@ pub trait ModuleVisitor {
     async fn record(&mut self, job: ModuleJob, result: Result<Self::Module, Self::Error>);
 }
 
-/// Follows all calls, with up to `jobs` packages at once.
-pub async fn visit_modules(
-    visitor: &mut impl ModuleVisitor,
-    resolver: &ModuleResolver,
-    offline: OfflineVersions<'_>,
-    jobs: usize,
-) {
-    while let Some(level) = visitor.next_calls().await {
-        let resolving = stream::iter(level).map(|job| {
-            let span = module_span(&job.call);
-            resolver.resolve(job, offline).instrument(span)
-        });
-        let resolved: Vec<_> = resolving.buffered(jobs).collect().await;
+/// A visitor, and the sources of its packages.
+pub struct ModuleVisit<'v, V> {
+    pub visitor: &'v mut V,
+    pub resolver: &'v ModuleResolver,
+    pub offline: OfflineVersions<'v>,
+}
 
-        let mut packages: BTreeMap<_, Vec<ResolvedModuleJob>> = BTreeMap::new();
-        for resolved in resolved {
-            match resolved {
-                Ok(resolved) => packages.entry(resolved.package_key()).or_default().push(resolved),
-                Err((job, error)) => visitor.record(job, Err(error.into())).await,
-            }
-        }
+/// The calls of a level that need the same package, by the index of their visit.
+type PackageCalls = BTreeMap<usize, Vec<ResolvedModuleJob>>;
 
-        let fetching = stream::iter(packages.into_values()).map(|mut calls| {
-            // Calls that the user names go first, since they may use the user's credentials.
-            calls.sort_by_key(|resolved| resolved.job.call.origin);
-            let span =
-                calls.first().map_or_else(Span::none, |resolved| module_span(&resolved.job.call));
-            visitor.fetch(calls).instrument(span)
-        });
-        let fetched: Vec<_> = fetching.buffer_unordered(jobs).collect().await;
+/// Follows the calls of all `visits` together, with up to `jobs` packages at once.
+pub async fn visit_modules<V: ModuleVisitor>(mut visits: Vec<ModuleVisit<'_, V>>, jobs: usize) {
+    while !visits.is_empty() {
+        let level = next_level(&mut visits).await;
+        let packages = resolve_level(&mut visits, level, jobs).await;
 
-        for (job, result) in fetched.into_iter().flatten() {
-            visitor.record(job, result).await;
+        // Unlike `buffered`, this starts further downloads while the first one is still running.
+        let fetching = stream::iter(packages.into_iter().enumerate())
+            .map(async |(position, calls)| (position, fetch_package(&visits, calls).await));
+        let fetched: BTreeMap<_, _> = fetching.buffer_unordered(jobs).collect().await;
+
+        for (index, job, result) in fetched.into_values().flatten() {
+            visits[index].visitor.record(job, result).await;
         }
     }
+}
+
+/// Removes the visits that have ended. Returns the calls of the others, each with its visit's index.
+async fn next_level<V: ModuleVisitor>(
+    visits: &mut Vec<ModuleVisit<'_, V>>,
+) -> Vec<(usize, ModuleJob)> {
+    let mut level = Vec::new();
+    for visit in std::mem::take(visits) {
+        if let Some(calls) = visit.visitor.next_calls().await {
+            level.extend(calls.into_iter().map(|job| (visits.len(), job)));
+            visits.push(visit);
+        }
+    }
+
+    level
+}
+
+/// Selects the versions of a level, and groups its calls by package. Records the failures.
+async fn resolve_level<V: ModuleVisitor>(
+    visits: &mut [ModuleVisit<'_, V>],
+    level: Vec<(usize, ModuleJob)>,
+    jobs: usize,
+) -> Vec<PackageCalls> {
+    // Promise 6: the access of a request must not depend on which calls have started before it.
+    for (index, job) in &level {
+        visits[*index].resolver.register_call_host(&job.call);
+    }
+
+    let resolving = stream::iter(level).map(|(index, job)| {
+        let ModuleVisit { resolver, offline, .. } = visits[index];
+        let span = module_span(&job.call);
+        async move { (index, resolver.resolve(job, offline).instrument(span).await) }
+    });
+    let resolved: Vec<_> = resolving.buffered(jobs).collect().await;
+
+    let mut packages: BTreeMap<_, PackageCalls> = BTreeMap::new();
+    for (index, resolved) in resolved {
+        match resolved {
+            Ok(resolved) => {
+                let calls = packages.entry(resolved.package_key()).or_default();
+                calls.entry(index).or_default().push(resolved);
+            }
+            Err((job, error)) => visits[index].visitor.record(job, Err(error.into())).await,
+        }
+    }
+
+    packages.into_values().collect()
+}
+
+/// Passes one package to one visitor after another. The later ones reuse the download, and do not
+/// fail because of an earlier one's directory or lock entry.
+async fn fetch_package<V: ModuleVisitor>(
+    visits: &[ModuleVisit<'_, V>],
+    calls: PackageCalls,
+) -> Vec<(usize, ModuleJob, Result<V::Module, V::Error>)> {
+    // Calls that the user names go first, since they may use the user's credentials.
+    let mut groups = Vec::from_iter(calls);
+    for (_, calls) in &mut groups {
+        calls.sort_by_key(|resolved| resolved.job.call.origin);
+    }
+    groups.sort_by_key(|(_, calls)| calls[0].job.call.origin);
+
+    let mut results = Vec::new();
+    for (index, calls) in groups {
+        let span = module_span(&calls[0].job.call);
+        let fetched = Box::pin(visits[index].visitor.fetch(calls)).instrument(span).await;
+        results.extend(fetched.into_iter().map(|(job, result)| (index, job, result)));
+    }
+
+    results
 }
 
 impl ResolvedModuleJob {
@@ -112,7 +173,7 @@ pub async fn fetch_each<T>(
         };
         (resolved.job, module)
     });
-    results.extend(others.buffer_unordered(jobs).collect::<Vec<_>>().await);
+    results.extend(others.buffered(jobs).collect::<Vec<_>>().await);
 
     results
 }

@@ -8,6 +8,7 @@ mod addresses;
 mod directory;
 mod installer;
 mod locked;
+mod modules;
 mod packages;
 mod plugin_cache;
 mod request;

@@ -7,8 +7,6 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use tokio::task::yield_now;
-
 use provender_configuration::RootModule;
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
@@ -16,17 +14,14 @@ use provender_foundation::fs;
 use provender_foundation::fs::{ResolvedPath, RootedPath};
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::PackageCache;
-use provender_packages::module::{ModuleInstaller, ScratchDir};
 use provender_packages::provider::{HardlinkPool, LockMode, ProviderFetcher, ProvidersDir};
 use provender_packages::report::{Summary, WriteMode};
 
+use crate::install::modules::BatchInstaller;
 use crate::install::packages::{InstallResolution, install_packages};
 use crate::install::request::InstallRequest;
 use crate::install::root_install::RootInstall;
-use crate::install::units::cache_modules;
-use crate::resolve::{
-    Pins, ProviderSelection, ReadFor, RootFiles, RootFilesReader, select_providers,
-};
+use crate::resolve::{Batch, Pins, ProviderSelection, ReadFor, RootDriver, select_providers};
 use crate::roots::{RootContext, read_locks, warn_about_written_locks};
 
 /// Removes the temporary files that killed runs without a cache have left in data directories.
@@ -141,76 +136,24 @@ async fn prepare_roots<'a>(
     fetcher: &'a ProviderFetcher<'_>,
     request: &'a InstallRequest<'_>,
 ) -> Vec<Result<RootInstall<'a>, Diagnostic>> {
-    let mut installs = Vec::new();
-    let mut installers = Vec::new();
-    let scratch = ScratchDir::new(&request.temp_dir);
+    let reporter = fetcher.reporter;
+    let installer = BatchInstaller::new(fetcher, request);
     let mut hardlink_pools: BTreeMap<&Path, HardlinkPool> = BTreeMap::new();
 
-    let modules = request.roots.iter().map(|root| root.module.clone()).collect();
-    let mut reader = RootFilesReader::new(modules, request.scope, ReadFor::Install);
+    let prepare = async |batch: Batch<'a, RootContext<'a>>| {
+        let roots: Vec<_> = batch.iter().map(|(root, _)| *root).collect();
+        let results = installer.install(batch).await;
 
-    for (index, root) in request.roots.iter().enumerate() {
-        fetcher.reporter.on_root_start(index, request.roots.len());
-        let module = &root.module;
-        let RootFiles { walk, locks } = match reader.next(module).await {
-            Ok(files) => files,
-            Err(error) => {
-                installs.push(Err(error));
-                continue;
-            }
-        };
+        let installs = roots.into_iter().zip(results).map(|(root, result)| {
+            let (locks, modules) = result?;
+            let pool = hardlink_pools.entry(root.module.repository.dir()).or_default().clone();
+            RootInstall::prepare(root, request, modules, locks, pool, reporter)
+        });
+        installs.collect()
+    };
 
-        let installer = installer_for(root, &mut installers, fetcher, request);
-        let lock = locks.modules.as_ref();
-        let InstallRequest { lock_mode, write_mode, .. } = *request;
-        let modules = match walk {
-            None => Ok(None),
-            Some(walk) if module.is_cache_only() => {
-                cache_modules(installer, module, walk, lock, lock_mode, write_mode, &scratch)
-                    .await
-                    .map(Some)
-            }
-            Some(walk) => {
-                installer.install(module, walk, lock, lock_mode, write_mode).await.map(Some)
-            }
-        };
-
-        let pool = hardlink_pools.entry(module.repository.dir()).or_default().clone();
-        installs.push(modules.and_then(|modules| {
-            RootInstall::prepare(root, request, modules, locks, pool, fetcher.reporter)
-        }));
-
-        // Reading blocks, so this gives the runtime a chance to notice an interruption.
-        yield_now().await;
-    }
-
-    installs
-}
-
-/// The module installer for `root`. Root modules with the same resolver share it, so
-/// that each package is fetched only once.
-fn installer_for<'i, 'a: 'i>(
-    root: &'i RootContext<'a>,
-    installers: &'i mut Vec<ModuleInstaller<'a>>,
-    fetcher: &'a ProviderFetcher<'_>,
-    request: &InstallRequest<'_>,
-) -> &'i ModuleInstaller<'a> {
-    let position = installers
-        .iter()
-        .position(|installer| std::ptr::eq(installer.resolver(), root.module_resolver));
-    let index = position.unwrap_or_else(|| {
-        installers.push(ModuleInstaller::new(
-            root.module_resolver,
-            request.jobs,
-            fetcher.cache,
-            fetcher.reporter,
-            &request.temp_dir,
-            request.changed_files,
-        ));
-        installers.len() - 1
-    });
-
-    &installers[index]
+    let driver = RootDriver { scope: request.scope, purpose: ReadFor::Install, reporter };
+    driver.run(&request.roots, |root| &root.module, prepare).await
 }
 
 async fn select_versions<'a>(

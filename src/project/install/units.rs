@@ -4,39 +4,16 @@
 
 use std::path::Path;
 
-use provender_configuration::lockfile::ModuleLock;
-use provender_configuration::{ModuleWalk, RootModule};
 use provender_foundation::address::PackageId;
-use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_packages::cache::NeededContent;
-use provender_packages::module::{InstalledModules, ModuleInstaller, ScratchDir};
 use provender_packages::provider::verify::LockMatch;
 use provender_packages::provider::{
-    CachedFetcher, LockMode, LockedHashes, PackageError, PackageMeta, PackageSource,
-    ProviderFetcher, WorkerSlot,
+    CachedFetcher, LockedHashes, PackageError, PackageMeta, PackageSource, ProviderFetcher,
+    WorkerSlot,
 };
-use provender_packages::report::WriteMode;
 
 use crate::lock::{HashedPackage, PackageHasher};
-
-/// Installs the modules of a unit in `scratch`, which checks them and adds them to the cache.
-pub(super) async fn cache_modules(
-    installer: &ModuleInstaller<'_>,
-    unit: &RootModule,
-    walk: ModuleWalk,
-    lock: Option<&ModuleLock>,
-    lock_mode: LockMode,
-    write_mode: WriteMode,
-    scratch: &ScratchDir,
-) -> Result<InstalledModules, Diagnostic> {
-    let mut unit = unit.clone();
-    unit.data_dir = scratch.next_path().await?;
-
-    let mut modules = installer.install(&unit, walk, lock, lock_mode, write_mode).await?;
-    scratch.redact_paths(&mut modules.walk);
-    Ok(modules)
-}
 
 /// Adds the providers of a unit to the cache.
 pub(super) struct ProviderCacher<'c>(PackageHasher<'c>);

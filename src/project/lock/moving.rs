@@ -1,5 +1,7 @@
 //! Tells the user how to pin the sources of units that can move.
 
+use futures_util::{StreamExt, stream};
+
 use provender_packages::module::RefsCache;
 use provender_packages::report::pluralize;
 
@@ -7,19 +9,22 @@ use crate::lock::plan::LockPlan;
 use crate::roots::{MovingSource, unit_source};
 
 /// Warns once about the sources that get their first lock entry, and can move.
-pub(super) async fn warn_about_moving_sources(plans: &[&LockPlan<'_>]) {
+pub(super) async fn warn_about_moving_sources(plans: &[&LockPlan<'_>], jobs: usize) {
+    let new_sources = plans.iter().filter_map(|plan| {
+        let (call, entry) = unit_source(&plan.state.resolved)?;
+        let old = plan.state.resolved.locks().module(&call.key);
+        old.is_none_or(|old| old.source != entry.source).then_some((plan.state.root, call))
+    });
+
     let refs = RefsCache::default();
+    let finding = stream::iter(new_sources)
+        .map(async |(root, call)| (call, MovingSource::find(root, call, &refs).await));
+    let found: Vec<_> = finding.buffered(jobs).collect().await;
+
     let mut branches = Vec::new();
     let mut constraints = Vec::new();
-
-    for plan in plans {
-        let Some((call, entry)) = unit_source(&plan.state.resolved) else { continue };
-        let old = plan.state.resolved.locks().module(&call.key);
-        if old.is_some_and(|old| old.source == entry.source) {
-            continue;
-        }
-
-        match MovingSource::find(plan.state.root, call, &refs).await {
+    for (call, source) in found {
+        match source {
             Ok(Some(MovingSource::Branch(_))) => branches.push(&call.location),
             Ok(Some(MovingSource::Constraint(_))) => constraints.push(&call.location),
             Ok(None) => {}

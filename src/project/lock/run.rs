@@ -50,7 +50,7 @@ pub(super) async fn lock_roots(
             plan.state.fail_on_differences();
         }
     } else {
-        warn_about_moving_sources(&readable).await;
+        warn_about_moving_sources(&readable, request.options.jobs).await;
     }
     warn_about_written_locks(&readable.iter().map(|plan| &plan.state).collect::<Vec<_>>());
 

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `resolver` | [`Resolver`]: from a root module and its [`Pins`] to a [`ResolvedRoot`] |
 //! | `options` | [`ResolveOptions`]: what differs between commands |
-//! | `root_files` | reads configurations and lock files ahead, on all cores |
+//! | `driver` | [`RootDriver`]: reads the `root_files` ahead, and forms the batches that advance together |
 //! | `modules` | the first step: follows the module calls; `supplier` has their packages |
 //! | `providers` | the second step: selects a version of each provider; `conflict` explains failures |
 //! | `diff` | the pure comparison of a [`ResolvedRoot`] with its lock files |
@@ -15,6 +15,7 @@
 
 mod conflict;
 mod diff;
+mod driver;
 mod module_selector;
 mod modules;
 mod needs;
@@ -29,6 +30,7 @@ mod unused;
 
 pub use diff::UnusedEntries;
 pub(crate) use diff::{LockDiff, ModuleChange, ProviderChange};
+pub(crate) use driver::{Batch, RootDriver};
 pub(crate) use module_selector::ModuleSelector;
 pub use modules::ModuleReading;
 pub use needs::{NamedRoot, Needs, ProviderNeed, find_needs};
@@ -41,5 +43,5 @@ pub(crate) use providers::{
 pub use resolved::{CallPackage, ResolvedCall};
 pub(crate) use resolved::{ProviderConstraints, ResolvedRoot, RootLocks, SelectedProviders};
 pub(crate) use resolver::{Resolver, resolve_for_display};
-pub(crate) use root_files::{ReadFor, RootFiles, RootFilesReader};
+pub(crate) use root_files::{ReadFor, RootFiles};
 pub use supplier::{CachedSupplier, ModuleSupplier, SuppliedPackage};

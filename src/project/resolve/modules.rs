@@ -7,9 +7,10 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::slice;
 
 use provender_configuration::lockfile::LockedModule;
-use provender_configuration::{ModuleWalk, RootModule, UnresolvedCall};
+use provender_configuration::{ModuleWalk, ParsedPackages, RootModule, UnresolvedCall};
 use provender_foundation::address::CallKey;
 use provender_foundation::archive::ModuleHashes;
 use provender_foundation::diagnostic::Diagnostic;
@@ -17,7 +18,7 @@ use provender_foundation::fs;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
     DownloadedModule, FetchedModulePackage, ModuleInstallError, ModuleJob, ModuleRecord,
-    ModuleVisitor, ModulesDir, ModulesManifest, ResolvedModuleJob, check_directory,
+    ModuleVisit, ModuleVisitor, ModulesDir, ModulesManifest, ResolvedModuleJob, check_directory,
     check_downloaded, find_entry_of_source, find_lock_entry, pins_package, visit_modules,
 };
 use provender_packages::report::Warnings;
@@ -26,6 +27,7 @@ use provender_protocols::git::CommitScope;
 use crate::resolve::options::ModuleFiles;
 use crate::resolve::pins::Pins;
 use crate::resolve::resolved::{CallPackage, ResolvedCall, ResolvedRoot, RootLocks};
+use crate::resolve::root_files::RootFiles;
 use crate::resolve::supplier::ModuleSupplier;
 use crate::roots::{DependencyScope, RootRequirements};
 
@@ -63,15 +65,41 @@ pub(super) struct HashedModule {
 /// The module of a call; `None` if the supplier has no package for it.
 pub(super) type ModuleResult = Result<Option<HashedModule>, ModuleInstallError>;
 
-impl ModuleReading<'_> {
-    /// Reads all modules of `trees` that are available. The trees advance level by level together.
-    pub(super) async fn follow_calls(self, trees: &mut [Result<ModuleTree<'_>, Diagnostic>]) {
-        self.visit(&mut ModuleTrees { trees, reading: self }).await;
+/// Reads all modules of `trees` that are available, with up to `jobs` packages at once.
+pub(super) async fn resolve_trees(
+    mut trees: Vec<Result<ModuleTree<'_>, Diagnostic>>,
+    scope: DependencyScope,
+    jobs: usize,
+) -> Vec<Result<ResolvedRoot, Diagnostic>> {
+    let mut groups = group_trees(&mut trees);
+    let visits = groups.iter_mut().map(|group| group.reading.visit(group));
+    visit_modules(visits.collect(), jobs).await;
+
+    trees.into_iter().map(|tree| tree?.finish(scope)).collect()
+}
+
+/// A mirror gets the calls of all trees at once, since it stores only what all of their locks accept.
+/// Otherwise each tree has its own supplier and its own errors.
+fn group_trees<'v, 't>(
+    trees: &'v mut [Result<ModuleTree<'t>, Diagnostic>],
+) -> Vec<ModuleTrees<'v, 't>> {
+    if let Some(reading) = trees.iter().flatten().map(|tree| tree.reading).next()
+        && reading.files == ModuleFiles::Mirrored
+    {
+        return vec![ModuleTrees { trees, reading }];
     }
 
-    pub(super) async fn visit(self, visitor: &mut impl ModuleVisitor) {
+    let groups = trees.iter_mut().filter_map(|tree| {
+        let reading = tree.as_ref().ok()?.reading;
+        Some(ModuleTrees { trees: slice::from_mut(tree), reading })
+    });
+    groups.collect()
+}
+
+impl<'r> ModuleReading<'r> {
+    pub(super) fn visit<V>(self, visitor: &'r mut V) -> ModuleVisit<'r, V> {
         let supplier = self.supplier;
-        visit_modules(visitor, supplier.resolver(), supplier.offline_versions(), self.jobs).await;
+        ModuleVisit { visitor, resolver: supplier.resolver(), offline: supplier.offline_versions() }
     }
 
     /// Obtains the package that all `calls` need. It has to match the lock entry of each.
@@ -95,14 +123,17 @@ impl ModuleReading<'_> {
 }
 
 impl<'t> ModuleTree<'t> {
-    /// Continues a `walk` that has started from `root`.
+    /// Continues the walk in the files of `root`, which were read with modules in scope.
     pub(super) fn new(
         root: &'t RootModule,
-        walk: ModuleWalk,
+        RootFiles { walk, locks }: RootFiles,
         pins: &'t Pins,
-        locks: RootLocks,
+        packages: &ParsedPackages,
         reading: ModuleReading<'t>,
     ) -> Self {
+        let mut walk = walk.expect("modules are in scope");
+        walk.share_packages(packages);
+
         let modules_dir = ModulesDir::for_root(root);
         let mut manifest = ModulesManifest::default();
         if reading.files != ModuleFiles::Published {
@@ -119,7 +150,7 @@ impl<'t> ModuleTree<'t> {
     /// The root module, after its calls have been followed. Blocks.
     ///
     /// Fails if a module is invalid.
-    pub(super) fn finish(mut self, scope: DependencyScope) -> Result<ResolvedRoot, Diagnostic> {
+    fn finish(mut self, scope: DependencyScope) -> Result<ResolvedRoot, Diagnostic> {
         self.reading.supplier.scratch().redact_paths(&mut self.walk);
 
         let mut required = RootRequirements::from_walk(self.walk, self.root, Warnings::Show)?;
@@ -248,7 +279,7 @@ impl<'t> ModuleTree<'t> {
     }
 }
 
-/// Trees whose calls are followed together. `ModuleJob::tree_index` is an index into them.
+/// Trees whose calls go to a supplier together. `ModuleJob::tree_index` is an index into them.
 struct ModuleTrees<'v, 't> {
     trees: &'v mut [Result<ModuleTree<'t>, Diagnostic>],
     reading: ModuleReading<'v>,

@@ -1,18 +1,17 @@
 //! Resolves the root modules of a run.
 
-use std::slice;
-
-use provender_configuration::ParsedPackages;
+use provender_configuration::{ParsedPackages, RootModule};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::RunContext;
 use provender_packages::report::Warnings;
 
-use crate::resolve::modules::{ModuleReading, ModuleTree};
+use crate::resolve::driver::{Batch, RootDriver};
+use crate::resolve::modules::{ModuleReading, ModuleTree, resolve_trees};
 use crate::resolve::options::{ModuleFiles, ResolveOptions};
 use crate::resolve::pins::Pins;
 use crate::resolve::providers::{ProviderSelection, select_providers};
-use crate::resolve::resolved::{ProviderConstraints, ResolvedRoot};
-use crate::resolve::root_files::{ReadFor, RootFiles, RootFilesReader};
+use crate::resolve::resolved::{ProviderConstraints, ResolvedRoot, RootLocks};
+use crate::resolve::root_files::ReadFor;
 use crate::resolve::supplier::{CachedSupplier, ModuleSupplier};
 use crate::roots::{DependencyScope, RootContext, installed_requirements};
 
@@ -69,16 +68,15 @@ impl<'r> Resolver<'r> {
         &self,
         roots: &[(&RootContext<'_>, &Pins)],
     ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
-        let modules = roots.iter().map(|(root, _)| root.module.clone()).collect();
-        let mut reader = RootFilesReader::new(modules, self.options.scope, ReadFor::Resolve);
+        let ResolveOptions { scope, reporter, .. } = self.options;
+        let driver = RootDriver { scope, purpose: ReadFor::Resolve, reporter };
+        let follow_calls = async |batch| self.resolve_batch(batch).await;
+        let results = driver.run(roots, |(root, _)| &root.module, follow_calls).await;
 
-        let mut results = Vec::new();
-        for (index, (root, pins)) in roots.iter().enumerate() {
-            self.options.reporter.on_root_start(index, roots.len());
-            results.push(self.read_root(root, pins, &mut reader).await);
-
-            // Reading blocks, so this gives the runtime a chance to notice an interruption.
-            tokio::task::yield_now().await;
+        for ((root, _), result) in roots.iter().zip(&results) {
+            if let Ok(resolved) = result {
+                root.register(&resolved.required, &resolved.locks.usable);
+            }
         }
 
         results
@@ -105,44 +103,42 @@ impl<'r> Resolver<'r> {
         results.into_iter().map(|result| Ok(result?.with_selection(next()))).collect()
     }
 
-    async fn read_root(
+    async fn resolve_batch(
         &self,
-        root: &RootContext<'_>,
-        pins: &Pins,
-        reader: &mut RootFilesReader,
-    ) -> Result<ResolvedRoot, Diagnostic> {
-        let module = &root.module;
+        batch: Batch<'_, (&RootContext<'_>, &Pins)>,
+    ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
         let ResolveOptions { scope, files, verb, jobs, .. } = self.options;
+        let batch = batch.into_iter();
+        if scope == DependencyScope::Providers {
+            return batch
+                .map(|((root, _), read)| read_installed(&root.module, read?.locks))
+                .collect();
+        }
 
-        let RootFiles { walk, locks } = reader.next(module).await?;
-
-        let resolved = if let Some(mut walk) = walk {
-            walk.share_packages(&self.packages);
-
+        let trees = batch.map(|((root, pins), read)| {
             let supplier =
                 self.supplier_for(root).expect("the resolver was made for these sources");
             let reading = ModuleReading { supplier, files, verb, jobs };
-            let mut tree = Ok(ModuleTree::new(module, walk, pins, locks, reading));
-            reading.follow_calls(slice::from_mut(&mut tree)).await;
-            tree?.finish(scope)?
-        } else {
-            let mut required = installed_requirements(module, Warnings::Show)?;
-            if let Some(error) = required.missing_module_error(module) {
-                return Err(error);
-            }
-
-            required.add_state_if_readable(module);
-            ResolvedRoot::new(module, scope, locks, required, [].into())
-        };
-
-        root.register(&resolved.required, &resolved.locks.usable);
-        Ok(resolved)
+            Ok(ModuleTree::new(&root.module, read?, pins, &self.packages, reading))
+        });
+        resolve_trees(trees.collect(), scope, jobs).await
     }
 
     fn supplier_for(&self, root: &RootContext<'_>) -> Option<&CachedSupplier<'r>> {
         let mut suppliers = self.suppliers.iter();
         suppliers.find(|supplier| std::ptr::eq(supplier.resolver(), root.module_resolver))
     }
+}
+
+/// Resolves a root module of which only providers are in scope. Fails if a module is not installed.
+fn read_installed(root: &RootModule, locks: RootLocks) -> Result<ResolvedRoot, Diagnostic> {
+    let mut required = installed_requirements(root, Warnings::Show)?;
+    if let Some(error) = required.missing_module_error(root) {
+        return Err(error);
+    }
+
+    required.add_state_if_readable(root);
+    Ok(ResolvedRoot::new(root, DependencyScope::Providers, locks, required, [].into()))
 }
 
 /// Resolves `roots` with their lock files, for a command that only prints. Modules that are not

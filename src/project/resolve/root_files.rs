@@ -1,15 +1,9 @@
-//! Reads the files in the checkout for many root modules, on all cores.
-//!
-//! This has no effects. Requests, writes and warnings follow for one root module after another, so
-//! neither the output nor the hosts that count as the user's (promise 6) depend on timing.
-
-use futures_util::StreamExt;
-use futures_util::stream::LocalBoxStream;
+//! The files of a root module that are in the checkout.
 
 use provender_configuration::lockfile::NonCanonicalConstraints;
 use provender_configuration::{ModuleWalk, NotUnderstood, RootModule};
+use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::task::{read_ahead, share_large_stack};
 use provender_packages::module::{read_module_lock, start_walk};
 use provender_packages::report::Warnings;
 
@@ -36,36 +30,23 @@ pub(crate) enum ReadFor {
     Needs,
 }
 
-/// Returns the [`RootFiles`] of root modules in their order, and reads the next ones meanwhile.
-pub(crate) struct RootFilesReader(LocalBoxStream<'static, Result<RootFiles, Diagnostic>>);
-
-impl RootFilesReader {
-    pub(crate) fn new(roots: Vec<RootModule>, scope: DependencyScope, purpose: ReadFor) -> Self {
-        let read =
-            move |root: RootModule| share_large_stack(|| RootFiles::read(&root, scope, purpose));
-        Self(read_ahead(roots, read).boxed_local())
-    }
-
-    /// The files of `root`, which must be the next root module.
-    ///
-    /// Fails if it is unreadable, invalid or empty, or if a lock file is invalid.
-    pub(crate) async fn next(&mut self, root: &RootModule) -> Result<RootFiles, Diagnostic> {
-        let mut files = self.0.next().await.expect("each root module has a result")?;
-
-        let on_disk = files.locks.on_disk.clone();
+impl RootFiles {
+    /// Adds [`RootLocks::usable`], which may cause warnings.
+    pub(super) fn with_usable_locks(mut self, tool: Tool) -> Self {
+        let on_disk = self.locks.on_disk.clone();
         for addr in on_disk.other_blocks.extended_providers() {
             let cause = NotUnderstood(format!("a part of the lock entry of `{addr}`"));
             tracing::warn!("{cause}; that part stays until the version changes");
         }
 
-        files.locks.usable = adopt_terraform_locks(on_disk, root.tool, Warnings::Show);
-        Ok(files)
+        self.locks.usable = adopt_terraform_locks(on_disk, tool, Warnings::Show);
+        self
     }
-}
 
-impl RootFiles {
-    /// Reads everything but [`RootLocks::usable`], which may cause warnings. Blocks.
-    fn read(
+    /// Reads everything but [`RootLocks::usable`]. Has no effects, so any thread may do it. Blocks.
+    ///
+    /// Fails if `root` is unreadable, invalid or empty, or if a lock file is invalid.
+    pub(super) fn read(
         root: &RootModule,
         scope: DependencyScope,
         purpose: ReadFor,

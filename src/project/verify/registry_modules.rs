@@ -6,6 +6,8 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use futures_util::{StreamExt, stream};
+
 use provender_configuration::{PartKind, UnreadPart};
 use provender_foundation::diagnostic::{ExitCode, hint};
 use provender_packages::module::RefsCache;
@@ -40,8 +42,7 @@ pub(crate) async fn verify_published_modules(
     let results = Resolver::new(roots, options).resolve_locked(roots).await;
 
     let refs = RefsCache::default();
-    let mut all = Vec::new();
-    for (root, result) in roots.iter().zip(results) {
+    let verifying = stream::iter(roots.iter().zip(results)).map(async |(root, result)| {
         let mut verified = ModuleVerification::default();
         match result {
             Ok(resolved) => {
@@ -52,10 +53,10 @@ pub(crate) async fn verify_published_modules(
             }
             Err(error) => verified.failures.push(error),
         }
-        all.push(verified.label(root.name.as_deref()));
-    }
+        verified.label(root.name.as_deref())
+    });
 
-    all
+    verifying.buffered(jobs).collect().await
 }
 
 /// Adds an outcome for each call that was read, and for each entry that is no longer called.

@@ -8,8 +8,9 @@
 
 use futures_util::{StreamExt, stream};
 use std::cell::OnceCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use tokio::sync::Semaphore;
 use tracing::Instrument;
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
@@ -38,7 +39,7 @@ use crate::module::job::{ModuleJob, ResolvedModuleJob};
 use crate::module::lock::entries::{ModuleLockCheck, find_entry_of_source};
 use crate::module::lock::verify::{check_directory, check_package};
 use crate::module::resolve::resolver::ModuleResolver;
-use crate::module::visitor::{ModuleVisitor, fetch_each, visit_modules};
+use crate::module::visitor::{ModuleVisit, ModuleVisitor, fetch_each, visit_modules};
 use crate::provider::LockMode;
 use crate::report::{Action, ModuleOutcome, Reporter, WriteMode, module_span};
 
@@ -51,8 +52,22 @@ pub struct ModuleInstaller<'i> {
     tracked_files: TrackedFiles<'i>,
     changed_files: ChangedFiles,
     jobs: usize,
+    /// Limits the calls that are installed at once, since each package may have many.
+    permits: Semaphore,
     reporter: &'i dyn Reporter,
 }
+
+/// A root module for [`install_modules`].
+pub struct ModulesTarget<'t, 'i> {
+    pub installer: &'t ModuleInstaller<'i>,
+    pub root: &'t RootModule,
+    /// It has started from `root`.
+    pub walk: ModuleWalk,
+    pub lock: Option<&'t ModuleLock>,
+}
+
+/// Stands in for a missing module lock.
+static EMPTY_LOCK: ModuleLock = ModuleLock { calls: BTreeMap::new() };
 
 /// The result for the modules of a root module.
 pub struct InstalledModules {
@@ -67,6 +82,8 @@ pub struct InstalledModules {
 /// A root module whose modules are being installed.
 struct TreeInstaller<'s, 'i> {
     installer: &'s ModuleInstaller<'i>,
+    root: &'s RootModule,
+    lock: Option<&'s ModuleLock>,
     modules_dir: &'s ModulesDir,
     tree: InstalledTree<'s>,
     walk: ModuleWalk,
@@ -110,74 +127,14 @@ impl<'i> ModuleInstaller<'i> {
             tracked_files: TrackedFiles::new(&resolver.getter.git),
             changed_files,
             jobs,
+            permits: Semaphore::new(jobs),
             reporter,
         }
     }
 
     /// The resolver that selects the versions to install and locates their packages.
-    pub fn resolver(&self) -> &'i ModuleResolver {
+    fn resolver(&self) -> &'i ModuleResolver {
         self.module_fetcher.resolver()
-    }
-
-    /// Installs the modules of `root`, from which `walk` has started. Failures of single modules
-    /// are in the outcomes.
-    ///
-    /// Fails if the module manifest cannot be read or written, or the root module cannot be read
-    /// again after a changed module was found.
-    pub async fn install(
-        &self,
-        root: &RootModule,
-        mut walk: ModuleWalk,
-        lock: Option<&ModuleLock>,
-        lock_mode: LockMode,
-        write_mode: WriteMode,
-    ) -> Result<InstalledModules, Diagnostic> {
-        let modules_dir = ModulesDir::for_root(root);
-        let may_write = !walk.advance().is_empty() && write_mode == WriteMode::Write;
-        let _lock = if may_write { modules_dir.lock(self.reporter).await } else { None };
-
-        let no_lock = ModuleLock::default();
-        let mut tree = self.read_tree(root, &modules_dir, lock.unwrap_or(&no_lock), write_mode)?;
-        if lock_mode == LockMode::Upgrade {
-            tree.changed_files = ChangedFiles::Restore;
-        }
-        if may_write {
-            modules_dir.ensure_manifest()?;
-        }
-
-        // Each further pass replaces one changed module.
-        let mut installed_keys = BTreeSet::new();
-        loop {
-            let mut pass = TreeInstaller {
-                installer: self,
-                modules_dir: &modules_dir,
-                manifest: tree.manifest.clone(),
-                tree,
-                walk,
-                lock_mode,
-                lock_check: ModuleLockCheck::new(lock, lock_mode),
-                outdated: BTreeSet::new(),
-                changed: Vec::new(),
-                changed_input: None,
-                warnings: Vec::new(),
-                outcomes: Vec::new(),
-            };
-
-            let offline = self.module_fetcher.offline_versions();
-            visit_modules(&mut pass, self.resolver(), offline, self.jobs).await;
-            pass.write_manifest().await?;
-
-            let Some(key) = pass.changed_input.take() else {
-                return Ok(pass.finish(root, &installed_keys));
-            };
-
-            let new = pass.outcomes.into_iter().filter(|new| new.action == Action::Installed);
-            installed_keys.extend(new.map(|outcome| outcome.key));
-            tree = pass.tree;
-            tree.changed_inputs.insert(key);
-            tree.manifest = modules_dir.read_manifest(root.tool)?;
-            walk = start_walk(root)?;
-        }
     }
 
     /// Marks the cached package of a module that stays installed as used.
@@ -217,6 +174,93 @@ impl<'i> ModuleInstaller<'i> {
             changed_inputs: BTreeSet::new(),
             clones: OnceCell::new(),
         })
+    }
+}
+
+/// Installs the modules of all `targets` together. Their installers must have the same `jobs` and
+/// reporter. Returns a result for each, with the failures of single modules in its outcomes.
+///
+/// Fails for a target if its module manifest cannot be read or written, or its root module cannot be
+/// read again after a changed module was found.
+pub async fn install_modules(
+    mut targets: Vec<ModulesTarget<'_, '_>>,
+    lock_mode: LockMode,
+    write_mode: WriteMode,
+) -> Vec<Result<InstalledModules, Diagnostic>> {
+    let Some(first) = targets.first() else { return Vec::new() };
+    let ModuleInstaller { jobs, reporter, .. } = *first.installer;
+
+    let dirs: Vec<_> = targets.iter().map(|target| ModulesDir::for_root(target.root)).collect();
+    let pairs = targets.iter_mut().zip(&dirs);
+    let written: Vec<_> =
+        pairs.filter_map(|(target, dir)| target.may_write(write_mode).then_some(dir)).collect();
+    let _locks = ModulesDir::lock_all(&written, reporter).await;
+
+    let pairs = targets.into_iter().zip(&dirs);
+    let mut trees: Vec<_> =
+        pairs.map(|(target, dir)| target.start(dir, lock_mode, write_mode)).collect();
+    visit_modules(trees.iter_mut().flatten().map(TreeInstaller::visit).collect(), jobs).await;
+
+    // Each manifest is synced, so several are written at once.
+    let writing = stream::iter(trees).map(async |tree| {
+        let mut tree = tree?;
+        tree.write_manifest().await.map(|()| tree)
+    });
+    let trees: Vec<_> = writing.buffered(jobs).collect().await;
+
+    let mut results = Vec::new();
+    for tree in trees {
+        results.push(match tree {
+            Ok(tree) => Box::pin(tree.replace_changed_inputs()).await,
+            Err(error) => Err(error),
+        });
+    }
+    results
+}
+
+impl<'t, 'i> ModulesTarget<'t, 'i> {
+    fn may_write(&mut self, write_mode: WriteMode) -> bool {
+        write_mode == WriteMode::Write && !self.walk.advance().is_empty()
+    }
+
+    /// Reads what is installed in `modules_dir`, and prepares the first pass.
+    fn start(
+        mut self,
+        modules_dir: &'t ModulesDir,
+        lock_mode: LockMode,
+        write_mode: WriteMode,
+    ) -> Result<TreeInstaller<'t, 'i>, Diagnostic> {
+        let lock = self.lock.unwrap_or(&EMPTY_LOCK);
+        let mut tree = self.installer.read_tree(self.root, modules_dir, lock, write_mode)?;
+        if lock_mode == LockMode::Upgrade {
+            tree.changed_files = ChangedFiles::Restore;
+        }
+        if self.may_write(write_mode) {
+            modules_dir.ensure_manifest()?;
+        }
+
+        Ok(self.into_pass(tree, lock_mode))
+    }
+
+    fn into_pass(self, tree: InstalledTree<'t>, lock_mode: LockMode) -> TreeInstaller<'t, 'i> {
+        let Self { installer, root, walk, lock } = self;
+
+        TreeInstaller {
+            installer,
+            root,
+            lock,
+            modules_dir: tree.finder.modules_dir,
+            manifest: tree.manifest.clone(),
+            tree,
+            walk,
+            lock_mode,
+            lock_check: ModuleLockCheck::new(lock, lock_mode),
+            outdated: BTreeSet::new(),
+            changed: Vec::new(),
+            changed_input: None,
+            warnings: Vec::new(),
+            outcomes: Vec::new(),
+        }
     }
 }
 
@@ -314,6 +358,34 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
 }
 
 impl TreeInstaller<'_, '_> {
+    fn visit(&mut self) -> ModuleVisit<'_, Self> {
+        let fetcher = &self.installer.module_fetcher;
+        let offline = fetcher.offline_versions();
+        ModuleVisit { visitor: self, resolver: fetcher.resolver(), offline }
+    }
+
+    /// Runs a further pass for each changed module that a walk reads, and returns the result.
+    async fn replace_changed_inputs(mut self) -> Result<InstalledModules, Diagnostic> {
+        let Self { installer, root, lock, modules_dir, lock_mode, .. } = self;
+
+        let mut installed_keys = BTreeSet::new();
+        while let Some(key) = self.changed_input.take() {
+            let new = self.outcomes.into_iter().filter(|new| new.action == Action::Installed);
+            installed_keys.extend(new.map(|outcome| outcome.key));
+
+            let mut tree = self.tree;
+            tree.changed_inputs.insert(key);
+            tree.manifest = modules_dir.read_manifest(root.tool)?;
+
+            let target = ModulesTarget { installer, root, walk: start_walk(root)?, lock };
+            self = target.into_pass(tree, lock_mode);
+            visit_modules(vec![self.visit()], installer.jobs).await;
+            self.write_manifest().await?;
+        }
+
+        Ok(self.finish(&installed_keys))
+    }
+
     /// The lock entry of a call, or else the one that `lock` would give it.
     fn entry_to_install(&self, call: &UnresolvedCall) -> Option<&LockedModule> {
         let rules = &self.installer.resolver().policy.rules;
@@ -429,6 +501,9 @@ impl TreeInstaller<'_, '_> {
         &self,
         resolved: &ResolvedModuleJob,
     ) -> Result<NewModule, ModuleInstallError> {
+        // The semaphore is never closed.
+        let _permit = self.installer.permits.acquire().await;
+
         let ModuleJob { call, version, .. } = &resolved.job;
         let target = self.modules_dir.package_dir(&call.key);
         let package = target.unchecked().to_owned();
@@ -486,17 +561,18 @@ impl TreeInstaller<'_, '_> {
 
     /// Reports the modules that a dry run has read. For a unit, that has put them into the cache,
     /// which is all that `install` does.
-    fn report_dry_run(&mut self, root: &RootModule) {
+    fn report_dry_run(&mut self) {
         self.installer.scratch.redact_paths(&mut self.walk);
 
         for outcome in self.outcomes.iter_mut().filter(|new| new.action == Action::Installed) {
-            outcome.action = if root.is_cache_only() { Action::Kept } else { Action::WouldInstall };
+            outcome.action =
+                if self.root.is_cache_only() { Action::Kept } else { Action::WouldInstall };
             self.installer.reporter.on_module_change(outcome);
         }
     }
 
     /// Reports the result. `installed_keys` are the calls that earlier passes have installed.
-    fn finish(mut self, root: &RootModule, installed_keys: &BTreeSet<String>) -> InstalledModules {
+    fn finish(mut self, installed_keys: &BTreeSet<String>) -> InstalledModules {
         self.outcomes.sort_by(|a, b| a.key.cmp(&b.key));
         for outcome in &mut self.outcomes {
             if outcome.action == Action::Kept && installed_keys.contains(&outcome.key) {
@@ -506,8 +582,8 @@ impl TreeInstaller<'_, '_> {
 
         let mut would_write_manifest = false;
         if self.tree.write_mode == WriteMode::DryRun {
-            self.report_dry_run(root);
-            would_write_manifest = !root.is_cache_only()
+            self.report_dry_run();
+            would_write_manifest = !self.root.is_cache_only()
                 && self.modules_dir.is_outdated(&self.tree.manifest, &self.manifest);
         }
 

@@ -1,5 +1,6 @@
 //! `.terraform/modules` of a root module, with the module packages and the module manifest.
 
+use std::collections::BTreeSet;
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
@@ -21,7 +22,7 @@ const MAX_MANIFEST_BYTES: u64 = 64 << 20;
 
 /// How many characters of a digest are in the name of a lock file: enough that unrelated runs
 /// rarely wait, and few enough to limit the number of files.
-const LOCK_NAME_CHARS: usize = 3;
+const LOCK_NAME_CHARS: usize = 4;
 
 /// The directory for our own files among the packages. No [`CallKey`] starts with a dot.
 const PRIVATE_DIR_NAME: &str = ".provender";
@@ -54,31 +55,34 @@ impl ModulesDir {
         }
     }
 
-    /// Waits until no other process of this user installs modules for this root module, because one
+    /// Waits until no other process of this user installs modules in any of `dirs`, because one
     /// process would copy files that the other replaces. Then removes leftovers of killed runs.
     ///
     /// Processes of different users do not wait for each other, since the lock files are in each
     /// user's data directory. Each package and the manifest are still replaced
     /// atomically, and the last writer wins.
-    pub(crate) async fn lock(&self, reporter: &dyn Reporter) -> Option<FileLock> {
-        let locked = self.wait_for_lock(reporter).await;
-        self.remove_stale_temps();
-        locked
+    pub(crate) async fn lock_all(dirs: &[&Self], reporter: &dyn Reporter) -> Vec<FileLock> {
+        // Root modules may share a lock file. All processes lock in one order, to avoid a deadlock.
+        let files: BTreeSet<_> = dirs.iter().filter_map(|dir| dir.lock_file()).collect();
+
+        let mut locks = Vec::new();
+        for (locks_dir, name) in files {
+            locks.extend(wait_for_lock(locks_dir, &name, reporter).await);
+        }
+
+        for dir in dirs {
+            dir.remove_stale_temps();
+        }
+        locks
     }
 
-    async fn wait_for_lock(&self, reporter: &dyn Reporter) -> Option<FileLock> {
-        let locks_dir = self.locks_dir.as_ref()?;
-        let attempt = || {
-            let locks_dir = locks_dir.clone();
-            let root = self.root.clone();
-            move || try_lock(&locks_dir, &root)
-        };
-        let on_wait =
-            || reporter.note("waiting for another process that is installing modules here");
+    /// The directory and the name of the file that stands for the root module.
+    fn lock_file(&self) -> Option<(&Path, String)> {
+        let root = fs::canonicalize(&self.root).unwrap_or_else(|_| self.root.clone());
+        let mut name = fs::sha256_path_text(&root).to_string();
+        name.truncate(LOCK_NAME_CHARS);
 
-        // Writes are atomic even without the lock.
-        let locked = poll_until_ready(attempt, on_wait).await;
-        locked.inspect_err(|error: &DiskError| tracing::info!("{error}: {}", error.source)).ok()
+        Some((self.locks_dir.as_ref()?, name + ".lock"))
     }
 
     fn remove_stale_temps(&self) {
@@ -321,12 +325,18 @@ impl ModulesDir {
     }
 }
 
-/// Locks a file that stands for the directory `root`.
-fn try_lock(locks_dir: &Path, root: &Path) -> Result<Option<FileLock>, DiskError> {
-    let root = fs::canonicalize(root).map_err(DiskError::wrap("read", root))?;
-    let mut name = fs::sha256_path_text(&root).to_string();
-    name.truncate(LOCK_NAME_CHARS);
+async fn wait_for_lock(locks_dir: &Path, name: &str, reporter: &dyn Reporter) -> Option<FileLock> {
+    let attempt = || {
+        let file = RootedPath::new(locks_dir).join(name);
+        let locks_dir = locks_dir.to_owned();
+        move || {
+            fs::create_private_dir_all(&locks_dir)?;
+            FileLock::try_exclusive(&file)
+        }
+    };
+    let on_wait = || reporter.note("waiting for another process that is installing modules here");
 
-    fs::create_private_dir_all(locks_dir)?;
-    FileLock::try_exclusive(&RootedPath::new(locks_dir).join(name + ".lock"))
+    // Writes are atomic even without the lock.
+    let locked = poll_until_ready(attempt, on_wait).await;
+    locked.inspect_err(|error: &DiskError| tracing::info!("{error}: {}", error.source)).ok()
 }

@@ -3,14 +3,20 @@
 use provender_configuration::{ParsedPackages, RootModule, UnitSource, UnresolvedCall};
 use provender_foundation::address::{CallKey, ModuleSource, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Location, UserDisplay, with_causes};
-use provender_packages::module::{ModuleInstallError, ModuleJob, ModuleVisitor, ResolvedModuleJob};
+use provender_packages::module::{
+    ModuleInstallError, ModuleJob, ModuleVisitor, ResolvedModuleJob, visit_modules,
+};
+use provender_packages::report::SilentReporter;
 
-use crate::resolve::modules::{HashedModule, ModuleReading, ModuleResult, ModuleTree};
+use crate::resolve::driver::{Batch, RootDriver};
+use crate::resolve::modules::{
+    HashedModule, ModuleReading, ModuleResult, ModuleTree, resolve_trees,
+};
 use crate::resolve::needs::Needs;
 use crate::resolve::needs::rules::{NeedsRules, UnreachedModule};
 use crate::resolve::pins::Pins;
 use crate::resolve::resolved::{CallPackage, ResolvedCall, ResolvedRoot, RootLocks};
-use crate::resolve::root_files::{ReadFor, RootFiles, RootFilesReader};
+use crate::resolve::root_files::ReadFor;
 use crate::roots::{DependencyScope, Unread, unknown_source_error, unlocked_unit_error};
 
 const EXCLUDE_HINT: &str = "to leave the root module out, add it to `exclude` in `provender.hcl`, or pass `--exclude GLOB`";
@@ -35,8 +41,8 @@ impl NamedRoot {
 }
 
 /// Returns the needs of each of `roots`, in their order, and asks the supplier for every module
-/// among them, with the index of its root module as `ModuleJob::tree_index`. Makes no
-/// request for providers, and needs nothing to be installed.
+/// among them. With `ModuleFiles::Mirrored`, `ModuleJob::tree_index` is the index of its root module.
+/// Makes no request for providers, and needs nothing to be installed.
 ///
 /// A root module that is invalid, or has an invalid lock file, has only [`Needs::unknown`].
 pub async fn find_needs(roots: &[NamedRoot], reading: ModuleReading<'_>) -> Vec<Needs> {
@@ -62,36 +68,33 @@ pub async fn find_needs(roots: &[NamedRoot], reading: ModuleReading<'_>) -> Vec<
         all.push(needs);
     }
 
-    let jobs = Some(unreached);
-    Box::pin(reading.visit(&mut LockEntries { needs: &mut all, jobs, reading })).await;
+    let mut entries = LockEntries { needs: &mut all, jobs: Some(unreached), reading };
+    Box::pin(visit_modules(vec![reading.visit(&mut entries)], reading.jobs)).await;
     all
 }
 
-/// Reads the modules of all root modules at once, so that their downloads run in parallel.
 async fn resolve(
     roots: &[NamedRoot],
     reading: ModuleReading<'_>,
 ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
     let scope = DependencyScope::All;
-    let modules = roots.iter().map(|root| root.module.clone()).collect();
-    let mut reader = RootFilesReader::new(modules, scope, ReadFor::Needs);
-
     let pins = Pins::default();
     let packages = ParsedPackages::default();
-    let mut trees = Vec::new();
-    for NamedRoot { module, .. } in roots {
-        trees.push(reader.next(module).await.map(|RootFiles { walk, locks }| {
-            let mut walk = walk.expect("modules are in scope");
-            walk.share_packages(&packages);
 
+    let follow_calls = async |batch: Batch<'_, NamedRoot>| {
+        let trees = batch.into_iter().map(|(root, files)| {
+            let mut files = files?;
             // The lock files in a downloaded package choose nothing for a mirror (promise 6).
-            let locks = if module.is_first_party { locks } else { RootLocks::default() };
-            ModuleTree::new(module, walk, &pins, locks, reading)
-        }));
-    }
+            if !root.module.is_first_party {
+                files.locks = RootLocks::default();
+            }
+            Ok(ModuleTree::new(&root.module, files, &pins, &packages, reading))
+        });
+        resolve_trees(trees.collect(), scope, reading.jobs).await
+    };
 
-    Box::pin(reading.follow_calls(&mut trees)).await;
-    trees.into_iter().map(|tree| tree?.finish(scope)).collect()
+    let driver = RootDriver { scope, purpose: ReadFor::Needs, reporter: &SilentReporter };
+    driver.run(roots, |root| &root.module, follow_calls).await
 }
 
 /// The needs without the lock entries that no call has reached, and these entries. Blocks.
