@@ -1,6 +1,9 @@
 //! Concurrent processes that install modules into one root module, or from one source.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
+
+use provender_foundation::fs::sha256_path_text;
 
 use crate::commands::module_fixture::ModuleFixture;
 use crate::support::tree;
@@ -70,6 +73,27 @@ fn concurrent_runs_in_separate_root_modules_share_one_cache() {
     fixture.fixture.run(["cache", "verify"]).expect_code(0);
     let names = tree::names(&fixture.fixture.cx.cache());
     assert!(!names.iter().any(|name| name.contains(".provender-")), "{names:?}");
+}
+
+#[test]
+fn root_modules_with_the_same_lock_file_do_not_wait_for_each_other() {
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
+    repository.commit([("main.tf", "")], "v1");
+
+    let work_dir = fixture.fixture.cx.work_dir().canonicalize().unwrap();
+    let mut by_prefix = BTreeMap::new();
+    let pair = (0..=1 << 16).map(|number| format!("r{number}")).find_map(|dir| {
+        let [first, second, ..] = sha256_path_text(&work_dir.join(&dir)).0;
+        Some([by_prefix.insert([first, second], dir.clone())?, dir])
+    });
+    for dir in pair.unwrap() {
+        fixture.root(&dir, [("m", &repository.source("?ref=v1"))]);
+    }
+
+    fixture.install(".", ["--recursive"]).expect_code(0);
+
+    assert_eq!(tree::names(&fixture.fixture.cx.data_dir().join("locks")).len(), 1);
 }
 
 #[test]

@@ -9,6 +9,7 @@ mod git_settings;
 mod google_logins;
 #[cfg(unix)]
 mod large_packages;
+mod many_roots;
 mod methods;
 mod minimum_age;
 #[cfg(unix)]
