@@ -576,7 +576,7 @@ impl<'a> Run<'a> {
         let mut requested = jobs;
         requested.retain(|job| job.is_requested);
         let ranks = sample_ranks(requested.iter().map(|job| &job.id), unlisted);
-        requested.sort_by_key(|job| ranks.get(&job.id).copied());
+        requested.sort_by_cached_key(|job| ranks.get(&job.id).copied());
 
         let preview = |job: Job| async move {
             let outcome = if job.state == FileState::Stray || self.is_intact(&job).await {
@@ -719,11 +719,13 @@ fn sample_ranks<'i>(
 
     let mut ranks = BTreeMap::new();
     for provider in published.chunk_by(|a, b| a.addr == b.addr) {
-        let mut ranges = VecDeque::from([provider]);
+        // The packages of a release stay together, because they share its signed checksums.
+        let releases: Vec<_> = provider.chunk_by(|a, b| a.version == b.version).collect();
+        let mut ranges = VecDeque::from([releases.as_slice()]);
         let mut order = Vec::new();
         while let Some(range) = ranges.pop_front() {
             if let (older, [middle, newer @ ..]) = range.split_at(range.len() / 2) {
-                order.push(PackageId::clone(middle));
+                order.extend(middle.iter().copied().cloned());
                 ranges.extend([newer, older]);
             }
         }
