@@ -1,75 +1,128 @@
 #!/usr/bin/env python3
-"""A long line: passes bytes through as they are, each answer later by a fixed time.
+"""Simulates a network line: `delay.py PORT MILLISECONDS PORT_FILE [MBIT_PER_SECOND]`.
 
-Usage: delay.py PORT MILLISECONDS PORT_FILE
+Listens on a free loopback port, which it writes to PORT_FILE, and relays each connection to PORT. Responses arrive
+MILLISECONDS later, and those of all connections share one rate, which is unlimited by default. Requests pass at once.
+TCP's handshake, slow start and packet loss are not simulated.
 
-Listens on a free loopback port, which it writes to PORT_FILE, and passes each connection on to PORT. What comes
-back from there waits so long, counted from its arrival: every turn of request and answer takes that much longer,
-and a body in flight is as fast as before.
+On SIGTERM, prints the bytes of all responses and its processor time, which the measured programs could not use.
 """
-import asyncio
+import contextlib
+import math
 import os
+import queue
+import signal
+import socket
 import sys
+import threading
+import time
 
-PIECE = 64 << 10
-PIECES_IN_FLIGHT = 256
-
-
-async def forward(reader, writer):
-    """Passes bytes on at once."""
-    while piece := await reader.read(PIECE):
-        writer.write(piece)
-        await writer.drain()
-    if writer.can_write_eof():
-        writer.write_eof()
+# Large chunks keep the relay cheap. One takes 2 ms at 1 Gbit/s.
+CHUNK = 256 << 10
+MAX_QUEUED_CHUNKS = 128
+# Seconds by which reading is ahead of the line, so that a thread that wakes up late does not leave it idle.
+READ_AHEAD = 0.008
+# During a download, wait this many seconds for more data instead of relaying each TLS record on its own.
+BATCH_TIME, TLS_RECORD = 0.001, 16 << 10
 
 
-async def forward_late(reader, writer, delay):
-    """Passes bytes on when their time has come."""
-    now = asyncio.get_running_loop().time
-    line = asyncio.Queue(PIECES_IN_FLIGHT)
+class Line:
+    def __init__(self, latency, bytes_per_second):
+        self.latency = latency
+        self.rate = bytes_per_second
+        self.lock = threading.Lock()
+        self.free_at = 0
+        self.total_bytes = 0
 
-    async def deliver():
-        while True:
-            due, piece = await line.get()
-            await asyncio.sleep(due - now())
-            if not piece:
-                break
-            writer.write(piece)
-            await writer.drain()
-        writer.write_eof()
-
-    async def receive():
-        while True:
-            piece = await reader.read(PIECE)
-            await line.put((now() + delay, piece))
-            if not piece:
-                break
-
-    async with asyncio.TaskGroup() as group:
-        group.create_task(receive())
-        group.create_task(deliver())
+    def reserve(self, size):
+        """Returns the time at which `size` more bytes have been sent."""
+        with self.lock:
+            self.total_bytes += size
+            self.free_at = max(self.free_at, time.monotonic()) + size / self.rate
+            return self.free_at
 
 
-async def serve(port, delay, port_file):
-    async def connect(reader, writer):
-        far_reader, far_writer = await asyncio.open_connection("127.0.0.1", port)
-        try:
-            async with asyncio.TaskGroup() as group:
-                group.create_task(forward(reader, far_writer))
-                group.create_task(forward_late(far_reader, writer, delay))
-        except* OSError:
-            pass  # Either side may hang up.
-        finally:
-            far_writer.close()
-            writer.close()
+def main():
+    port, milliseconds, port_file, *mbit = sys.argv[1:]
+    line = Line(float(milliseconds) / 1000, float(mbit[0]) * 1e6 / 8 if mbit else math.inf)
+    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
 
-    server = await asyncio.start_server(connect, "127.0.0.1", 0)
+    listener = socket.create_server(("127.0.0.1", 0), backlog=1024)
     with open(port_file + ".new", "w", encoding="ascii") as file:
-        file.write(str(server.sockets[0].getsockname()[1]))
+        file.write(str(listener.getsockname()[1]))
     os.rename(port_file + ".new", port_file)
-    await server.serve_forever()
+
+    spawn(accept, listener, int(port), line)
+    signal.sigwait([signal.SIGTERM])
+    print(f"relay: {line.total_bytes >> 20} MiB in {time.process_time():.1f} processor seconds", file=sys.stderr)
 
 
-if __name__ == "__main__":
-    asyncio.run(serve(int(sys.argv[1]), float(sys.argv[2]) / 1000, sys.argv[3]))
+def accept(listener, port, line):
+    while True:
+        client, _ = listener.accept()
+        spawn(relay, client, port, line)
+
+
+def relay(client, port, line):
+    with client, socket.create_connection(("127.0.0.1", port)) as server:
+        for side in (client, server):
+            side.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        # In a large buffer, a short HTTP/2 response would wait behind the downloads of its connection.
+        server.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2 * CHUNK)
+
+        in_flight = queue.Queue(MAX_QUEUED_CHUNKS)
+        threads = [spawn(send, receive(client), server), spawn(schedule, receive(server), line, in_flight)]
+        responses = arrivals(in_flight)
+        send(responses, client)
+
+        # If the client has hung up, the rest of its download must not occupy the line.
+        with contextlib.suppress(OSError):
+            server.shutdown(socket.SHUT_RDWR)
+        for _ in responses:
+            pass
+        for thread in threads:
+            thread.join()
+
+
+def receive(source):
+    with contextlib.suppress(OSError):
+        while chunk := source.recv(CHUNK):
+            yield chunk
+
+
+def send(chunks, destination):
+    with contextlib.suppress(OSError):
+        for chunk in chunks:
+            destination.sendall(chunk)
+        destination.shutdown(socket.SHUT_WR)
+
+
+def schedule(chunks, line, in_flight):
+    for chunk in chunks:
+        sent_at = line.reserve(len(chunk))
+        in_flight.put((sent_at + line.latency, chunk))
+        sleep_until(sent_at - READ_AHEAD)
+        if TLS_RECORD <= len(chunk) < CHUNK // 2:
+            time.sleep(BATCH_TIME)
+    in_flight.put((time.monotonic() + line.latency, b""))
+    in_flight.put(None)
+
+
+def arrivals(in_flight):
+    for due, chunk in iter(in_flight.get, None):
+        sleep_until(due)
+        yield chunk
+
+
+def sleep_until(due):
+    if (seconds := due - time.monotonic()) > 0:
+        time.sleep(seconds)
+
+
+def spawn(function, *arguments):
+    thread = threading.Thread(target=function, args=arguments, daemon=True)
+    thread.start()
+    return thread
+
+
+main()
