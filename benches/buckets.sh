@@ -43,8 +43,7 @@ if [ ! -f "$reg/complete" ] || ! cmp -s "$run/spec.json" "$reg/spec.json"; then
   python3 "$here/mkregistry.py" "$reg" "$run/spec.json"
   cp "$run/spec.json" "$reg"
 fi
-ports=$("$here/nginx.sh" start "$reg")
-host=localhost:${ports% *}
+host=localhost:$("$here/nginx.sh" start "$reg")
 "$here/garage.sh" start "$run/garage"
 # shellcheck source=/dev/null
 . "$run/garage/env"

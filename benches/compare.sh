@@ -1,26 +1,32 @@
 #!/bin/bash
 # compare.sh PROVENDER...: the same jobs with one or more builds of provender and with every other tool on PATH.
 #
-# The other tools are terraform, tofu, terragrunt, provider-mirror and tfupdate, each in its fastest way. Prints the
+# The other tools are terraform, tofu, provider-mirror and tfupdate, each in its fastest way. Prints the
 # median time, CPU time and peak memory for each job and tool, and how provender compares with the fastest other tool and
 # with its first build. Beside each cold job, it prints the floor: the time of inflate and SHA-256 alone on all cores, if
 # `cargo build --example floor` has put that program beside the first build. Absolute times mean nothing on a shared machine; the ratios do.
 #
-# ROUNDS (3) is how often each job runs. JOBS and TOOLS are patterns that select jobs and other tools, such as
-# JOBS='!(*slow line)', TOOLS='tofu|floor' or TOOLS=none. ROOTS (200) is the number of root modules in the large repository.
+# ROUNDS (3) is how often each job runs, and EXTRA_ROUNDS (0) how many more times the chart's jobs do. JOBS and TOOLS are
+# patterns that select jobs and other tools, such as JOBS='mirror*', TOOLS='tofu|floor' or TOOLS=none. ROOTS (200) is the
+# number of root modules in the large repository.
 # The registry of SPEC (compare/spec.json, 1 GiB) is built once in WORKDIR, by default a temporary directory.
 # RESULTS names a file that keeps each measurement, for `compare/update_docs.py`.
-# Everything is on loopback. Needs terraform, git, nginx, openssl, gpg and python3 (3.11).
+# The jobs run over a simulated line on loopback, with 25 ms and MBIT (1000) Mbit/s for all connections together.
+# Needs terraform, git, nginx, openssl, gpg, zstd and python3 (3.11).
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)/compare
 [ $# -ge 1 ] || { sed -n '2,/^set/{/^#/s/^# \?//p}' "$0" >&2; exit 2; }
 
-servers=() own='' results=${RESULTS:+$(realpath "$RESULTS")}
+latency=25 mbit=${MBIT:-1000} rounds=${ROUNDS:-3}
+chart_rounds=$((rounds + ${EXTRA_ROUNDS:-0}))
+
+servers=() own=''
 if [ -n "${WORKDIR:-}" ]; then mkdir -p "$WORKDIR"; dir=$(realpath "$WORKDIR"); else dir=$(mktemp -d); own=$dir; fi
 chmod 755 "$dir" # The web server's worker may be another user.
 reg=$dir/registry run=$dir/run
 rm -rf "$run"
 mkdir -p "$run/bin" "$run/roots"
+results=$(realpath "${RESULTS:-$run/results}")
 stop() {
   [ ! -f "$reg/nginx.pid" ] || "$here/nginx.sh" stop "$reg"
   [ ${#servers[@]} -eq 0 ] || kill "${servers[@]}"
@@ -34,7 +40,7 @@ trap 'exit 130' INT TERM
 matches() { [[ $1 == @(${2:-*}) ]]; }
 
 tools=() builds=0
-for tool in terraform tofu terragrunt provider-mirror tfupdate; do
+for tool in terraform tofu provider-mirror tfupdate; do
   if matches "$tool" "${TOOLS:-}" && command -v "$tool" >/dev/null; then tools+=("$tool"); fi
 done
 floor=$(dirname "$(realpath "$1")")/examples/floor
@@ -46,6 +52,9 @@ for build; do
 done
 PATH=$run/bin:$PATH
 
+init_tool=terraform
+! command -v tofu >/dev/null || init_tool=tofu
+
 spec=${SPEC:-$here/spec.json}
 if [ ! -f "$reg/complete" ] || ! cmp -s "$spec" "$reg/spec.json"; then
   echo "building the registry, which takes minutes" >&2
@@ -53,21 +62,21 @@ if [ ! -f "$reg/complete" ] || ! cmp -s "$spec" "$reg/spec.json"; then
   python3 "$here/mkregistry.py" "$reg" "$spec"
   cp "$spec" "$reg/spec.json"
 fi
-ports=$("$here/nginx.sh" start "$reg")
-host=localhost:${ports% *}
+registry_port=$("$here/nginx.sh" start "$reg")
 
-# delay PORT FILE: starts a line of 25 ms to PORT, and writes its own port to FILE.
+# delay PORT FILE: starts the line to PORT, and writes its own port to FILE. No job uses both the registry and git.
 delay() {
-  python3 "$here/delay.py" "$1" 25 "$2" &
+  python3 "$here/delay.py" "$1" "$latency" "$2" "$mbit" &
   servers+=($!)
   until [ -f "$2" ]; do kill -0 $!; sleep 0.05; done
 }
-delay "${ports#* }" "$run/port"
-slow=localhost:$(cat "$run/port")
+delay "$registry_port" "$run/port"
+host=localhost:$(cat "$run/port")
 
 git_port=$(python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])')
 mkdir "$run/repositories"
-"$(git --exec-path)/git-daemon" --listen=127.0.0.1 --port="$git_port" --base-path="$run/repositories" --export-all &
+"$(git --exec-path)/git-daemon" --listen=127.0.0.1 --port="$git_port" --base-path="$run/repositories" --export-all \
+  --max-connections=0 &
 servers+=($!)
 delay "$git_port" "$run/git-port"
 
@@ -92,19 +101,10 @@ root() {
 usual=(small=1.1.0 medium=2.0.0 large=5.0.0)
 mapfile -t equal < <(seq -f 'equal%02g=1.0.0' 24)
 root usual "$host" "${usual[@]}"
-root usual-slow "$slow" "${usual[@]}"
 root usual-opentofu registry.opentofu.org "${usual[@]}"
 root equal "$host" "${equal[@]}"
-root equal-slow "$slow" "${equal[@]}"
 root huge "$host" huge=1.0.0
-root huge-slow "$slow" huge=1.0.0
-for number in $(seq -w 20); do
-  root "tree/$number" "$host" "${usual[@]}"
-done
-cp -r "$run/roots/tree" "$run/roots/units"
-for unit in "$run"/roots/units/*; do touch "$unit/terragrunt.hcl"; done
-python3 "$here/mkmodules.py" "$run/repository.git" "$run/roots/modules"
-python3 "$here/mkmodules.py" "$run/repositories" "$run/roots/history" "git://127.0.0.1:$(cat "$run/git-port")"
+python3 "$here/mkmodules.py" "$run/repositories" "git://127.0.0.1:$(cat "$run/git-port")" "$run/roots"
 large_roots=${ROOTS:-200}
 python3 "$here/mkmonorepo.py" "$run/large" "$large_roots" "$reg/www" "$host"
 
@@ -118,16 +118,16 @@ clean() {
   rm -rf work.*
   cd "$(mktemp -d work.XXXXXX)"
   cp -r ../roots/. .
-  mkdir home plugins
-  export HOME=$PWD/home PROVENDER_CACHE_DIR=$PWD/cache
+  mkdir -p home/cache
+  export HOME=$PWD/home PROVENDER_CACHE_DIR=$PWD/home/cache
   case $tool in
-  terraform | tofu | provender*) export TF_PLUGIN_CACHE_DIR=$PWD/plugins ;;
+  terraform | tofu) export TF_PLUGIN_CACHE_DIR=$HOME/cache ;;
   *) unset TF_PLUGIN_CACHE_DIR ;;
   esac
 }
 
 # measure NAME COMMAND...
-measure() { python3 "$here/measure.py" "$run/results" "$1" "$tool" "${@:2}"; }
+measure() { python3 "$here/measure.py" "$results" "$1" "$tool" "${@:2}"; }
 
 # check_out SOURCE: enters a new copy of SOURCE that has the lock files of the current directory. The caches stay.
 check_out() {
@@ -136,6 +136,20 @@ check_out() {
   cp -r "$1/." "$checkout"
   find . -type d -name '.?*' -prune -o -name '.*.lock.hcl' -exec cp --parents -t "$checkout" {} +
   cd "$checkout"
+}
+
+# Saves the cache as the CI guide does, and records the size.
+save_cache() {
+  if matches "$tool" 'provender*'; then "$tool" cache gc --unused-for 2h --max-size 2GiB --quiet; fi
+  tar -I 'zstd -T0' -cf "$HOME/saved.tar.zst" -C "$HOME" cache
+  printf 'saved cache\t%s\t%s\n' "$tool" "$(stat -c %s "$HOME/saved.tar.zst")" >>"$results"
+}
+
+# Enters a fresh checkout, and replaces the cache with the saved one.
+restore_cache() {
+  check_out "$run/roots"
+  rm -rf "$HOME/cache"
+  tar -I zstd -xf "$HOME/saved.tar.zst" -C "$HOME"
 }
 
 # run COMMAND...: measures it with empty caches, then in each state of "$again".
@@ -174,24 +188,31 @@ install() {
 
 # What users wait for: the tool can plan afterwards.
 init() {
-  local with=terraform
-  ! command -v tofu >/dev/null || with=tofu
+  local command recipe
   case $tool in
-  provender*) run "$tool" exec -- "$with" -chdir="$1" init -input=false ;;
-  *) install "$1" ;;
+  terraform | tofu)
+    command="$tool -chdir=$1 init -input=false"
+    recipe="$command -lockfile=readonly"
+    ;;
+  provender*)
+    command="$tool exec -- $init_tool -chdir=$1 init -input=false"
+    recipe="$tool --tool $init_tool -C $1 install --locked && ${command/exec/--offline exec} -lockfile=readonly"
+    ;;
+  *) return ;;
   esac
+  run sh -c "$command"
+
+  save_cache
+  restore_cache
+  measure "$job, restored cache" sh -c "$command"
+  restore_cache
+  measure "$job, restored cache, CI recipe" sh -c "$recipe"
 }
 
-install_tree() {
+install_monorepo() {
   case $tool in
-  terraform) run sh -ec 'for root in tree/*; do terraform -chdir="$root" init -input=false; done' ;;
-  tofu) run sh -c 'ls -d tree/* | xargs -P 8 -I ROOT tofu -chdir=ROOT init -input=false' ;;
-  terragrunt)
-    run terragrunt run --all --non-interactive --working-dir units \
-      --provider-cache --provider-cache-registry-names "$host" -- init
-    ;;
-  provender*) run "$tool" -C tree install --recursive ;;
-  floor) run_floor usual linux_amd64 ;;
+  terraform | tofu) run sh -c "ls -d monorepo/* | xargs -P 8 -I ROOT $tool -chdir=ROOT get" ;;
+  provender*) run "$tool" -C monorepo install --recursive --modules-only ;;
   esac
 }
 
@@ -235,9 +256,10 @@ mirror() {
   esac
 }
 
+# Compares only builds of provender. It bypasses the line, whose latency would hide their differences.
 mirror_many() {
   case $tool in
-  provender*) run "$tool" mirror "$host/acme/many" --all-versions --platform all --to mirror --dry-run ;;
+  provender*) run "$tool" mirror "localhost:$registry_port/acme/many" --all-versions --platform all --to mirror --dry-run ;;
   esac
 }
 
@@ -263,33 +285,30 @@ describe_setup() {
   local processor sha=without peers='' version
   processor=$(LC_ALL=C lscpu | sed -n 's/^Model name: *//p' | head -n 1)
   if grep -qwE 'sha_ni|sha2' /proc/cpuinfo; then sha=with; fi
-  echo "# Processor: $processor, $(nproc) cores, $sha SHA instructions; rounds: ${ROUNDS:-3}"
+  echo "# Processor: $processor, $(nproc) cores, $sha SHA instructions"
+  echo "# Line: $latency ms, $mbit Mbit/s for all connections together; rounds: $chart_rounds for the chart, $rounds for other jobs"
 
   for tool in "${tools[@]}"; do
     if matches "$tool" 'floor|provender*'; then continue; fi
     version=$("$tool" --version 2>&1 | grep -oE '[0-9]+(\.[0-9]+)+' | head -n 1)
     peers+="${peers:+, }$tool${version:+ $version}"
   done
-  echo "# Compared with: ${peers:-no other tool}"
+  echo "# Compared with: ${peers:-no other tool}; for init, provender runs $init_tool"
 }
 
-describe_setup >"$run/results"
-for _ in $(seq "${ROUNDS:-3}"); do
-  job "install, 3 providers" "same fresh" install usual
-  job "until init is done, 3 providers" "same fresh" init usual
-  job "install, 24 providers" "" install equal
-  job "install, 24 behind a slow line" "" install equal-slow
-  job "install, 1 GiB" "" install huge
-  job "install, 1 GiB behind a slow line" "" install huge-slow
-  job "install, 20 root modules" "same fresh" install_tree
-  job "install, 60 calls of modules" "same fresh" install_modules modules
-  job "install, 12 calls of 5 repositories with history" "" install_modules history
-  job "install, $large_roots root modules, fresh checkout, warm cache" "" install_large
-  job "mirror, 4 platforms" "same" mirror usual
-  job "mirror, 4 platforms, registry states h1" "" mirror usual-opentofu --digests
-  job "mirror, 4 platforms behind a slow line" "" mirror usual-slow
-  job "mirror --dry-run, 10,000 packages" "" mirror_many
+describe_setup >"$results"
+for _ in $(seq "$chart_rounds"); do
+  job "until init is done, 3 providers" "fresh" init usual
+  job "get modules, 32 root modules" "" install_monorepo
   job "lock, 4 platforms" "" lock
+  job "mirror, 4 platforms" "same" mirror usual
 done
-python3 "$here/table.py" "$run/results"
-[ -z "$results" ] || cp "$run/results" "$results"
+for _ in $(seq "$rounds"); do
+  job "mirror, 4 platforms, registry states h1" "" mirror usual-opentofu --digests
+  job "mirror --dry-run, 10,000 packages" "" mirror_many
+  job "get modules, 60 calls" "same fresh" install_modules modules
+  job "install, 24 providers" "same fresh" install equal
+  job "install, 1 GiB" "" install huge
+  job "install, $large_roots root modules, fresh checkout, warm cache" "" install_large
+done
+python3 "$here/table.py" "$results"

@@ -47,8 +47,7 @@ if [ ! -f "$reg/complete" ] || ! cmp -s "$run/spec.json" "$reg/spec.json"; then
   python3 "$here/mkregistry.py" "$reg" "$run/spec.json"
   cp "$run/spec.json" "$reg"
 fi
-ports=$("$here/nginx.sh" start "$reg")
-host=localhost:${ports% *}
+host=localhost:$("$here/nginx.sh" start "$reg")
 
 cd "$run"
 export HOME=$run/home SSL_CERT_FILE=$reg/ca.pem TF_CLI_CONFIG_FILE=$run/empty.tfrc PROVENDER_CACHE_DIR=$run/cache

@@ -21,9 +21,9 @@ trap 'exit 130' INT TERM
 
 echo '{"providers": [{"namespace": "acme", "type": "cloud", "copies": 5, "versions": ["1.0.0"], "platforms": 5, "mib": 0}]}' >"$dir/spec.json"
 python3 "$here/mkregistry.py" "$reg" "$dir/spec.json" >&2
-ports=$("$here/nginx.sh" start "$reg")
+host=localhost:$("$here/nginx.sh" start "$reg")
 for size in "${sizes[@]}"; do
-  python3 "$here/mkmonorepo.py" "$dir/$size" "$size" "$reg/www" "localhost:${ports% *}"
+  python3 "$here/mkmonorepo.py" "$dir/$size" "$size" "$reg/www" "$host"
 done
 
 export HOME=$dir/home SSL_CERT_FILE=$reg/ca.pem TF_CLI_CONFIG_FILE=$dir/empty.tfrc PROVENDER_CACHE_DIR=$dir/cache

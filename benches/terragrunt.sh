@@ -31,8 +31,7 @@ if [ ! -f "$reg/complete" ]; then
 JSON
   python3 "$here/mkregistry.py" "$reg" "$run/spec.json"
 fi
-ports=$("$here/nginx.sh" start "$reg")
-host=localhost:${ports% *}
+host=localhost:$("$here/nginx.sh" start "$reg")
 
 unset SSL_CERT_DIR TF_PLUGIN_CACHE_DIR TF_CLI_CONFIG_FILE XDG_CACHE_HOME XDG_DATA_HOME PROVENDER_CACHE_DIR PROVENDER_MIRROR
 export SSL_CERT_FILE=$reg/ca.pem CHECKPOINT_DISABLE=1 TG_NON_INTERACTIVE=true TG_TF_PATH=${TOOL:-terraform} HOME=$run

@@ -1,54 +1,54 @@
-#!/usr/bin/env python3
-"""Draws the seconds of five jobs beside the fastest other tool: `chart.py RESULTS >docs/images/speed.svg`.
-
-RESULTS is written by `compare.sh`. In these jobs, both tools end in the same state. The scale is linear, and the same for all.
-"""
-import sys
+"""Draws the README's chart for `update_docs.py`."""
 from xml.sax.saxutils import escape
 
-sys.dont_write_bytecode = True
-from table import fastest_peer, read_medians, read_setup
-
-# The label of each job of `compare.sh`.
+# The title and the details of each job of `compare.sh`.
 JOBS = {
-    "lock, 4 platforms": "lock 3 providers for 4 platforms",
-    "until init is done, 3 providers": "init with 3 providers, empty cache",
-    "until init is done, 3 providers, fresh checkout, warm cache": "init with 3 providers, full cache",
-    "install, 60 calls of modules": "get 60 module calls",
-    "mirror, 4 platforms": "mirror 3 providers for 4 platforms",
+    "until init is done, 3 providers": ("Cold init", "3 providers"),
+    "until init is done, 3 providers, restored cache, CI recipe": ("Restored cache", "init as in the CI guide"),
+    "get modules, 32 root modules": ("Cold monorepo", "git modules of 32 root modules"),
+    "lock, 4 platforms": ("Lock", "3 providers, 4 platforms"),
+    "mirror, 4 platforms": ("Cold mirror", "3 providers, 4 platforms"),
+    "mirror, 4 platforms, nothing to do": ("Repeated mirror", "nothing has changed"),
 }
+PEERS = ("tofu", "terraform")
 
-WIDTH, BAR, GAP, TOP = 800, 18, 14, 80
-AXIS, BAR_END = 260, 660
+WIDTH, MARGIN, TOP, ROW = 800, 20, 64, 20
+COLUMNS, PANEL_WIDTH, PANEL_HEIGHT = 2, 390, 100
+AXIS, MAX_BAR = 76, 230
 OURS, THEIRS, TEXT, MUTED = "#2f81f7", "#afb8c1", "#1f2328", "#656d76"
 
 
-def main():
-    results = read_medians(sys.argv[1])
-    rows = [(label, results[job]) for job, label in JOBS.items()]
-    longest = max(medians[tool][0] for _, medians in rows for tool in ("provender1", fastest_peer(medians)))
-    scale = (BAR_END - AXIS) / longest
-    height = TOP + (2 * BAR + GAP) * len(rows)
+def chart_lines(results, build, setup):
+    """The lines of an SVG image with one panel for each job."""
+    footer = TOP + PANEL_HEIGHT * len(JOBS) // COLUMNS
+    height = footer + ROW * len(setup)
 
-    print(f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" width="{WIDTH}" font-family="sans-serif" '
-          f'font-size="13" fill="{TEXT}">')
-    print(f'<rect width="{WIDTH}" height="{height}" rx="6" fill="#fff"/>')
-    print('<text x="16" y="26" font-size="15" font-weight="bold">Seconds for the same work; shorter is better</text>')
-    for number, line in enumerate(read_setup(sys.argv[1])):
-        print(f'<text x="16" y="{44 + 18 * number}" fill="{MUTED}">{escape(line)}</text>')
+    yield (f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" width="{WIDTH}" font-family="sans-serif" '
+           f'font-size="13" fill="{TEXT}">')
+    yield f'<rect width="{WIDTH}" height="{height}" rx="6" fill="#fff"/>'
+    yield f'<text x="{MARGIN}" y="30" font-size="15">{heading("Seconds you wait", "shorter is better; each job has its own scale")}</text>'
 
-    for number, (label, medians) in enumerate(rows):
-        y, peer = TOP + (2 * BAR + GAP) * number, fastest_peer(medians)
-        print(f'<text x="{AXIS - 10}" y="{y + BAR + 4}" text-anchor="end">{escape(label)}</text>')
-        print_bar(y, scale, "provender", medians["provender1"][0], OURS)
-        print_bar(y + BAR, scale, peer, medians[peer][0], THEIRS)
-    print("</svg>")
+    for number, (job, label) in enumerate(JOBS.items()):
+        row, column = divmod(number, COLUMNS)
+        yield f'<g transform="translate({MARGIN + PANEL_WIDTH * column} {TOP + PANEL_HEIGHT * row})">'
+        yield f"<text>{heading(*label)}</text>"
+        yield from bars({"provender": results[job][build][0]} | {peer: results[job][peer][0] for peer in PEERS})
+        yield "</g>"
 
-
-def print_bar(y, scale, tool, seconds, colour):
-    width = seconds * scale
-    print(f'<rect x="{AXIS}" y="{y + 1}" width="{width:.0f}" height="{BAR - 2}" fill="{colour}"/>')
-    print(f'<text x="{AXIS + width + 6:.0f}" y="{y + 13}">{seconds:.2f} s <tspan fill="{MUTED}">{escape(tool)}</tspan></text>')
+    for number, line in enumerate(setup):
+        yield f'<text x="{MARGIN}" y="{footer + ROW * number}" font-size="12" fill="{MUTED}">{escape(line)}</text>'
+    yield "</svg>"
 
 
-main()
+def heading(title, details):
+    return f'<tspan font-weight="bold">{title}</tspan> <tspan dx="4" fill="{MUTED}">{details}</tspan>'
+
+
+def bars(seconds_by_tool):
+    scale = MAX_BAR / max(seconds_by_tool.values())
+    for number, (tool, seconds) in enumerate(seconds_by_tool.items()):
+        y = 10 + ROW * number
+        width = max(1, round(seconds * scale))
+        yield f'<text y="{y + 13}">{tool}</text>'
+        yield f'<rect x="{AXIS}" y="{y}" width="{width}" height="{ROW - 4}" fill="{THEIRS if tool in PEERS else OURS}"/>'
+        yield f'<text x="{AXIS + width + 6}" y="{y + 13}">{seconds:.{2 if seconds < 10 else 1}f} s</text>'

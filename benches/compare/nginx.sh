@@ -1,12 +1,11 @@
 #!/bin/bash
-# nginx.sh start DIR: serves DIR/www over TLS with DIR's certificate on two free ports of loopback, and prints them; on the
-# second with 5 MiB a second for each answer. Each request is a line in DIR/access.log. nginx.sh stop DIR ends it, by its
-# process id.
+# nginx.sh start DIR: serves DIR/www over TLS with DIR's certificate on a free port of loopback, and prints the port.
+# Each request is a line in DIR/access.log. nginx.sh stop DIR ends it, by its process id.
 set -eu
 action=$1 dir=$(realpath "$2")
 
 configure() {
-  local port=$1 slow=$2 temp=
+  local port=$1 temp=
   for kind in client_body proxy fastcgi uwsgi scgi; do temp+="${kind}_temp_path $dir/temp; "; done
   cat >"$dir/nginx.conf" <<CONF
 worker_processes 1; pid $dir/nginx.pid; error_log $dir/error.log;
@@ -18,22 +17,18 @@ http {
   sub_filter_types application/json; sub_filter_once off;
   sub_filter '_url": "/' '_url": "https://\$http_host/'; # Some tools need absolute addresses.
   server { listen 127.0.0.1:$port ssl http2; }
-  server { listen 127.0.0.1:$slow ssl http2; limit_rate 5m; }
 }
 CONF
 }
 
 case $action in
 start)
-  # Nothing keeps the ports until nginx listens on them, so it may take more than one try.
+  # Nothing keeps the port until nginx listens on it, so it may take more than one try.
   for _ in 1 2 3 4 5; do
-    ports=$(python3 -c 'import socket
-both = [socket.create_server(("127.0.0.1", 0)) for _ in range(2)]
-print(*(one.getsockname()[1] for one in both))')
-    # shellcheck disable=SC2086
-    configure $ports
+    port=$(python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])')
+    configure "$port"
     if nginx -c "$dir/nginx.conf" -p "$dir" -e "$dir/error.log" 2>"$dir/nginx.out"; then
-      echo "$ports"
+      echo "$port"
       exit
     fi
   done

@@ -4,6 +4,9 @@ import collections
 import statistics
 import sys
 
+# The rows of this name have one figure, a size in bytes.
+SAVED_CACHE = "saved cache"
+
 
 def main():
     for line in read_setup(sys.argv[1]):
@@ -13,6 +16,11 @@ def main():
         print(job)
         for tool, (seconds, cpu, kib) in medians.items():
             print(f"  {tool:16} {seconds:7.3f} s {cpu:7.3f} s CPU {kib / 1024:5.0f} MiB  {compared(tool, medians)}".rstrip())
+
+    if sizes := read_saved_sizes(sys.argv[1]):
+        print(SAVED_CACHE)
+        for tool, mib in sizes.items():
+            print(f"  {tool:16} {mib:7.1f} MiB")
 
 
 def read_setup(path):
@@ -27,6 +35,16 @@ def format_ratio(ratio):
 
 def read_medians(path):
     """Seconds, CPU seconds and KiB, by job and tool."""
+    return {job: medians for job, medians in read_rows(path).items() if job != SAVED_CACHE}
+
+
+def read_saved_sizes(path):
+    """The MiB of the saved cache, by tool."""
+    return {tool: size / (1 << 20) for tool, (size,) in read_rows(path).get(SAVED_CACHE, {}).items()}
+
+
+def read_rows(path):
+    """The median of each figure, by the name of the row and tool."""
     jobs = collections.defaultdict(lambda: collections.defaultdict(list))
     with open(path, encoding="utf-8") as results:
         for line in results:

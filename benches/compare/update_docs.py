@@ -1,47 +1,97 @@
 #!/usr/bin/env python3
-"""Writes the results of `compare.sh` to docs/speed.md and docs/images/speed.svg: `update_docs.py RESULTS [DOCS]`."""
+"""Writes the results of `compare.sh` to README.md, docs/speed.md and the chart: `update_docs.py RESULTS [BUILD]`.
+
+BUILD (1) is the position of the build among the arguments of `compare.sh`: 2 for `OLD NEW OLD`. The results must include
+both terraform and tofu.
+"""
 import pathlib
-import subprocess
 import sys
 
 sys.dont_write_bytecode = True
-from table import fastest_peer, format_ratio, read_medians, read_setup
+from chart import JOBS, PEERS, chart_lines
+from table import fastest_peer, format_ratio, read_medians, read_saved_sizes, read_setup
 
-HERE = pathlib.Path(__file__).resolve().parent
+PROJECT = pathlib.Path(__file__).resolve().parents[2]
 START, END = "<!-- results -->\n", "<!-- end of results -->\n"
+
+# The sentence below the chart if provender loses a job to a tool.
+REASONS = {
+    ("Restored cache", "tofu"):
+        "With a restored cache, `tofu` alone is faster: its `init` hashes every provider either way, and `provender` runs before it.",
+    ("Cold mirror", "tofu"):
+        "`tofu` fills a cold mirror faster because it computes no `h1:` hashes, for which `provender` inflates every archive.",
+}
 
 
 def main():
-    results = sys.argv[1]
-    docs = pathlib.Path(sys.argv[2]) if len(sys.argv) > 2 else HERE.parent.parent / "docs"
+    path = sys.argv[1]
+    build = "provender" + (sys.argv[2] if len(sys.argv) > 2 else "1")
+    results = read_medians(path)
+    setup = read_setup(path)
 
-    chart = subprocess.check_output([sys.executable, HERE / "chart.py", results])
-    (docs / "images/speed.svg").write_bytes(chart)
+    losses = list(explain_losses(results, build))
+    chart = "".join(f"{line}\n" for line in chart_lines(results, build, setup))
+    (PROJECT / "docs/images/speed.svg").write_text(chart, encoding="utf-8")
 
-    page = docs / "speed.md"
+    replace_results("README.md", [image("docs/images")], [*losses, "[How this was measured](docs/speed.md)."])
+    replace_results(
+        "docs/speed.md",
+        [image("images")],
+        losses,
+        [f"- {line}" for line in setup],
+        list(table_lines(results, build)),
+        [describe_sizes(read_saved_sizes(path), build)],
+    )
+
+
+def replace_results(name, *paragraphs):
+    """Replaces the generated part of a page. Each paragraph is a list of lines."""
+    page = PROJECT / name
     before, rest = page.read_text(encoding="utf-8").split(START)
     _, after = rest.split(END)
-    table = "\n".join(table_lines(results))
-    page.write_text(f"{before}{START}\n{table}\n\n{END}{after}", encoding="utf-8")
+    text = "\n\n".join("\n".join(lines) for lines in paragraphs if lines)
+    page.write_text(f"{before}{START}\n{text}\n\n{END}{after}", encoding="utf-8")
 
 
-def table_lines(results):
-    yield from (f"- {line}" for line in read_setup(results))
-    yield ""
-    yield "| job | other tool | its figures | `provender` | floor | times faster |"
-    yield "|---|---|---|---|---|---|"
-
-    for job, medians in read_medians(results).items():
-        if peer := fastest_peer(medians):
-            ours = medians["provender1"]
-            floor = f"{medians['floor'][0]:.2f}" if "floor" in medians else ""
-            ratio = format_ratio(medians[peer][0] / ours[0])
-            yield f"| {job}{' ¹' if does_less(job) else ''} | `{peer}` | {figures(*medians[peer])} | {figures(*ours)} | {floor} | {ratio} |"
+def image(directory):
+    return f"![The seconds of six jobs, for provender, tofu and terraform]({directory}/speed.svg)"
 
 
-def does_less(job):
-    """Whether the other tool runs `init`, which also hashes each provider. For modules, it runs `get`."""
-    return job.startswith("install") and " calls of " not in job
+def explain_losses(results, build):
+    for job, (title, _) in JOBS.items():
+        medians = results.get(job, {})
+        if missing := {build, *PEERS} - medians.keys():
+            sys.exit(f"`{job}` was not measured with {', '.join(sorted(missing))}")
+
+        peer = min(PEERS, key=medians.get)
+        if medians[peer][0] < medians[build][0]:
+            if (title, peer) not in REASONS:
+                sys.exit(f"{peer} wins `{title}`; find out why, and add a sentence to REASONS")
+            yield REASONS[title, peer]
+
+
+def table_lines(results, build):
+    has_floor = any("floor" in medians for medians in results.values())
+    header = ["job", "`provender`", *(f"`{peer}`" for peer in PEERS), "times as fast"] + ["floor"] * has_floor
+    yield f"| {' | '.join(header)} |"
+    yield "|---" * len(header) + "|"
+
+    for job, medians in results.items():
+        if not (peer := fastest_peer(medians)):
+            continue
+
+        # In these jobs, the other tools run `init`, which also hashes each provider.
+        cells = [f"{job} ¹" if job.startswith("install") else job]
+        cells += [figures(*medians[tool]) for tool in (build, *PEERS)]
+        cells.append(format_ratio(medians[peer][0] / medians[build][0]) + ("" if peer in PEERS else f" (`{peer}`)"))
+        if has_floor:
+            cells.append(f"{medians['floor'][0]:.2f}" if "floor" in medians else "")
+        yield f"| {' | '.join(cells)} |"
+
+
+def describe_sizes(sizes, build):
+    theirs = " and ".join(f"{sizes[peer]:.0f} MiB for `{peer}`" for peer in PEERS)
+    return f"The saved cache of the three providers has {sizes[build]:.0f} MiB for `provender`, {theirs}."
 
 
 def figures(seconds, cpu, kib):
