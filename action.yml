@@ -6,7 +6,9 @@ inputs:
     description: The release to install, such as `1.2.3`
     required: true
   cache:
-    description: Whether to restore and save the package cache
+    description: >-
+      Whether to restore and save the package cache. To keep it small, end the job with
+      `provender cache gc --unused-for 2h --max-size 2GiB`.
     default: "true"
 runs:
   using: composite
