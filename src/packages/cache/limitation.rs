@@ -13,6 +13,8 @@ pub enum CacheLimitation {
     Unavailable,
     InCheckout,
     WorldWritable,
+    /// The command has to ask the source, as `mirror` does for a signature.
+    NeedsSource,
 }
 
 impl fmt::Display for CacheLimitation {
@@ -22,6 +24,7 @@ impl fmt::Display for CacheLimitation {
             Self::Unavailable => "the package cache cannot be opened",
             Self::InCheckout => "the package cache is untrusted: it is inside the repository",
             Self::WorldWritable => "the package cache is untrusted: every user can write to it",
+            Self::NeedsSource => "this command has to ask the source, also for a cached package",
         })
     }
 }
@@ -31,6 +34,7 @@ impl CacheLimitation {
     pub(crate) fn offline_error(self) -> Diagnostic {
         let hint = match self {
             Self::Disabled => "remove `--offline` or `--no-cache`",
+            Self::NeedsSource => "remove `--offline`",
             Self::Unavailable | Self::InCheckout | Self::WorldWritable => {
                 "remove `--offline`, or set `PROVENDER_CACHE_DIR` to a private directory outside the repository and fill it online"
             }
@@ -43,7 +47,7 @@ impl CacheLimitation {
     /// Like [`Self::offline_error`], with the rule for modules in an untrusted cache.
     pub(crate) fn offline_module_error(self) -> Diagnostic {
         match self {
-            Self::Disabled | Self::Unavailable => self.offline_error(),
+            Self::Disabled | Self::Unavailable | Self::NeedsSource => self.offline_error(),
             Self::InCheckout | Self::WorldWritable => self.offline_error().hint(
                 "this cache serves only `install` and `exec`, with modules that it has and that the module lock verifies",
             ),

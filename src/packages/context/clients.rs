@@ -15,7 +15,7 @@ use provender_protocols::registry::ListingClient;
 use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
 use provender_settings::{CliConfig, environment, home_dir, netrc_passwords};
 
-use crate::cache::PackageCache;
+use crate::cache::{CacheLimitation, PackageCache};
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::options::not_a_directory;
 use crate::context::overrides::{DevOverride, dev_overrides};
@@ -224,7 +224,14 @@ impl RunContext<'_> {
         let working_dir = &self.settings.working_dir;
         let credentials = Arc::new(credentials);
         let discovery = self.discovery(tool, &http, &config, Arc::clone(&credentials));
-        let needs_cache = !self.is_online() && purpose.works_from_cache();
+        let cache_limitation = if self.is_online() {
+            None
+        } else if purpose.works_from_cache() {
+            self.cache.limitation()
+        } else {
+            Some(CacheLimitation::NeedsSource)
+        };
+
         Ok(PackageSources {
             url_rewrites: purpose.url_rewrites(&kind),
             kind,
@@ -239,7 +246,7 @@ impl RunContext<'_> {
             file_names: self.settings.file_names,
             expired_keys: self.expired_keys(tool),
             network_mode: self.settings.network_mode,
-            cache_limitation: if needs_cache { self.cache.limitation() } else { None },
+            cache_limitation,
             dir: self.dir.clone(),
             backend_host: self.backend_host.clone(),
             remote: self.shared.remote.for_tool(tool),

@@ -82,7 +82,8 @@ fn other_commands_report_missing_packages() {
     let fixture = Fixture::standard();
     let address = format!("{HOST}/acme/net");
     fixture.run(["versions", &address, "--offline"]).expect_code(12);
-    fixture.mirror([&address, "--offline"]).expect_code(12);
+    let outcome = fixture.mirror([&address, "--offline"]).expect_code(12);
+    assert!(outcome.stderr.contains("has to ask the source"), "{outcome}");
 
     let outcome = fixture.run(["--offline", "--json", "install", &address, "--dir", "d"]);
     let error = &outcome.expect_code(12).errors()[0];
