@@ -98,8 +98,8 @@ fn verify_reports_defects_in_terraform_mirrors() {
     assert!(outcome.code != 0 && outcome.stdout.contains("1.3.0-Beta1"), "{outcome}");
 
     fixture.root("b", &[(&dns, "1.0.0")]);
-    fixture.terraform("b", &["providers", "mirror", "../poisoned"]).expect_code(1);
-    assert_eq!(problems(&fixture, &["--mirror", "poisoned"]), ["leftover -"]);
-    assert_eq!(problems(&fixture, &["--mirror", "poisoned", "--fix"]), ["leftover -"]);
-    assert_eq!(problems(&fixture, &["--mirror", "poisoned"]), [""; 0]);
+    fixture.terraform("b", &["providers", "mirror", "../mirror"]).expect_code(1);
+    assert_eq!(problems(&fixture, &["--mirror", "mirror"]), ["leftover -"]);
+    assert_eq!(problems(&fixture, &["--mirror", "mirror", "--fix"]), ["leftover -"]);
+    assert_eq!(problems(&fixture, &["--mirror", "mirror"]), [""; 0]);
 }
