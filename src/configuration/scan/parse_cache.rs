@@ -17,7 +17,7 @@ use crate::scan::source_file::SourceFile;
 use crate::scan::syntax::Content;
 
 /// The total size of the texts that have entries. An entry takes up to four times as much memory.
-const MAX_TOTAL_BYTES: usize = 4 << 20;
+const MAX_TOTAL_BYTES: usize = 16 << 20;
 
 /// Larger files are generated, and would displace many others.
 const MAX_FILE_BYTES: usize = 512 << 10;
@@ -46,6 +46,11 @@ impl ParseCache {
         self.contents.insert(key, Arc::new(content));
         self.bytes += bytes;
     }
+}
+
+/// Frees all parsed files, for a caller that will not read them again.
+pub fn clear_parse_cache() {
+    *CACHE.lock() = ParseCache::new();
 }
 
 /// The entry of a file in the cache, which may be vacant.

@@ -2,6 +2,7 @@
 
 use futures_util::{StreamExt as _, stream};
 
+use provender_configuration::clear_parse_cache;
 use provender_foundation::diagnostic::{Classify, Diagnostic};
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::{LatestVersions, ModuleVersion};
@@ -100,6 +101,8 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
 
             if self.trees.len() >= BATCH_LEN.max(self.run.options.jobs) {
                 self.walk_trees(offline).await;
+
+                clear_parse_cache();
                 if let Access::Storage(packages, _) = &mut self.run.access {
                     packages.discard_unpacked().await;
                 }
