@@ -45,7 +45,9 @@ mod selection;
 mod storage;
 mod subcommands;
 mod tofu_index;
+#[cfg(unix)]
 mod transfer_losses;
+#[cfg(unix)]
 mod unindexed;
 #[cfg(unix)]
 mod wanted;
