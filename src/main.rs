@@ -2,7 +2,7 @@
 //! OpenTofu.
 //!
 //! Data flows one way: **arguments → requirements → resolution → download → verification →
-//! destination → report**. `docs/architecture.md` follows one provider and one module through the
+//! destination → report**. `docs/contributing/architecture.md` follows one provider and one module through the
 //! code.
 //!
 //! # Where things are
@@ -23,7 +23,7 @@
 //! | `provender_foundation` | addresses, versions, hashes, errors, files and archives |
 //!
 //! Comments name the source of a rule. "promise 3" is in `SECURITY.md`. "facts/providers 6.4" is in
-//! `docs/facts`, and its test cases are in `tests/vectors`.
+//! `docs/contributing/facts`, and its test cases are in `tests/vectors`.
 //!
 //! # Terms in comments
 //!

@@ -1,4 +1,4 @@
-//! Comments cite numbered facts from `docs/facts`, such as `facts/providers 6.4`. Later citations from the same page
+//! Comments cite numbered facts from `docs/contributing/facts`, such as `facts/providers 6.4`. Later citations from the same page
 //! may leave out its name: `facts 6.5`.
 
 use std::collections::BTreeSet;
@@ -24,14 +24,14 @@ fn files(directory: &str) -> Vec<(String, String)> {
     files
 }
 
-/// The numbers of the headings and items on the pages of `docs/facts`, in the form of [`citations`].
+/// The numbers of the headings and items on the pages of `docs/contributing/facts`, in the form of [`citations`].
 fn facts() -> BTreeSet<String> {
     let page_facts = |(path, text): (String, String)| -> Vec<String> {
-        let name = path.trim_start_matches("docs/").trim_end_matches(".md");
+        let name = path.trim_start_matches("docs/contributing/").trim_end_matches(".md");
         let numbers = text.lines().filter_map(number_of_line);
         numbers.map(|number| format!("{name} {number}")).collect()
     };
-    files("docs/facts").into_iter().flat_map(page_facts).collect()
+    files("docs/contributing/facts").into_iter().flat_map(page_facts).collect()
 }
 
 /// The number of a heading (`## 6. Title`) or an item (`- **6.4** Text`).

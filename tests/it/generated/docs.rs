@@ -57,7 +57,9 @@ fn read(page: &Path) -> String {
 
 pub(super) fn pages() -> Vec<PathBuf> {
     let mut pages = vec![package().join("README.md"), package().join("SECURITY.md")];
-    for dir in ["docs", "docs/facts", "docs/reference", "docs/rules"] {
+    for dir in
+        ["docs", "docs/contributing", "docs/contributing/facts", "docs/reference", "docs/rules"]
+    {
         let entries = fs::read_dir(package().join(dir)).unwrap().map(|entry| entry.unwrap().path());
         pages.extend(
             entries.filter(|path| path.extension().is_some_and(|extension| extension == "md")),

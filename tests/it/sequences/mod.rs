@@ -9,7 +9,7 @@
 //! | `differences` | the list of intended differences |
 //! | `configuration`, `checkout` | the repository's `.tf` files; one copy of the repository |
 //! | `origins`, `plugin` | the published packages; the provider that the tools start |
-//! | `runner` | seeds, shrinking, and the variables in `docs/development.md` |
+//! | `runner` | seeds, shrinking, and the variables in `docs/contributing/development.md` |
 //! | `mirror` | sequences with other steps and laws, on one copy and a mirror |
 //!
 //! A new command adds a variant to `Step`, an arm to `Fixture::perform`, and its laws to `LAWS`.
