@@ -179,11 +179,12 @@ fn anchors(page: &Path) -> BTreeSet<String> {
 }
 
 #[test]
-fn the_first_command_of_readme_is_the_demo() {
+fn readme_shows_the_installation_and_then_the_demo_and_the_tests() {
     let readme = read(&package().join("README.md"));
-    let block = readme.split("```").nth(1).unwrap();
-    let commands: Vec<&str> = block.lines().skip(1).filter(|line| !line.starts_with('#')).collect();
-    assert_eq!(commands, ["cargo run --example demo", "cargo test"]);
+    let blocks: Vec<&str> = readme.split("```").skip(1).step_by(2).collect();
+
+    assert_eq!(blocks[0], "sh\ncargo install --locked --path .\n");
+    assert_eq!(blocks[1], "sh\ncargo run --example demo\ncargo test\n");
 }
 
 #[test]
