@@ -33,4 +33,6 @@ mod real_terraform;
 #[cfg(unix)]
 mod sequences;
 #[cfg(test)]
+mod stable;
+#[cfg(test)]
 mod support_selftest;

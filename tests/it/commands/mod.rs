@@ -34,7 +34,6 @@ mod security;
 mod serve;
 mod source_rules;
 mod sources;
-mod stable;
 #[cfg(unix)]
 mod terragrunt;
 mod upgrade;
