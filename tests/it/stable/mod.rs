@@ -1,33 +1,114 @@
-//! The files that released versions have written stay readable (`docs/stability.md`).
+//! The formats that `docs/stability.md` promises, checked with the samples in `tests/stable`.
 
-use std::fs;
-use std::path::Path;
+mod outline;
+mod record;
 
-use crate::support::{TestContext, tree};
+use std::path::{Path, PathBuf};
+use std::{env, fs};
+
+use serde_json::Value;
+
+use crate::support::{Outcome, TestContext, tree};
+use outline::outline;
+
+const LOCK_FILES: [&str; 2] = ["root/.provender.lock.hcl", "root/.terraform.lock.hcl"];
+
+fn samples_dir() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stable")
+}
+
+/// For each release, a context whose working directory has a copy of its samples.
+fn releases() -> Vec<TestContext> {
+    let entries = fs::read_dir(samples_dir()).unwrap().map(|entry| entry.unwrap().path());
+
+    let mut releases = Vec::new();
+    for samples in entries.filter(|path| path.is_dir()) {
+        let cx = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+        tree::copy(&samples, &cx.work_dir());
+        releases.push(cx);
+    }
+
+    assert!(!releases.is_empty());
+    releases
+}
+
+#[track_caller]
+fn run_offline(cx: &TestContext, line: &str) -> Outcome {
+    cx.run(line.split(' ').chain(["--offline"])).expect_code(0)
+}
 
 #[test]
-fn files_of_released_versions_are_read_and_stay_unchanged() {
-    let releases =
-        fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stable")).unwrap();
-    let releases: Vec<_> =
-        releases.map(|entry| entry.unwrap().path()).filter(|path| path.is_dir()).collect();
-    assert!(!releases.is_empty());
+fn samples_are_current() {
+    let recorded = record::samples();
+    let committed = samples_dir().join(env!("CARGO_PKG_VERSION"));
+    let written = outline(recorded.path());
 
-    for release in releases {
-        let cx = TestContext::new(env!("CARGO_BIN_EXE_provender"));
-        tree::restore(&release, &cx.work_dir());
-        let run = |line: &str| cx.run(line.split(' ').chain(["--offline"]));
-
-        run("mirror verify --require-signature").expect_code(0);
-        run("lock --check").expect_code(0);
-        run("install --locked --platform linux_amd64").expect_code(0);
-        run("verify --platform linux_amd64").expect_code(0);
-
-        // The project file denies 1.1.0, which the mirror has.
-        run("lock --upgrade --check").expect_code(0);
-        assert!(cx.read("root/.terraform/modules/dns/main.tf").contains("dns"));
-        for lock in ["root/.provender.lock.hcl", "root/.terraform.lock.hcl"] {
-            assert_eq!(cx.read(lock), fs::read_to_string(release.join(lock)).unwrap());
+    // Keys and dates differ in each recording, so only another outline is worth saving.
+    let may_update = env::var_os("PROVENDER_UPDATE").is_some_and(|value| value == "1");
+    if may_update && written != outline(&committed) {
+        if committed.exists() {
+            fs::remove_dir_all(&committed).unwrap();
         }
+        tree::copy(recorded.path(), &committed);
+    }
+
+    let expected = outline(&committed);
+    assert!(
+        written == expected,
+        "a format has changed; see tests/stable/README.md\nadded: {:#?}\nremoved: {:#?}",
+        &written - &expected,
+        &expected - &written,
+    );
+}
+
+#[test]
+fn released_lock_files_install_and_stay_unchanged() {
+    for cx in releases() {
+        let locks = LOCK_FILES.map(|name| cx.read(name));
+
+        run_offline(&cx, "lock --check");
+        run_offline(&cx, "install --locked --platform linux_amd64");
+        run_offline(&cx, "verify --platform linux_amd64");
+
+        assert_eq!(cx.read("root/.terraform/modules/vpc/main.tf"), "# vpc\n");
+        assert_eq!(LOCK_FILES.map(|name| cx.read(name)), locks);
+    }
+}
+
+#[test]
+fn released_modules_give_the_same_module_lock() {
+    for cx in releases() {
+        let [name, _] = LOCK_FILES;
+        let released = cx.read(name);
+        fs::remove_file(cx.work_dir().join(name)).unwrap();
+
+        run_offline(&cx, "lock --modules-only");
+
+        assert_eq!(cx.read(name), released);
+    }
+}
+
+#[test]
+fn released_mirrors_are_verified_and_updated() {
+    for cx in releases() {
+        run_offline(&cx, "mirror verify --require-signature");
+
+        cx.write("own/main.tf", "# new\n");
+        run_offline(&cx, "publish tf.example.test/acme/own/any@2.0.0 own --mirror mirror");
+
+        run_offline(&cx, "mirror verify --require-signature");
+    }
+}
+
+#[test]
+fn released_receipts_and_exports_are_read() {
+    for cx in releases() {
+        let delta = run_offline(&cx, "mirror export delta.tar --since receipt.json --json");
+        assert_eq!(delta.result()["packages"], 0);
+
+        let export: Value = serde_json::from_str(&cx.read("json/mirror-export.json")).unwrap();
+        let digest = export["result"]["digest"].as_str().unwrap();
+        run_offline(&cx, &format!("mirror import export.tar --digest {digest} --mirror inside"));
+        run_offline(&cx, "install --locked --platform linux_amd64 --mirror inside");
     }
 }

@@ -2,7 +2,18 @@ tool      = "terraform"
 platforms = ["linux_amd64"]
 mirror    = "mirror"
 recursive = true
-exclude   = ["examples"]
+exclude   = ["own"]
+min_age   = "7d"
+not_after = "2200-01-01"
 
-deny "tf.example.com/acme/vpc/aws@1.1.0" { reason = "opens a port" }
-deprecate "tf.example.com/acme/net@< 1.0.0" { reason = "use 1.x" }
+provider "acme/net" {
+  versions = ">= 1.0"
+  latest   = 1
+  per      = "major"
+}
+provider "example.test/*/*" { min_age = "0d" }
+module "acme/app/any" { latest = "all" }
+
+deny "acme/net@>= 1.1.0" { reason = "opens a port" }
+allow "acme/net@2.0.0" { reason = "fixed" }
+deprecate "acme/net@< 2.0.0" { reason = "use 2.x" }

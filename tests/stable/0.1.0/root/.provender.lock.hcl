@@ -1,15 +1,29 @@
 # This file is maintained by `provender lock` and records the package of each module call. Keep it in version control with
 # `.terraform.lock.hcl`. Manual edits may be lost.
 
-module "dns" {
-  source = "git::https://git.example.com/acme/dns.git?ref=v1.0.0"
-  commit = "2a21f5660032f6b8eff45e7e9ffc8528fd3dadda"
-  hash   = "h1:H9ah8xBebqcqYmQBxcLS0mpCC4JECNBq6Ba/6Wly4GQ="
+module "app" {
+  source  = "registry.terraform.io/acme/app/any"
+  version = "1.0.0"
+  archive = "sha256:459b2cadd9824eb16f73ba8c06e310d4bf78a666ede5953c706931e049a12df0"
+  hash    = "h1:jL1S2E7DcVd/fT3X+FftHhshEseiS7XkMLxSC0WPX4M="
+}
+
+module "nested" {
+  source    = "registry.terraform.io/acme/nested/any"
+  version   = "1.0.0"
+  archive   = "sha256:137f5dd108c25076bde9c7908ce1b2ba18ad410647f83d6dc88441e720a5f53b"
+  hash      = "h1:TZlmziyUtxrVFNQ8AaNK0bFmxflwccWaUq9RHVkhTN4="
+  directory = "sub"
+}
+
+module "network" {
+  source  = "https://localhost:45163/downloads/network.zip"
+  archive = "sha256:6496df6e73bbf9ec054aff1185c54d4a746461c1f92f7d3d0c4e0d1fd17bb98a"
+  hash    = "h1:xgs/21ailyMVxpopVa+jSnmLcw9O+lHfHkjU6yyANU0="
 }
 
 module "vpc" {
-  source  = "tf.example.com/acme/vpc/aws"
-  version = "1.0.0"
-  archive = "sha256:d4bb06b32c1ce63f3baacc6114539655fd766b3304d86720a2fab4897df673e7"
-  hash    = "h1:DHYq3PJYSWUQLxkFsN7iPks4d66dTO8Z+KFKrP4xlEM="
+  source = "git::https://git.example.test/vpc?ref=v1"
+  commit = "cf6c19927df6c9adcc0396622ec2211a23d79cfa"
+  hash   = "h1:PA9HBWeXEK6xjBzUxYB5rKJUhksSzQnGAd0baB3fc2c="
 }

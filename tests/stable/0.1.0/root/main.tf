@@ -2,15 +2,20 @@ terraform {
   backend "local" {}
 
   required_providers {
-    net = { source = "tf.example.com/acme/net", version = "~> 1.0" }
+    net = { source = "acme/net", version = "~> 1.0" }
+    dns = { source = "acme/dns" }
   }
 }
-
-module "vpc" {
-  source  = "tf.example.com/acme/vpc/aws"
-  version = "~> 1.0"
+module "app" {
+  source = "registry.terraform.io/acme/app/any"
 }
-
-module "dns" {
-  source = "git::https://git.example.com/acme/dns.git?ref=v1.0.0"
+module "network" {
+  source = "https://localhost:45163/downloads/network.zip"
+}
+module "vpc" {
+  source = "git::https://git.example.test/vpc?ref=v1"
+}
+module "nested" {
+  source = "acme/nested/any"
+  version = "~> 1.0"
 }
