@@ -11,8 +11,10 @@ use provender_foundation::diagnostic::Hint;
 use crate::args::GlobalArgs;
 use crate::commands::{MirrorArgs, mirror_address_hint};
 use crate::definition::Cli;
+use crate::operands::{operand_hint, translate_root_paths};
 
-/// Rewrites `terraform`-style arguments into ours. Other command lines keep their meaning.
+/// Rewrites paths and the arguments of other programs into our options.
+/// Other command lines keep their meaning.
 pub fn translate_args(args: Vec<OsString>) -> Vec<OsString> {
     let args = translate_chdir(args);
     let Some(start) = command_index(&args) else {
@@ -28,7 +30,7 @@ pub fn translate_args(args: Vec<OsString>) -> Vec<OsString> {
             translate_mirror(rest)
         }
         [mirror, ..] if mirror == "mirror" => move_subcommand_first(words),
-        _ => return args,
+        _ => translate_root_paths(words),
     };
 
     before.iter().cloned().chain(command).collect()
@@ -120,8 +122,7 @@ fn translate_option(arg: &OsString) -> Option<OsString> {
     Some(renamed.into())
 }
 
-/// The hint for a command line of `terraform` that has no translation, or for a wrong word after
-/// `mirror`.
+/// The hint for a command line of `terraform` that has no translation, or for a wrong operand.
 pub(crate) fn compat_hint(args: &[OsString]) -> Option<Hint> {
     if command_index(args).is_some_and(|start| args[start] == "providers") {
         return Some("only `providers lock` and `providers mirror` are supported".into());
@@ -134,7 +135,8 @@ pub(crate) fn compat_hint(args: &[OsString]) -> Option<Hint> {
     }
 
     let hint = port_hint(args).or_else(|| single_hyphen_hint(args));
-    hint.or_else(|| mirror_address_hint(args)).map(Hint::from)
+    let hint = hint.or_else(|| mirror_address_hint(args)).map(Hint::from);
+    hint.or_else(|| operand_hint(&args[command_index(args)?..]))
 }
 
 /// The hint for `serve --port`, which most other servers have.

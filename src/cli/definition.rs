@@ -111,6 +111,8 @@ pub(crate) enum Command {
     /// With provider addresses, installs the providers unpacked into a filesystem mirror directory.
     /// With a module address, installs the files of that module directly into `--dir`, which must
     /// be empty or not exist yet. Other modules in the same package are left out.
+    ///
+    /// A path such as `.` or `./envs/prod` is short for `--root`.
     #[command(args = shared_options(Group::INSTALL))]
     #[command(short_help_adds = &["mirror", "chdir", "tool", "offline", "verbose", "json"])]
     #[command(example = "install --recursive --locked")]
@@ -192,6 +194,8 @@ pub(crate) enum Command {
     /// `install` and `verify` refuse a module that no longer matches. Modules that are already
     /// locked are kept without asking their registries. Modules that are not installed as locked
     /// are downloaded to a temporary directory, because they may require providers.
+    ///
+    /// A path such as `.` or `./envs/prod` is short for `--root`.
     #[command(args = shared_options(Group::DOWNLOAD))]
     #[command(short_help_adds = &["check", "mirror", "chdir", "tool", "min-age", "json"])]
     #[command(example = "lock --recursive --platform linux_amd64,darwin_arm64")]
@@ -242,6 +246,8 @@ pub(crate) enum Command {
     /// in `.terraform/providers`, and the module lock, if there is one, with `.terraform/modules`.
     /// Lists every problem with its kind, and the actual and expected values. Changes nothing
     /// without `--fix`. For a mirror, use `provender mirror verify`.
+    ///
+    /// A path such as `.` or `./envs/prod` is short for `--root`.
     #[command(args = shared_options(Group::INSTALL))]
     #[command(short_help_adds = &["chdir", "tool", "verbose", "json"])]
     #[command(example = "verify --recursive --registry")]

@@ -47,7 +47,7 @@ pub use resolve::{
 pub(crate) use roots::discover_root_modules;
 pub use roots::{
     DependencyScope, FoundRoots, RootContext, RootsSummary, SourceId, Symlinks, add_root_dirs,
-    find_readable_roots, locate_lock_files, read_lock_file, reject_directories,
+    directory_hint, find_readable_roots, locate_lock_files, read_lock_file, reject_directories,
     warn_about_unknown_parts,
 };
 pub use tree::{DependencyEdge, RootTree, TreeReport, TreeRequest, tree};

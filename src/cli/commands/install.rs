@@ -34,6 +34,9 @@ pub(crate) struct InstallArgs {
 
     /// Target directory; required with addresses
     #[arg(long, value_name = "DIR", requires = "addresses")]
+    // Clap does not require an argument that conflicts with a given one.
+    #[arg(conflicts_with_all = ["recursive", "root", "upgrade", "locked", "dry_run", "check"])]
+    #[arg(conflicts_with_all = ["providers_only", "modules_only"])]
     pub(crate) dir: Option<PathBuf>,
 
     /// Platform, e.g. `linux_amd64`; with addresses also several, separated by commas [default: the

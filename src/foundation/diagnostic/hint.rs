@@ -114,7 +114,7 @@ impl fmt::Display for CommandLine {
 }
 
 /// A directory as one word for a shell, which does not look like an option.
-fn shell_word(dir: &str) -> String {
+pub fn shell_word(dir: &str) -> String {
     let prefix = if dir.starts_with('-') { "./" } else { "" };
 
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "._/-".contains(c);

@@ -19,7 +19,7 @@ mod value;
 pub use causes::with_causes;
 pub use classify::{Classification, Classify};
 pub use exit_code::ExitCode;
-pub use hint::{CommandLine, Hint, HintTarget, hint};
+pub use hint::{CommandLine, Hint, HintTarget, hint, shell_word};
 pub use problems::{Problem, Problems};
 pub use source_text::{Position, Snippet, SourceText};
 pub use user_path::{UserDisplay, UserPath, normalize_path, shorten_paths_in};

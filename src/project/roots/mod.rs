@@ -54,7 +54,7 @@ pub(crate) use search::discover_root_modules;
 pub(crate) use selection::{
     SearchMode, SelectedRoots, add_named_roots, search_directories, select_root_modules,
 };
-pub use selection::{add_root_dirs, reject_directories};
+pub use selection::{add_root_dirs, directory_hint, reject_directories};
 pub(crate) use sources::RootSources;
 pub use units::warn_about_unknown_parts;
 pub(crate) use units::{

@@ -6,7 +6,7 @@ use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 use provender_configuration::{
     DirectoryRole, DiscoveredRootModule, DiscoveredRootModules, RootSearchError, ToolChoice,
 };
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, UserDisplay, hint, shell_word};
 use provender_foundation::fs::{self, RootedPath};
 use provender_packages::cache::PackageCache;
 use provender_packages::context::{Purpose, RunContext, not_a_directory};
@@ -105,7 +105,17 @@ pub fn reject_directories(
 
     Err(ExitCode::Usage
         .error(format!("`{text}` is a directory, not an address"))
-        .hint(format!("use `--root {text}` to work on the root module there")))
+        .hint(directory_hint(text, context.settings.is_recursive)))
+}
+
+/// The hint for a directory in the place of an address.
+pub fn directory_hint(dir: &str, is_recursive: bool) -> Hint {
+    let dir = shell_word(dir);
+    if is_recursive {
+        hint!("use `--chdir {dir}` to search only there, or `--root {dir}` without `--recursive`")
+    } else {
+        hint!("use `--root {dir}` to work on the root module there")
+    }
 }
 
 /// How the search for root modules treats a directory that it cannot read.

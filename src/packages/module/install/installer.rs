@@ -18,7 +18,7 @@ use provender_configuration::{
     ModuleWalk, NotUnderstood, RootModule, UnresolvedCall, has_stack_file,
 };
 use provender_foundation::address::CallKey;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, shell_word};
 use provender_foundation::fs;
 use provender_foundation::fs::RootedPath;
 use provender_foundation::task::run_blocking;
@@ -620,16 +620,26 @@ pub fn start_walk(root: &RootModule) -> Result<ModuleWalk, Diagnostic> {
     let is_empty =
         walk.modules.get("").is_some_and(|module| module.scan.declarations.files.is_empty());
     if is_empty && !walk.has_unknown_parts() && walk.unread_parts().is_empty() {
-        let message = format!("`{}` contains no configuration files", root.dir.user_display());
-        let hint = if has_stack_file(&root.dir) {
-            "for the units of this stack, run `terragrunt stack generate`, and add `--recursive`"
-        } else {
-            "add `--recursive` for all root modules below, or choose one with `--chdir DIR`"
-        };
-        return Err(ExitCode::Local.error(message).hint(hint));
+        return Err(no_configuration(root));
     }
 
     Ok(walk)
+}
+
+fn no_configuration(root: &RootModule) -> Diagnostic {
+    let dir = root.dir.user_display().to_string();
+    let search = if dir == "." {
+        "add `--recursive`".to_owned()
+    } else {
+        format!("use `--chdir {} --recursive`", shell_word(&dir))
+    };
+
+    let hint = if has_stack_file(&root.dir) {
+        format!("for the units of this stack, run `terragrunt stack generate`, and {search}")
+    } else {
+        format!("{search} for all root modules below, or choose one with `--chdir DIR`")
+    };
+    ExitCode::Local.error(format!("`{dir}` contains no configuration files")).hint(hint)
 }
 
 /// Records the root module, the local modules and the installed ones.

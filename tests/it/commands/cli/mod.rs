@@ -10,6 +10,7 @@ mod many_roots;
 mod options;
 mod other_tools;
 mod output;
+mod paths;
 #[cfg(unix)]
 mod project_file;
 mod root_settings;

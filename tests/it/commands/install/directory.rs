@@ -88,13 +88,13 @@ fn address_needs_a_target_directory() {
     assert_eq!(tree::names(&fixture.cx.home()), [""; 0]);
 
     fixture.root_in("envs/dev", []);
-    assert_snapshot!(fixture.install(["./envs/dev"]), @"
+    assert_snapshot!(fixture.install(["envs/dev"]), @"
     code: 2
     --- stdout
     --- stderr
-    error: `./envs/dev` is a directory, not an address
+    error: `envs/dev` is a directory, not an address
 
-    hint: use `--root ./envs/dev` to work on the root module there
+    hint: use `--root envs/dev` to work on the root module there
     ");
 }
 
