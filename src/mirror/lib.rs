@@ -56,6 +56,7 @@ pub use store::open::{MirrorContext, existing_mirror, open_mirror};
 pub use store::overwrite::Overwrite;
 pub use store::pulled::Quota;
 pub use store::read_only::{CatalogSnapshot, ReadOnlyMirror};
+pub use store::recognize::{destination_from_paths, reject_mirrors_as_roots};
 pub(crate) use store::staged_file::StagedFile;
 pub use transfer::{
     CopyRequest, DigestCheck, ExportReport, ExportRequest, ImportRequest, PrunedVersions,

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_mirror::reject_mirrors_as_roots;
 use provender_packages::context::parse_platforms;
 use provender_packages::report::VerifyReport;
 use provender_project::{VerifyTarget, verify};
@@ -67,6 +68,10 @@ impl VerifyArgs {
     }
 
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<VerifyReport, Diagnostic> {
+        if self.lock.is_empty() {
+            Box::pin(reject_mirrors_as_roots(session)).await?;
+        }
+
         verify(session, &self.target()?).await
     }
 

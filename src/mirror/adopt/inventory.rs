@@ -7,6 +7,7 @@ use futures_util::{StreamExt, stream};
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, with_causes};
 
+use crate::adopt::survey::Survey;
 use crate::backend::MAX_CONCURRENT_REQUESTS;
 use crate::catalog::UPGRADE_HINT;
 use crate::layout::CATALOGS_DIR;
@@ -38,20 +39,40 @@ impl Mirror {
     /// Fails if it has no catalog, index or package, like a disk that is not mounted.
     pub(crate) async fn existing_inventory(&self) -> Result<Inventory, Diagnostic> {
         let inventory = self.inventory().await?;
-        if !inventory.catalogs.is_empty() || !inventory.later_kinds.is_empty() {
+        if !inventory.later_kinds.is_empty()
+            || self.has_any(&inventory, Survey::is_provider).await?
+        {
             return Ok(inventory);
-        }
-
-        // Many paths can be read as `HOST/NAMESPACE/TYPE`, such as `1.0.0/download/linux`.
-        for id in inventory.ids() {
-            let survey = self.survey_fully(&inventory, self.read(&id).await?).await?;
-            if survey.is_some_and(|survey| survey.is_provider()) {
-                return Ok(inventory);
-            }
         }
 
         inventory.warn_about_links();
         Err(inventory.unreadable.into_values().next().unwrap_or_else(|| self.not_a_mirror()))
+    }
+
+    /// Whether the location is certainly a mirror. Files that cannot be parsed do not count.
+    pub(crate) async fn has_packages(&self) -> Result<bool, Diagnostic> {
+        self.has_any(&self.inventory().await?, Survey::has_package_files).await
+    }
+
+    /// Whether there is a catalog, or a directory that `is_provider`.
+    async fn has_any(
+        &self,
+        inventory: &Inventory,
+        is_provider: fn(&Survey) -> bool,
+    ) -> Result<bool, Diagnostic> {
+        if !inventory.catalogs.is_empty() {
+            return Ok(true);
+        }
+
+        // Many paths can be read as `HOST/NAMESPACE/TYPE`, such as `1.0.0/download/linux`.
+        for id in inventory.ids() {
+            let survey = self.survey_fully(inventory, self.read(&id).await?).await?;
+            if survey.as_ref().is_some_and(is_provider) {
+                return Ok(true);
+            }
+        }
+
+        Ok(false)
     }
 
     fn not_a_mirror(&self) -> Diagnostic {

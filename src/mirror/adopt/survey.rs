@@ -451,7 +451,11 @@ impl Survey {
 
     /// Whether the directory has an index or a package, and not just the path of a provider.
     pub(super) fn is_provider(&self) -> bool {
-        !self.indexed_files.is_empty() || !self.invalid.is_empty() || !self.unindexed.is_empty()
+        self.has_package_files() || !self.invalid.is_empty()
+    }
+
+    pub(super) fn has_package_files(&self) -> bool {
+        !self.indexed_files.is_empty() || !self.unindexed.is_empty()
     }
 
     /// Fails if an index file is invalid, since it may list further packages.

@@ -369,6 +369,11 @@ fn metadata(path: &Path) -> Result<Option<std::fs::Metadata>, DiskError> {
     unless_missing(path.symlink_metadata().map_err(DiskError::wrap("access", path)))
 }
 
+/// Whether a run has ever begun to write a mirror in `dir`.
+pub(crate) fn has_writers_lock(dir: &Path) -> bool {
+    dir.join(CATALOGS_DIR).join(WRITERS_LOCK_FILE).is_file()
+}
+
 fn list_dir(dir: &Path) -> Result<DirListing, DiskError> {
     let read_error = || DiskError::wrap("read the directory", dir);
     let mut listing = DirListing::default();

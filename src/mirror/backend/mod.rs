@@ -29,6 +29,7 @@ use futures_util::future::BoxFuture;
 use futures_util::stream::BoxStream;
 
 pub(crate) use bucket::BucketStore;
+pub(crate) use directory::has_writers_lock;
 pub(crate) use files::FileBackend;
 pub(crate) use http::HttpBackend;
 pub use local_copy::LocalCopy;

@@ -1,7 +1,7 @@
 //! An open mirror, and the operations that commands and the server are made of.
 //!
 //! `open` returns a `mirror`, or a `read_only` one behind a web server. `pulled`, `evict` and
-//! `health` are for the server.
+//! `health` are for the server. `recognize` tells mirrors from other directories.
 
 mod evict;
 mod health;
@@ -10,4 +10,5 @@ pub(super) mod open;
 pub(super) mod overwrite;
 pub(super) mod pulled;
 pub(super) mod read_only;
+pub(super) mod recognize;
 pub(super) mod staged_file;

@@ -8,13 +8,14 @@ use clap::builder::NonEmptyStringValueParser;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::version::{LatestVersions, Prereleases};
-use provender_mirror::{AddRequest, LockFileRule, Targets, UpdateReport};
+use provender_mirror::{AddRequest, LockFileRule, Targets, UpdateReport, destination_from_paths};
 use provender_packages::context::{Recursion, SourceArg};
 use provender_packages::provider::VersionLimit;
 
 use crate::args::parse_positive;
 use crate::commands::mirror::address::parse_address;
 use crate::commands::mirror::args::{DestinationArgs, TargetArgs};
+use crate::operands::is_path;
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
@@ -26,10 +27,13 @@ pub(super) struct AddArgs {
     /// `HOST/NAMESPACE/**` match both providers and modules. In a public registry, a pattern must
     /// name its namespace. Quote patterns, so that the shell does not expand them.
     ///
+    /// One path such as `./mirror` is short for `--to`, if no mirror is named elsewhere, and it is
+    /// new, empty or a mirror.
+    ///
     /// `--root` and `--lock` take all values up to the next option, as in `--root envs/*`. Write
-    /// addresses before them, or after `--`.
+    /// addresses and that path before them, or after `--`.
     #[arg(value_name = "ADDRESS", value_parser = parse_address)]
-    addresses: Vec<String>,
+    operands: Vec<String>,
 
     #[command(flatten)]
     destination: DestinationArgs,
@@ -64,11 +68,12 @@ pub(super) struct AddArgs {
 
 impl AddArgs {
     pub(super) fn options(&self) -> CommandOptions<'_> {
-        let targets = self.targets();
+        let targets = self.targets.targets();
+        let has_targets = !targets.is_empty() || !self.addresses().is_empty();
 
         CommandOptions {
             source: SourceArg::new(self.from.as_deref(), false),
-            recursion: Recursion::on_if(targets.is_recursive || targets.is_empty()),
+            recursion: Recursion::on_if(targets.is_recursive || !has_targets),
             expiry: self.destination.expiry,
             root_module: targets.roots.first().map(PathBuf::as_path),
             ..self.targets.options()
@@ -76,14 +81,20 @@ impl AddArgs {
     }
 
     pub(super) async fn run(&self, session: &Session<'_>) -> Result<UpdateReport, Diagnostic> {
-        self.check_limit()?;
+        let addresses = self.addresses();
+        let targets = Targets { addresses: &addresses, ..self.targets.targets() };
+        self.check_limit(&targets)?;
         self.check_paths(session)?;
+
+        let mut destination = self.destination.destination();
+        destination.location =
+            Box::pin(destination_from_paths(session, &self.paths(), destination.location)).await?;
 
         let prereleases =
             if self.include_prereleases { Prereleases::Included } else { Prereleases::ExactOnly };
         let request = AddRequest {
-            destination: self.destination.destination(),
-            targets: self.targets(),
+            destination,
+            targets,
             limit: self.limit(),
             prereleases,
             lock_files: match self.lock_file {
@@ -96,8 +107,12 @@ impl AddArgs {
         Box::pin(provender_mirror::add(session, &request)).await
     }
 
-    fn targets(&self) -> Targets<'_> {
-        Targets { addresses: &self.addresses, ..self.targets.targets() }
+    fn addresses(&self) -> Vec<String> {
+        self.operands.iter().filter(|word| !is_path(word)).cloned().collect()
+    }
+
+    fn paths(&self) -> Vec<&str> {
+        self.operands.iter().filter(|word| is_path(word)).map(String::as_str).collect()
     }
 
     fn limit(&self) -> VersionLimit {
@@ -109,9 +124,8 @@ impl AddArgs {
     }
 
     /// Rejects `--latest` and `--all-versions` if lock files decide every version.
-    fn check_limit(&self) -> Result<(), Diagnostic> {
-        let targets = self.targets();
-        let has_constraints = targets.has_roots() || !self.addresses.is_empty();
+    fn check_limit(&self, targets: &Targets<'_>) -> Result<(), Diagnostic> {
+        let has_constraints = targets.has_roots() || !targets.addresses.is_empty();
         if targets.is_empty() || has_constraints || self.limit() == VersionLimit::Default {
             return Ok(());
         }
@@ -124,7 +138,7 @@ impl AddArgs {
 
     /// With several values, `--root` and `--lock` may have swallowed an address.
     fn check_paths(&self, session: &Session<'_>) -> Result<(), Diagnostic> {
-        let Targets { roots, lock_files, .. } = self.targets();
+        let Targets { roots, lock_files, .. } = self.targets.targets();
         if roots.len() + lock_files.len() < 2 {
             return Ok(());
         }
@@ -133,7 +147,11 @@ impl AddArgs {
             Some(path) => {
                 let error =
                     ExitCode::Local.error(format!("`{}` does not exist", path.user_display()));
-                Err(error.hint("write addresses before `--root` and `--lock`, or after `--`"))
+                Err(error.hint(if is_path(path) {
+                    "`--root` and `--lock` take several paths; name the mirror with `--to`"
+                } else {
+                    "write addresses before `--root` and `--lock`, or after `--`"
+                }))
             }
             None => Ok(()),
         }

@@ -7,17 +7,18 @@ use clap::{Command, CommandFactory, value_parser};
 use provender_foundation::address::PackagePattern;
 
 use crate::definition::Cli;
+use crate::operands::is_path;
 
 /// The id of the positional argument.
-const ADDRESSES: &str = "addresses";
+const OPERANDS: &str = "operands";
 
 /// How many wrong, missing or exchanged letters make a word a mistyped subcommand.
 const MAX_TYPOS: usize = 2;
 
-/// Accepts only a pattern or an address with a namespace, so that `prnue` is not taken for
+/// Accepts only a path, a pattern or an address with a namespace, so that `prnue` is not taken for
 /// `hashicorp/prnue`.
 pub(super) fn parse_address(text: &str) -> Result<String, &'static str> {
-    if text.contains(['/', '*']) {
+    if text.contains(['/', '*']) || is_path(text) {
         Ok(text.to_owned())
     } else {
         Err("expected a subcommand, or an address with its namespace")
@@ -28,11 +29,11 @@ pub(super) fn parse_address(text: &str) -> Result<String, &'static str> {
 pub(crate) fn mirror_address_hint(args: &[OsString]) -> Option<String> {
     // Clap reports an unknown option before such a word, so its error may not name the word.
     let mut parser = Cli::command().ignore_errors(true).mut_subcommand("mirror", |mirror| {
-        mirror.mut_arg(ADDRESSES, |arg| arg.value_parser(value_parser!(String)))
+        mirror.mut_arg(OPERANDS, |arg| arg.value_parser(value_parser!(String)))
     });
     let matches = parser.try_get_matches_from_mut(args).ok()?;
 
-    let mut words = matches.subcommand_matches("mirror")?.get_many::<String>(ADDRESSES)?;
+    let mut words = matches.subcommand_matches("mirror")?.get_many::<String>(OPERANDS)?;
     let word = words.find(|word| parse_address(word).is_err())?;
 
     let subcommands: Vec<&str> =

@@ -1,5 +1,7 @@
 //! Paths in the place of `--root` and `--to`.
 
+use std::fs;
+
 use crate::commands::fixture::Fixture;
 use crate::support::{Outcome, tree};
 
@@ -75,4 +77,58 @@ fn argument_that_names_no_root_module_is_refused() {
     assert_refused(&fixture, "lock ./envs", 1, "`--chdir envs --recursive`");
     assert_refused(&fixture, "install ./other --dir out", 2, "cannot be used with");
     assert_refused(&fixture, &format!("install ./other {NET}"), 2, "`--dir DIR`");
+}
+
+#[test]
+fn path_of_a_new_empty_or_existing_mirror_is_the_destination() {
+    let fixture = three_roots();
+    fs::create_dir(fixture.cx.work_dir().join("empty")).unwrap();
+    fixture.cx.write(&format!("interrupted/{NET}/.provender-a1.part"), "");
+    run(&fixture, &format!("install {NET}@1.0.0 --dir unpacked")).expect_code(0);
+
+    for dir in ["new", "empty", "interrupted", "unpacked"] {
+        run(&fixture, &format!("-C other mirror ../{dir}")).expect_code(0);
+        run(&fixture, &format!("mirror {NET}@1.1.0 ./{dir}")).expect_code(0);
+
+        let listed = fixture.run(["mirror", "list", dir]).expect_code(0).stdout;
+        assert!(listed.contains("1.1.0") && listed.contains("2.0.0"), "{listed}");
+    }
+}
+
+#[test]
+fn mirror_refuses_a_path_that_could_mean_something_else() {
+    let mut fixture = three_roots();
+    fixture.cx.write("site/docs/api/v1/index.json", "[]");
+    fixture.cx.write("site/catalogs/shop/items.json", "[]");
+
+    for (arguments, text) in [
+        ("./other", "`--root ./other`"),
+        ("./envs", "nor a mirror"),
+        (".", "nor a mirror"),
+        ("./missing/../other", "nor a mirror"),
+        ("./site", "nor a mirror"),
+        ("./other/main.tf", "`--lock ./other/main.tf`"),
+        ("./a ./b", "several paths"),
+        ("./a --to b", "already named"),
+        ("./a --mirror b", "already named"),
+    ] {
+        assert_refused(&fixture, &format!("mirror {NET} {arguments}"), 2, text);
+    }
+
+    fixture.cx.write("other/provender.hcl", "mirror = \"b\"\n");
+    assert_refused(&fixture, "-C other mirror ./a", 2, "already named");
+
+    fixture.cx.env("PROVENDER_MIRROR", "b");
+    assert_refused(&fixture, "mirror -r ./a", 2, "already named");
+}
+
+#[test]
+fn verify_of_a_mirror_names_the_right_command() {
+    let fixture = three_roots();
+    fixture.mirror([NET]).expect_code(0);
+
+    for arguments in ["./mirror", "mirror", "-C mirror", "-C other . ../mirror --registry"] {
+        let line = format!("verify {arguments}");
+        assert_refused(&fixture, &line, 2, "`provender mirror verify mirror`");
+    }
 }

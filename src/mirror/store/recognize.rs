@@ -1,0 +1,85 @@
+//! Recognizes mirrors among the directories that a command line names.
+
+use std::path::Path;
+use std::slice;
+
+use provender_configuration::has_configuration;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint, shell_word};
+use provender_foundation::fs::{self, WalkLimits};
+use provender_packages::context::{MirrorAccess, RunContext};
+
+use crate::Mirror;
+use crate::backend::has_writers_lock;
+
+/// The destination that `paths` among the addresses of `mirror` name, or else `to`.
+///
+/// Fails if a path could mean something else: there are several, a mirror is named elsewhere, or it
+/// is neither new, nor empty, nor a mirror.
+pub async fn destination_from_paths<'a>(
+    context: &RunContext<'_>,
+    paths: &[&'a str],
+    to: Option<&'a str>,
+) -> Result<Option<&'a str>, Diagnostic> {
+    let Some(&path) = paths.first() else { return Ok(to) };
+    let dir = context.resolve_path(Path::new(path));
+
+    let reason = if paths.len() > 1 {
+        "there are several paths".to_owned()
+    } else if let Some(mirror) = context.mirror_location(to, MirrorAccess::Read)? {
+        format!("`{mirror}` is already named as the mirror")
+    } else if is_new(&dir) || is_empty(&dir) || is_mirror(&dir).await? {
+        return Ok(Some(path));
+    } else {
+        "it is neither an empty directory nor a mirror".to_owned()
+    };
+
+    let word = shell_word(path);
+    let hint = if dir.is_file() {
+        hint!("use `--lock {word}` for a lock file, or `--root DIR` for a root module")
+    } else {
+        hint!("use `--root {word}` for a root module, or `--to {word}` for the mirror")
+    };
+    Err(ExitCode::Usage.error(format!("`{path}` is not an address, and {reason}")).hint(hint))
+}
+
+/// Catches a mirror that `verify` has got in place of a root module.
+///
+/// Fails with a usage error that suggests `mirror verify` if there is one.
+pub async fn reject_mirrors_as_roots(context: &RunContext<'_>) -> Result<(), Diagnostic> {
+    let settings = &context.settings;
+    let dirs =
+        if settings.has_many_roots() { &settings.roots[..] } else { slice::from_ref(&context.dir) };
+
+    for dir in dirs {
+        // `verify` reports a directory that cannot be read.
+        if matches!(is_mirror(dir).await, Ok(true)) {
+            let dir = dir.user_display().to_string();
+            return Err(ExitCode::Usage
+                .error(format!("`{dir}` is a mirror, not a root module"))
+                .hint(hint!("run ", ["mirror", "verify", shell_word(&dir)])));
+        }
+    }
+
+    Ok(())
+}
+
+/// Whether `dir` is a mirror of any program, and not also a root module.
+async fn is_mirror(dir: &Path) -> Result<bool, Diagnostic> {
+    if !dir.is_dir() || has_configuration(dir) {
+        return Ok(false);
+    }
+
+    Ok(has_writers_lock(dir) || Mirror::in_directory(dir).has_packages().await?)
+}
+
+/// `missing/..` does not exist either, but leads to a directory that does.
+fn is_new(dir: &Path) -> bool {
+    !dir.exists() && !fs::normalize_path(dir).exists()
+}
+
+/// Whether `dir` has no files, except the temporary ones that a failed first run leaves.
+fn is_empty(dir: &Path) -> bool {
+    fs::walk_unsorted(dir, WalkLimits::default()).all(|entry| {
+        entry.is_ok_and(|entry| entry.file_type().is_dir() || fs::is_temp_file(entry.path()))
+    })
+}
