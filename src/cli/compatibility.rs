@@ -30,6 +30,7 @@ pub fn translate_args(args: Vec<OsString>) -> Vec<OsString> {
             translate_mirror(rest)
         }
         [mirror, ..] if mirror == "mirror" => move_subcommand_first(words),
+        [serve, ..] if serve == "serve" => translate_port(words),
         _ => translate_root_paths(words),
     };
 
@@ -48,6 +49,27 @@ fn move_subcommand_first(words: &[OsString]) -> Vec<OsString> {
     }
 
     words
+}
+
+/// Turns `--port`, which most other servers have, into `--listen` on loopback.
+///
+/// A real option would read `PROVENDER_SERVE_PORT`, which Kubernetes sets for a service of that name.
+fn translate_port(words: &[OsString]) -> Vec<OsString> {
+    let listen = |port: &str| OsString::from(format!("--listen=127.0.0.1:{port}"));
+    let end = words.iter().position(|word| word == "--").unwrap_or(words.len());
+
+    let mut translated = Vec::new();
+    let mut options = words[..end].iter();
+    while let Some(word) = options.next() {
+        translated.push(if word == "--port" {
+            listen(&options.next().map(arg_to_string).unwrap_or_default())
+        } else {
+            arg_to_string(word).strip_prefix("--port=").map_or_else(|| word.clone(), listen)
+        });
+    }
+
+    translated.extend_from_slice(&words[end..]);
+    translated
 }
 
 /// Replaces `-chdir=DIR`, which `terraform` accepts before the command.
@@ -134,18 +156,8 @@ pub(crate) fn compat_hint(args: &[OsString]) -> Option<Hint> {
         return Some(hint.into());
     }
 
-    let hint = port_hint(args).or_else(|| single_hyphen_hint(args));
-    let hint = hint.or_else(|| mirror_address_hint(args)).map(Hint::from);
+    let hint = single_hyphen_hint(args).or_else(|| mirror_address_hint(args)).map(Hint::from);
     hint.or_else(|| operand_hint(&args[command_index(args)?..]))
-}
-
-/// The hint for `serve --port`, which most other servers have.
-fn port_hint(args: &[OsString]) -> Option<String> {
-    let (command, rest) = args[command_index(args)?..].split_first()?;
-    let is_port = |arg: &OsString| arg_to_string(arg).split('=').next() == Some("--port");
-
-    (command == "serve" && rest.iter().any(is_port))
-        .then(|| "set the port with `--listen`, e.g. `--listen 127.0.0.1:8080`".to_owned())
 }
 
 /// The hint for a command that other package managers have.
@@ -229,14 +241,24 @@ mod tests {
     }
 
     #[test]
+    fn port_listens_on_loopback() {
+        for (line, expected) in [
+            ("p serve --port 80 dir", "p serve --listen=127.0.0.1:80 dir"),
+            ("p -q serve dir --port=0", "p -q serve dir --listen=127.0.0.1:0"),
+            ("p serve -- --port", "p serve -- --port"),
+            ("p exec serve --port 80", "p exec serve --port 80"),
+        ] {
+            assert_eq!(translate_args(split_args(line)), split_args(expected), "{line}");
+        }
+    }
+
+    #[test]
     fn untranslated_command_lines_get_a_hint() {
         for (line, expected) in [
             ("p providers", "providers lock"),
             ("p install -upgrade", "`--upgrade`"),
             ("p lock -platform=linux_amd64", "`--platform=linux_amd64`"),
             ("p install -chdir=a", "`--chdir=a`"),
-            ("p serve --port 80", "`--listen`"),
-            ("p -q serve dir --port=80", "`--listen`"),
         ] {
             let hint = compat_hint(&split_args(line)).unwrap_or_default().to_string();
             assert!(hint.contains(expected), "{line}: {hint}");

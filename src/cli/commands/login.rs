@@ -27,7 +27,7 @@ pub(crate) struct LoginArgs {
     pub(crate) no_browser: bool,
 
     /// Read a token from the first line of standard input
-    #[arg(long, conflicts_with_all = ["no_browser", "timeout"])]
+    #[arg(long, alias = "with-token", conflicts_with_all = ["no_browser", "timeout"])]
     pub(crate) token_stdin: bool,
 
     /// How long to wait for the browser, e.g. `90s`

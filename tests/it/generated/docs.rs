@@ -35,6 +35,7 @@ const FOREIGN: &[&str] = &[
     "--mode",
     "--open",
     "--path",
+    "--port",
     "--profile",
     "--parallel-plan",
     "--repo-config",

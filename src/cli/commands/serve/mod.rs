@@ -35,6 +35,8 @@ pub(crate) struct ServeArgs {
 
     /// Address and port to listen on; `0.0.0.0:8080` accepts other machines, and port 0 picks a
     /// free one
+    ///
+    /// `--port PORT` is short for `--listen 127.0.0.1:PORT`.
     #[arg(long, value_name = "IP:PORT", default_value = "127.0.0.1:8080")]
     pub(crate) listen: SocketAddr,
 

@@ -33,6 +33,13 @@ fn with_account(fixture: &LoginFixture) {
 }
 
 #[test]
+fn with_token_reads_standard_input() {
+    let fixture = LoginFixture::new();
+    send_input(&fixture, &["--with-token"], TOKEN).expect_code(0);
+    assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(TOKEN));
+}
+
+#[test]
 fn token_from_standard_input_is_kept_trimmed() {
     let fixture = LoginFixture::new();
     let outcome = send_input(&fixture, &["--token-stdin"], &format!("  {TOKEN} \r")).expect_code(0);
