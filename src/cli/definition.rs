@@ -117,6 +117,63 @@ pub(crate) enum Command {
     #[command(short_help_adds = &["mirror", "chdir", "tool", "offline", "verbose", "json"])]
     #[command(example = "install --recursive --locked")]
     Install(InstallArgs),
+    /// Lock providers, for several platforms at once, and modules
+    ///
+    /// Providers: writes exactly what `terraform providers lock` or `tofu providers lock` would,
+    /// for the root module in `--chdir`. Locked versions are kept, and hashes are added but never
+    /// removed. A version that no longer fits is raised, within its major version if possible.
+    /// Packages come from the same sources as for `install`, or from their registries with
+    /// `--no-mirror`. Each package is downloaded once, into the package cache. If a package
+    /// is not published for a platform, that is reported, and the rest is written.
+    ///
+    /// Modules, unless you name providers: records every module that is not local in
+    /// `.provender.lock.hcl`, with its source, version, commit or archive digest, and file hash.
+    /// `install` and `verify` refuse a module that no longer matches. Modules that are already
+    /// locked are kept without asking their registries. Modules that are not installed as locked
+    /// are downloaded to a temporary directory, because they may require providers.
+    ///
+    /// A path such as `.` or `./envs/prod` is short for `--root`.
+    #[command(args = shared_options(Group::DOWNLOAD))]
+    #[command(short_help_adds = &["check", "mirror", "chdir", "tool", "min-age", "json"])]
+    #[command(example = "lock --recursive --platform linux_amd64,darwin_arm64")]
+    Lock(LockArgs),
+    /// Add providers and modules to a mirror
+    ///
+    /// The directory works as a filesystem mirror, and as a network mirror when a web server serves
+    /// it. It also keeps the checksums and signatures, so that every package can be verified again
+    /// without the registry. Packages that are already there and intact are not downloaded again.
+    ///
+    /// Select what to mirror with addresses, with `--root` or `--recursive`, and with `--lock`. You
+    /// can combine them. Without any of these, mirrors what the project file describes, and what
+    /// all root modules in `--chdir` and below require. Without a project file, mirrors the root
+    /// module in `--chdir`.
+    #[command(args = shared_options(Group::DOWNLOAD))]
+    #[command(short_help_adds = &["check", "chdir", "tool"])]
+    #[command(example = "mirror hashicorp/aws --to DIR")]
+    #[command(example = "mirror 'hashicorp/*' --latest 3 --to DIR")]
+    #[command(example = "mirror --recursive --to DIR --platform linux_amd64")]
+    Mirror(Box<MirrorArgs>),
+    /// Log in to a registry, also for `terraform` and `tofu`
+    ///
+    /// Logs in with the browser if the host supports it (`login.v1`). Otherwise, asks you to create
+    /// a token on the host's web page and paste it. The token is stored by the credentials helper
+    /// if one is configured, or else in `credentials.tfrc.json`. Does not ask for confirmation.
+    #[command(args = shared_options(&[Group::Tls]))]
+    #[command(short_help_adds = &["tool"])]
+    #[command(example = "login app.terraform.io")]
+    Login(LoginArgs),
+    /// Verify lock files and installed packages
+    ///
+    /// Without `--registry`, compares the lock file in `--chdir` with the providers
+    /// in `.terraform/providers`, and the module lock, if there is one, with `.terraform/modules`.
+    /// Lists every problem with its kind, and the actual and expected values. Changes nothing
+    /// without `--fix`. For a mirror, use `provender mirror verify`.
+    ///
+    /// A path such as `.` or `./envs/prod` is short for `--root`.
+    #[command(args = shared_options(Group::INSTALL))]
+    #[command(short_help_adds = &["chdir", "tool", "verbose", "json"])]
+    #[command(example = "verify --recursive --registry")]
+    Verify(VerifyArgs),
     /// Run a command whose `terraform init` uses `provender`
     ///
     /// Puts shims for `terraform` and `tofu` first on `PATH`, so it works with Terragrunt, Atmos,
@@ -137,22 +194,6 @@ pub(crate) enum Command {
     #[command(short_help_adds = &["mirror", "chdir", "offline", "verbose"])]
     #[command(example = "exec -- terragrunt run --all plan")]
     Exec(ExecArgs),
-    /// Add providers and modules to a mirror
-    ///
-    /// The directory works as a filesystem mirror, and as a network mirror when a web server serves
-    /// it. It also keeps the checksums and signatures, so that every package can be verified again
-    /// without the registry. Packages that are already there and intact are not downloaded again.
-    ///
-    /// Select what to mirror with addresses, with `--root` or `--recursive`, and with `--lock`. You
-    /// can combine them. Without any of these, mirrors what the project file describes, and what
-    /// all root modules in `--chdir` and below require. Without a project file, mirrors the root
-    /// module in `--chdir`.
-    #[command(args = shared_options(Group::DOWNLOAD))]
-    #[command(short_help_adds = &["check", "chdir", "tool"])]
-    #[command(example = "mirror hashicorp/aws --to DIR")]
-    #[command(example = "mirror 'hashicorp/*' --latest 3 --to DIR")]
-    #[command(example = "mirror --recursive --to DIR --platform linux_amd64")]
-    Mirror(Box<MirrorArgs>),
     /// Serve a mirror to unmodified `terraform`, `tofu` and `git`
     ///
     /// Speaks the provider registry, module registry and network mirror protocols, and git's smart
@@ -180,26 +221,6 @@ pub(crate) enum Command {
     #[command(example = "publish tf.example.com/acme/vpc/aws@1.4.0 modules/vpc")]
     #[command(example = "publish tf.example.com/acme/net@2.0.0 dist --key release.asc")]
     Publish(PublishArgs),
-    /// Lock providers, for several platforms at once, and modules
-    ///
-    /// Providers: writes exactly what `terraform providers lock` or `tofu providers lock` would,
-    /// for the root module in `--chdir`. Locked versions are kept, and hashes are added but never
-    /// removed. A version that no longer fits is raised, within its major version if possible.
-    /// Packages come from the same sources as for `install`, or from their registries with
-    /// `--no-mirror`. Each package is downloaded once, into the package cache. If a package
-    /// is not published for a platform, that is reported, and the rest is written.
-    ///
-    /// Modules, unless you name providers: records every module that is not local in
-    /// `.provender.lock.hcl`, with its source, version, commit or archive digest, and file hash.
-    /// `install` and `verify` refuse a module that no longer matches. Modules that are already
-    /// locked are kept without asking their registries. Modules that are not installed as locked
-    /// are downloaded to a temporary directory, because they may require providers.
-    ///
-    /// A path such as `.` or `./envs/prod` is short for `--root`.
-    #[command(args = shared_options(Group::DOWNLOAD))]
-    #[command(short_help_adds = &["check", "mirror", "chdir", "tool", "min-age", "json"])]
-    #[command(example = "lock --recursive --platform linux_amd64,darwin_arm64")]
-    Lock(LockArgs),
     /// Show which providers and modules have newer versions
     ///
     /// Prints a row for each provider and module that has a newer version: the current version, the
@@ -240,18 +261,6 @@ pub(crate) enum Command {
     #[command(short_help_adds = &["chdir", "tool", "verbose"])]
     #[command(example = "list --recursive")]
     List(ListArgs),
-    /// Verify lock files and installed packages
-    ///
-    /// Without `--registry`, compares the lock file in `--chdir` with the providers
-    /// in `.terraform/providers`, and the module lock, if there is one, with `.terraform/modules`.
-    /// Lists every problem with its kind, and the actual and expected values. Changes nothing
-    /// without `--fix`. For a mirror, use `provender mirror verify`.
-    ///
-    /// A path such as `.` or `./envs/prod` is short for `--root`.
-    #[command(args = shared_options(Group::INSTALL))]
-    #[command(short_help_adds = &["chdir", "tool", "verbose", "json"])]
-    #[command(example = "verify --recursive --registry")]
-    Verify(VerifyArgs),
     /// List the available versions of a provider or module
     ///
     /// Prints one line per version, newest first, with plugin protocols and platforms. With a
@@ -277,15 +286,6 @@ pub(crate) enum Command {
     #[command(short_help_adds = &["json"])]
     #[command(example = "cache gc --unused-for 30d")]
     Cache(CacheArgs),
-    /// Log in to a registry, also for `terraform` and `tofu`
-    ///
-    /// Logs in with the browser if the host supports it (`login.v1`). Otherwise, asks you to create
-    /// a token on the host's web page and paste it. The token is stored by the credentials helper
-    /// if one is configured, or else in `credentials.tfrc.json`. Does not ask for confirmation.
-    #[command(args = shared_options(&[Group::Tls]))]
-    #[command(short_help_adds = &["tool"])]
-    #[command(example = "login app.terraform.io")]
-    Login(LoginArgs),
     /// Remove the stored token of a host
     ///
     /// Removes the token from where `login` stores it, and reports any other source that still
