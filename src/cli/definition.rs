@@ -29,10 +29,10 @@ use crate::session::CommandOptions;
                   `provender man` prints the manual page."
 )]
 #[command(example = "install -r --locked")]
+#[command(example = "lock ./envs/prod --platform linux_amd64,darwin_arm64")]
 #[command(example = "mirror hashicorp/aws@5.0.0 --to DIR")]
 #[command(example = "mirror copy --from DIR --to s3://bucket/mirror")]
 #[command(example = "exec -- terragrunt run --all plan")]
-#[command(example = "cache gc --unused-for 30d")]
 struct DerivedCli {
     #[command(flatten)]
     global: GlobalArgs,

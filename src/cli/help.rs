@@ -13,10 +13,11 @@ use crate::definition::Cli;
 use crate::manual::ADDRESS_HELP;
 
 /// The headings in the program's own help, with their commands.
-const GROUPS: [(&str, &[&str]); 3] = [
-    ("Root modules", &["install", "lock", "verify", "outdated", "upgrade", "tree", "list", "exec"]),
-    ("Mirrors", &["mirror", "serve", "publish"]),
-    ("Registries and cache", &["login", "logout", "auth", "versions", "explain", "cache"]),
+const GROUPS: [(&str, &[&str]); 4] = [
+    ("Main commands", &["install", "lock", "mirror", "login", "verify"]),
+    ("Root modules", &["outdated", "upgrade", "tree", "list", "exec"]),
+    ("Mirrors", &["mirror ...", "serve", "publish"]),
+    ("Registries and cache", &["logout", "auth", "versions", "explain", "cache"]),
 ];
 
 /// The options that mean the same in every command that has them.
@@ -89,35 +90,38 @@ pub fn command_with_help() -> Command {
 fn group_commands(command: Command) -> Command {
     let header = command.get_styles().get_header();
     let literal = command.get_styles().get_literal();
-    let row = |name: &str, text: &str| format!("  {literal}{name:18}{literal:#}  {text}");
-    let about =
-        |command: &Command| command.get_about().map(ToString::to_string).unwrap_or_default();
+    let row = |name: &str, width: usize, text: &str| {
+        format!("  {literal}{name:width$}{literal:#}  {text}")
+    };
 
     let mut lines = Vec::new();
     for (heading, names) in GROUPS {
         lines.push(format!("{header}{heading}:{header:#}"));
-
-        for listed in names.iter().filter_map(|name| command.find_subcommand(name)) {
-            lines.push(row(listed.get_name(), &about(listed)));
-
-            // The other commands with subcommands name them in their description.
-            if listed.get_name() == "mirror" {
-                for inner in listed.get_subcommands() {
-                    lines.push(row(&format!("mirror {}", inner.get_name()), &about(inner)));
-                }
-            }
-        }
+        lines.extend(names.iter().map(|name| row(name, 10, &describe(&command, name))));
         lines.push(String::new());
     }
 
     lines.push(format!("{header}After a command, where they apply:{header:#}"));
-    lines.extend(CONVENTIONS.map(|(option, meaning)| row(option, meaning)));
+    lines.extend(CONVENTIONS.map(|(option, meaning)| row(option, 18, meaning)));
 
     let template = format!(
         "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n\
          {{before-help}}{header}Options:{header:#}\n{{options}}{{after-help}}"
     );
     command.before_help(lines.join("\n")).help_template(template)
+}
+
+/// The description of the command `name`, or for `NAME ...` the names of its subcommands.
+fn describe(program: &Command, name: &str) -> String {
+    let find = |name: &str| program.find_subcommand(name).expect("the groups name only commands");
+
+    match name.strip_suffix(" ...") {
+        Some(parent) => {
+            let names: Vec<_> = find(parent).get_subcommands().map(Command::get_name).collect();
+            names.join("|")
+        }
+        None => find(name).get_about().map(ToString::to_string).unwrap_or_default(),
+    }
 }
 
 /// Puts a heading above the examples and shortens the options, also in all subcommands.

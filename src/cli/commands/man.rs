@@ -102,11 +102,12 @@ fn render_page(command: &Command, name: Option<&str>) -> io::Result<String> {
     man.render_name_section(&mut page)?;
     write_roff(&mut page, |roff| append_synopsis(roff, command))?;
     man.render_description_section(&mut page)?;
-    man.render_options_section(&mut page)?;
 
     if command.has_subcommands() {
         write_roff(&mut page, |roff| append_section(roff, &commands_section(command, name)))?;
     }
+    man.render_options_section(&mut page)?;
+
     for section in sections(name) {
         write_roff(&mut page, |roff| append_section(roff, &section))?;
     }

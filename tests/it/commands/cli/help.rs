@@ -12,11 +12,29 @@ fn short_help_fits_a_screen_and_long_help_has_everything() {
     check_help(&Fixture::standard(), &command, &[]);
 }
 
+#[test]
+fn main_help_opens_with_the_five_main_commands() {
+    let fixture = Fixture::standard();
+    let expected = ["install", "lock", "mirror", "login", "verify"];
+
+    for help in [fixture.run(["-h"]).stdout, fixture.run(["--help"]).stdout, fixture.run([]).stderr]
+    {
+        let rows = help.lines().filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
+        assert_eq!(rows.take(5).collect::<Vec<_>>(), expected);
+        assert!(help.contains("\n  mirror ...  list|verify|prune|"), "{help}");
+    }
+
+    let page = fixture.run(["man"]).stdout;
+    for (entry, name) in page.split(".TP\n").skip(1).zip(expected) {
+        assert!(entry.contains(&format!("-{name}(1)")), "{entry}");
+    }
+}
+
 fn check_help(fixture: &Fixture, command: &Command, path: &[&str]) {
     let help = |option| fixture.cx.run([path, &[option]].concat()).expect_code(0).stdout;
     let short = help("-h");
     let long = help("--help");
-    let max_lines = if path.is_empty() { 57 } else { 42 };
+    let max_lines = if path.is_empty() { 51 } else { 42 };
     assert!(short.lines().count() <= max_lines, "{short}");
     assert!(short.lines().all(|line| line.chars().count() <= 100), "{short}");
 
