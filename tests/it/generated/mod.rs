@@ -8,6 +8,7 @@ mod command_lines;
 mod committed;
 mod docs;
 mod manual;
+mod pre_commit;
 mod reference;
 
 use clap::{Command, CommandFactory};
