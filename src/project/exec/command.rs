@@ -14,7 +14,9 @@ use provender_foundation::process::{current_program, replace_with, run_and_exit,
 use provender_packages::context::{RunContext, resolve_mirror};
 use provender_settings::{Environment, environment, user_data_dir};
 
-use crate::exec::bypass::{warn_about_tool_variables, warn_about_unused_shims};
+use crate::exec::bypass::{
+    tool_path_advice, warn_about_missing_shims, warn_about_tool_variables, warn_about_unused_shims,
+};
 use crate::exec::files::{ToolSearchPath, write_shims};
 use crate::exec::invocation::Invocation;
 use crate::exec::program::ToolProgram;
@@ -58,10 +60,13 @@ pub fn exec(context: &RunContext<'_>, request: &ExecRequest<'_>) -> Result<Infal
         command.current_dir(&context.dir).env_remove(environment::PWD);
     }
 
+    let advice = tool_path_advice(request, &context.dir);
     let mut marker = None;
     if let Some(path) = path_with_shims(context, &current_program()?)? {
         command.env(environment::PATH, path);
         marker = detect_bypass(context, Path::new(request.program));
+    } else if !warn_about_tool_variables(context.environment, &context.dir) {
+        warn_about_missing_shims(advice.as_deref());
     }
 
     let invocation = Invocation::new(&context.dir, request, marker.as_deref());
@@ -70,9 +75,9 @@ pub fn exec(context: &RunContext<'_>, request: &ExecRequest<'_>) -> Result<Infal
     let Some(marker) = marker else {
         return Err(replace_with(command));
     };
-    Err(run_and_exit(command, move |_| {
+    Err(run_and_exit(command, move |status| {
         if marker.close().is_ok() {
-            warn_about_unused_shims();
+            warn_about_unused_shims(status, advice.as_deref());
         }
         None
     }))
@@ -116,9 +121,6 @@ fn path_with_shims(
     let search_path = ToolSearchPath::new(context.environment);
     let tools = Vec::from_iter(search_path.programs());
     if tools.is_empty() {
-        tracing::warn!(
-            "neither `terraform` nor `tofu` is on `PATH`, so there are no shims; start a version manager first, as in `mise exec -- provender exec -- COMMAND`"
-        );
         return Ok(None);
     }
 

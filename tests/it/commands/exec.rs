@@ -357,7 +357,11 @@ fn bypassing_the_shims_causes_a_warning() {
     };
 
     let script = format!("terraform -version; '{}' init", real.display());
-    assert!(stderr(&fixture, &script).contains("--shims DIR"));
+    let succeeded = fixture.run(["exec", "sh", "-c", &format!("{script}; true")]).expect_code(0);
+    assert!(succeeded.stderr.contains("--shims DIR"), "{succeeded}");
+
+    let failed = stderr(&fixture, &script);
+    assert!(failed.contains("failed without") && !failed.contains("mise"), "{failed}");
 
     exec(&fixture, "--shims files").expect_code(0);
     for program in ["terraform", "files/terraform"] {
@@ -367,6 +371,22 @@ fn bypassing_the_shims_causes_a_warning() {
 
     fixture.cx.env("TERRAGRUNT_TFPATH", real);
     assert!(stderr(&fixture, "terraform plan").contains("set `TERRAGRUNT_TFPATH=terraform`"));
+}
+
+#[test]
+fn tool_given_by_its_path_gets_advice_about_that_path() {
+    let mut fixture = fixture();
+    let real = fixture.cx.path("bin/terraform").display().to_string();
+
+    let as_program = fixture.run(["exec", &real, "plan"]);
+    let as_option = fixture.run(["exec", "--", "sh", "-c", ":", &format!("--tf-path={real}")]);
+    fixture.cx.env("PATH", fixture.cx.home());
+    let without_shims = fixture.run(["exec", &real, "plan"]);
+
+    for outcome in [as_program, as_option, without_shims] {
+        assert!(outcome.stderr.contains("write `terraform` instead of"), "{outcome}");
+        assert!(!outcome.stderr.contains("version manager"), "{outcome}");
+    }
 }
 
 #[test]
