@@ -10,7 +10,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::{Arc, LazyLock};
 
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ExitCode, hint};
 use crate::serde_string::{deserialize_from_string, serialize_as_string};
 
 /// An operating system and an architecture, in Go's names. `Display` prints exactly the text that
@@ -128,6 +128,12 @@ pub struct PlatformError(pub(crate) String);
 
 impl Classify for PlatformError {
     fn classify(&self) -> Classification {
+        if self.0 == "*" || self.0.eq_ignore_ascii_case("all") {
+            let mirror =
+                hint!("only ", ["mirror", "--platform", "all"], " takes every published one");
+            return ExitCode::Usage.hint(hint!("list each platform that you use").and(mirror));
+        }
+
         let guess = self.0.trim().to_ascii_lowercase().replace(['/', '-'], "_");
         let guess = guess
             .parse()
@@ -156,6 +162,14 @@ mod tests {
             assert_eq!(Platform::parse_argument(text).unwrap_err().hints(), [hint]);
         }
         assert!(Platform::parse_argument("darwin_arm64").is_ok());
+    }
+
+    #[test]
+    fn hint_for_all_platforms_names_the_option_of_mirror() {
+        for text in ["all", "ALL", "*"] {
+            let hint = Platform::parse_argument(text).unwrap_err().hints()[0].to_string();
+            assert!(hint.contains("`provender mirror --platform all`"), "{hint}");
+        }
     }
 
     #[test]
