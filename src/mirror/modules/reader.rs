@@ -15,6 +15,7 @@ use provender_foundation::fs::{DiskError, RootedPath, open_file};
 use provender_foundation::hash::{CommitId, PackageIdentity, Sha256Digest};
 use provender_foundation::task::run_blocking;
 use provender_packages::module::{ModuleFetchError, ModuleFetcher, verify_checksum};
+use provender_packages::provider::AIR_GAP_HINT;
 use provender_protocols::git::{
     CommitLookup, GitCheckout, GitSource, LockedCommit, Refs, no_such_ref_error, source_errors,
 };
@@ -144,8 +145,9 @@ impl ModuleReader {
             CommitLookup::Found(commit) => return Ok(commit),
             CommitLookup::MissingLocked { locked, .. } => locked.id,
             CommitLookup::NoSuchRef => {
+                let update = "if it is new, update the mirror with `provender mirror`";
                 return Err(Diagnostic::from(no_such_ref_error(source))
-                    .hint_first("if it is new, update the mirror with `provender mirror`"));
+                    .hint_first(format!("{update}; {AIR_GAP_HINT}")));
             }
         };
 
@@ -188,7 +190,7 @@ impl ModuleReader {
                 "the mirror `{}` does not have `{name}`",
                 self.mirror.backend().location()
             ))
-            .hint("add it with `provender mirror --root DIR`")
+            .hint(format!("add it with `provender mirror --root DIR`; {AIR_GAP_HINT}"))
     }
 }
 

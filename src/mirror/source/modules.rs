@@ -8,11 +8,12 @@ use jiff::Timestamp;
 use tokio::sync::OnceCell;
 
 use provender_foundation::address::{ModuleAddr, PackageDir};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint};
 use provender_foundation::fs::RootedPath;
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{MirroredRelease, ModuleFetchError, ModuleFetcher, ModuleMirror};
+use provender_packages::provider::AIR_GAP_HINT;
 use provender_protocols::git::{GitSource, LockedCommit, Refs};
 use provender_protocols::registry::{AvailableModuleVersions, SpecifiedModule};
 
@@ -45,9 +46,13 @@ impl MirrorModules {
         if catalog.is_empty() {
             return Err(ExitCode::NotFound
                 .error(format!("the mirror `{}` does not have `{addr}`", self.reader.location))
-                .hint(hint!("add it with ", ["mirror", addr, "--to", self.reader.location])));
+                .hint(self.add_hint(&addr.to_string())));
         }
         Ok(())
+    }
+
+    fn add_hint(&self, module: &str) -> Hint {
+        hint!("add it with ", ["mirror", module, "--to", self.reader.location]).and(AIR_GAP_HINT)
     }
 
     /// The package of a listed version, and its file.
@@ -73,7 +78,7 @@ impl MirrorModules {
             let location = &self.reader.location;
             ExitCode::NotFound
                 .error(format!("the mirror `{location}` does not have `{addr}` {version}"))
-                .hint(hint!("list the versions with ", ["versions", addr, "--mirror", location]))
+                .hint(self.add_hint(&format!("{addr}@{version}")))
         })?;
         Ok((package.clone(), file))
     }

@@ -11,7 +11,8 @@ use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::Version;
 use provender_packages::provider::verify::TrustSource;
 use provender_packages::provider::{
-    ExpectedChecksums, PackageLocation, PackageMeta, PackageSource, SourceError, SourceTrust,
+    AIR_GAP_HINT, ExpectedChecksums, PackageLocation, PackageMeta, PackageSource, SourceError,
+    SourceTrust,
 };
 use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::Verdict;
@@ -94,7 +95,8 @@ impl ListedArchives {
         let archives = self.archives(addr).await?;
         if archives.is_empty() {
             let message = format!("the mirror `{}` does not have `{addr}`", self.reader.location);
-            let hint = hint!("add it with ", ["mirror", addr, "--to", self.reader.location]);
+            let hint = hint!("add it with ", ["mirror", addr, "--to", self.reader.location])
+                .and(AIR_GAP_HINT);
             return Err(SourceError::NotFound(ExitCode::NotFound.error(message).hint(hint)));
         }
 

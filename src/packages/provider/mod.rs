@@ -48,9 +48,9 @@ pub use select::version_selection::{
 pub use select::versions::{list_versions, report_registry_warnings};
 pub(crate) use source::AliasSource;
 pub use source::{
-    AcceptedLayouts, ChainedSource, DownloadUrl, ExpectedChecksums, FilesystemMirrorSource,
-    HashTrust, MirrorUse, NetworkMirrorSource, OfflineSource, OriginPolicy, OriginSource,
-    PackageLocation, PackageMeta, PackageSource, ReleaseChecksums, SourceChain, SourceError,
-    SourceFilter, SourceTrust, StoredArchive, find_packages,
+    AIR_GAP_HINT, AcceptedLayouts, ChainedSource, DownloadUrl, ExpectedChecksums,
+    FilesystemMirrorSource, HashTrust, MirrorUse, NetworkMirrorSource, OfflineSource, OriginPolicy,
+    OriginSource, PackageLocation, PackageMeta, PackageSource, ReleaseChecksums, SourceChain,
+    SourceError, SourceFilter, SourceTrust, StoredArchive, find_packages,
 };
 pub(crate) use source::{OciMirrorSource, PolicySource};

@@ -44,14 +44,19 @@ pub enum SourceError {
     Other(#[from] Diagnostic),
 }
 
+/// Follows the advice to add a package to a mirror, which needs the package's origin.
+pub const AIR_GAP_HINT: &str =
+    "in an air gap, add it outside, then use `mirror export` and `mirror import`";
+
 impl SourceError {
     /// The error for a package that a mirror lacks. It may have the version for other platforms.
     pub fn not_mirrored(id: &PackageId, mirror: &dyn Display, has_version: bool) -> Self {
         let release = format!("{}@{}", id.addr, id.version);
         let add =
             hint!("add it with ", ["mirror", release, "--platform", id.platform, "--to", mirror]);
-        let error =
-            ExitCode::NotFound.error(format!("the mirror `{mirror}` does not have {id}")).hint(add);
+        let error = ExitCode::NotFound
+            .error(format!("the mirror `{mirror}` does not have {id}"))
+            .hint(add.and(AIR_GAP_HINT));
 
         if has_version { Self::NoPlatform(error) } else { Self::NotFound(error) }
     }

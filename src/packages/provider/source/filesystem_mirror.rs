@@ -13,6 +13,7 @@ use provender_foundation::task::run_blocking;
 use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::Verdict;
 
+use crate::provider::AIR_GAP_HINT;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::filesystem_search::{LocalLayout, LocalPackage, find_packages};
 use crate::provider::source::package_meta::{
@@ -73,7 +74,7 @@ impl FilesystemMirrorSource {
             let add = hint!("add it with ", ["mirror", addr, "--to", self.root.user_display()]);
             let layout = "packages are expected at `HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH.zip` or `HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/`";
 
-            let error = ExitCode::NotFound.error(message).hint(add).hint(layout);
+            let error = ExitCode::NotFound.error(message).hint(add.and(AIR_GAP_HINT)).hint(layout);
             return Err(SourceError::NotFound(error));
         }
 

@@ -22,7 +22,7 @@ mod release_checksums;
 
 pub(crate) use alias_source::AliasSource;
 pub use chain::{ChainedSource, SourceChain, SourceFilter};
-pub use error::SourceError;
+pub use error::{AIR_GAP_HINT, SourceError};
 pub use filesystem_mirror::{AcceptedLayouts, FilesystemMirrorSource};
 pub use filesystem_search::find_packages;
 pub use network_mirror::NetworkMirrorSource;

@@ -103,7 +103,7 @@ fn hint_adds_a_provider_to_the_mirror() {
     run(&fixture, &format!("mirror {NET} --to mirror")).expect_code(0);
     fixture.root([("acme/dns", "")]);
 
-    assert_hint_works(&fixture, "install --mirror mirror", 12, "does not have");
+    assert_hint_works(&fixture, "install --mirror mirror", 12, "in an air gap, add it outside");
 }
 
 #[test]
@@ -112,7 +112,7 @@ fn hint_adds_a_module_to_the_mirror() {
     run(&fixture, &format!("mirror {NET} --to mirror")).expect_code(0);
     fixture.cx.write("main.tf", far());
 
-    assert_hint_works(&fixture, "install --mirror mirror", 12, "does not have");
+    assert_hint_works(&fixture, "install --mirror mirror", 12, "in an air gap, add it outside");
 }
 
 #[test]
