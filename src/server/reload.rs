@@ -27,7 +27,12 @@ struct Shared<T> {
     last_read: Mutex<LastRead>,
 }
 
-type Fallback<T> = Box<dyn Fn() -> T + Send + Sync>;
+/// What replaces a value whose files have become invalid.
+pub(crate) struct Fallback<T> {
+    pub(crate) make: Box<dyn Fn() -> T + Send + Sync>,
+    /// What the server has then done, e.g. `revoked the old signing secret`.
+    pub(crate) effect: &'static str,
+}
 
 struct LastRead {
     files: Vec<Option<FileState>>,
@@ -37,8 +42,8 @@ struct LastRead {
 /// A value whose files are invalid.
 pub(crate) struct Stale {
     pub(crate) name: &'static str,
-    /// Whether the server still uses the old value.
-    pub(crate) is_kept: bool,
+    /// That of its [`Fallback`]; `None` if the server still uses the old value.
+    pub(crate) effect: Option<&'static str>,
 }
 
 impl<T: Send + Sync + 'static> Reloadable<T> {
@@ -70,7 +75,8 @@ impl<T: Send + Sync + 'static> Reloadable<T> {
 
     /// `None` while its files are valid.
     pub(super) fn stale(&self) -> Option<Stale> {
-        let stale = Stale { name: self.0.name, is_kept: self.0.fallback.is_none() };
+        let effect = self.0.fallback.as_ref().map(|fallback| fallback.effect);
+        let stale = Stale { name: self.0.name, effect };
         (!self.0.last_read.lock().is_valid).then_some(stale)
     }
 
@@ -118,8 +124,10 @@ impl<T> Shared<T> {
 
         let (value, outcome) = match (result, &self.fallback) {
             (Ok(value), _) => (value, Reload::Replaced),
-            (Err(error), Some(fallback)) if is_changed => (fallback(), Reload::Revoked(error)),
-            (Err(_), Some(_)) => return Reload::StillRevoked,
+            (Err(error), Some(fallback)) if is_changed => {
+                ((fallback.make)(), Reload::FellBack { effect: fallback.effect, error })
+            }
+            (Err(_), Some(_)) => return Reload::StillInvalid,
             (Err(error), None) => return Reload::Kept(error),
         };
 
@@ -131,8 +139,8 @@ impl<T> Shared<T> {
 /// What has become of the old value.
 enum Reload {
     Replaced,
-    Revoked(Diagnostic),
-    StillRevoked,
+    FellBack { effect: &'static str, error: Diagnostic },
+    StillInvalid,
     Kept(Diagnostic),
 }
 
@@ -144,11 +152,11 @@ impl Reload {
                 on_reload();
                 tracing::info!("reloaded the {name}");
             }
-            Self::Revoked(error) => {
+            Self::FellBack { effect, error } => {
                 on_reload();
-                tracing::warn!("revoked the old {name}: {}", with_causes(&error));
+                tracing::warn!("{effect}: {}", with_causes(&error));
             }
-            Self::StillRevoked => {}
+            Self::StillInvalid => {}
             Self::Kept(error) => tracing::warn!("keeping the old {name}: {}", with_causes(&error)),
         }
     }

@@ -109,11 +109,14 @@ fn server_problems(state: &ServerState, usage: Option<&Usage>) -> Vec<Markup> {
     let mut stale = state.access.stale();
     stale.extend(state.tls.as_ref().and_then(Reloadable::stale));
     stale.extend(state.policy.stale());
-    for Stale { name, is_kept } in stale {
-        let effect = if is_kept { "still uses" } else { "has revoked" };
+    for Stale { name, effect } in stale {
+        let detail = match effect {
+            Some(effect) => format!("the server has {effect}"),
+            None => format!("the server still uses the old {name}"),
+        };
         problems.push(problem(
             &html! { "Cannot reload the " (name) },
-            &format!("the server {effect} the old {name}"),
+            &detail,
             "repair the file that the server's log names",
         ));
     }

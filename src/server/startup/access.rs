@@ -15,7 +15,7 @@ use provender_settings::environment::{
 };
 
 use crate::access::{AccessSources, LiveAccess, TokenFile, TokenLine};
-use crate::reload::Reloadable;
+use crate::reload::{Fallback, Reloadable};
 use crate::sign_in::{Issuer, SignInOptions};
 
 const MAX_FILE_LEN: u64 = 1 << 20;
@@ -82,9 +82,10 @@ fn load_tokens(path: &Path, has_sign_in: bool) -> Result<Reloadable<Vec<TokenLin
         move || read_token_file(&path).map(|file| file.lines).unwrap_or_default()
     };
 
+    let fallback =
+        Fallback { make: Box::new(valid_lines), effect: "kept only the tokens on valid lines" };
     let paths = vec![path.to_owned()];
-    let tokens =
-        Reloadable::load_with_fallback("tokens", paths, read, Some(Box::new(valid_lines)))?;
+    let tokens = Reloadable::load_with_fallback("tokens", paths, read, Some(fallback))?;
     if tokens.current().is_empty() && !has_sign_in {
         return Err(token_file_error(path).caused_by(&ExitCode::Usage.error("it has no token")));
     }
@@ -136,7 +137,9 @@ fn load_signing_secret(
         Ok(secret)
     };
 
-    Reloadable::load_with_fallback("signing secret", paths, read, Some(Box::new(random_secret)))
+    let fallback =
+        Fallback { make: Box::new(random_secret), effect: "revoked the old signing secret" };
+    Reloadable::load_with_fallback("signing secret", paths, read, Some(fallback))
 }
 
 fn random_secret() -> Vec<u8> {

@@ -131,7 +131,7 @@ fn invalid_secret_files_revoke_and_open_nothing() {
     };
 
     fixture.cx.write("tokens", format!("typo\n{KEPT}\n"));
-    server.wait_for_stderr("revoked the old tokens");
+    server.wait_for_stderr("kept only the tokens on valid lines");
     assert_eq!(statuses(&server), [401, 200, 200, 401]);
 
     fixture.cx.write("secret", "short");

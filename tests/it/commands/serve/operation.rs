@@ -44,7 +44,7 @@ fn tokens_follow_their_file_and_an_empty_one_opens_nothing() {
     let mut server = MirrorServer::start_with_token(&fixture.cx, &["mirror"]);
 
     fixture.cx.write("tokens", format!("{TOKEN}\ntypo\n"));
-    server.wait_for_stderr("revoked the old tokens");
+    server.wait_for_stderr("kept only the tokens on valid lines");
     assert!(page(&server, "").contains("Cannot reload the tokens"));
 
     fixture.cx.write("tokens", "");
