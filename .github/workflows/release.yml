@@ -52,6 +52,8 @@ jobs:
       - name: Compare the tag with the version
         if: github.ref_type == 'tag'
         run: test "$GITHUB_REF_NAME" = "v$VERSION"
+      - name: Find the version in the changelog
+        run: grep "^## $VERSION - " CHANGELOG.md
       - if: endsWith(matrix.target, 'musl')
         run: sudo apt-get update && sudo apt-get install -y --no-install-recommends musl-tools
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --no-self-update --target "$TARGET"
@@ -89,7 +91,13 @@ jobs:
         with:
           path: package
           merge-multiple: true
-      - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --generate-notes
+      - name: Take the notes from the changelog
+        run: |
+          version=${GITHUB_REF_NAME#v}
+          name=provender-$version-x86_64-unknown-linux-musl
+          tar -xzf "package/$name.tar.gz" "$name/CHANGELOG.md"
+          awk -v version="$version" '/^## / { found = $2 == version; next } found' "$name/CHANGELOG.md" >notes.md
+      - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes-file notes.md
       - name: Check the digests and join them
         run: cd package && sha256sum --check -- *.sha256 && cat -- *.sha256 >SHA256SUMS && rm -- *.sha256
       - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
