@@ -192,11 +192,11 @@ init() {
   case $tool in
   terraform | tofu)
     command="$tool -chdir=$1 init -input=false"
-    recipe="$command -lockfile=readonly"
+    recipe=$command
     ;;
   provender*)
     command="$tool exec -- $init_tool -chdir=$1 init -input=false"
-    recipe="$tool --tool $init_tool -C $1 install --locked && ${command/exec/--offline exec} -lockfile=readonly"
+    recipe="$tool --tool $init_tool -C $1 install --locked && ${command/exec/--offline exec}"
     ;;
   *) return ;;
   esac
