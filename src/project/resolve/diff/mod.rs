@@ -97,7 +97,8 @@ impl LockDiff {
 
             let note = |command| {
                 format!(
-                    "note: `{addr}` is unused but stays locked, as {reason}; `{command}` removes it"
+                    "note: `{addr}` is unused but stays locked, as {reason}; once nothing needs it, \
+                     run `{command}`, or `init -lockfile=readonly` will fail"
                 )
             };
             let for_all = note("provender lock --prune --recursive");

@@ -62,6 +62,7 @@ fn only_prune_removes_a_provider_that_may_be_needed() {
         for outcome in outcomes {
             let outcome = outcome.expect_code(0);
             assert!(outcome.stderr.contains(reason), "{file}: {outcome}");
+            assert!(outcome.stderr.contains("`init -lockfile=readonly` will fail"), "{outcome}");
         }
         assert!(is_locked(&fixture), "{file}");
 
