@@ -19,6 +19,9 @@ mod faults;
 #[cfg(test)]
 mod generated;
 #[cfg(test)]
+#[cfg(target_os = "linux")]
+mod guides;
+#[cfg(test)]
 mod hostile_input;
 #[cfg(all(test, unix))]
 mod interruption;

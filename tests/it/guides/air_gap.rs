@@ -1,0 +1,201 @@
+//! `docs/air-gap.md`, with one machine outside and others that cannot reach the registry.
+
+use crate::support::terraform::RealTool;
+use crate::support::{TestBucket, programs};
+
+use super::example::{self, NULL, NULL_RESOURCE, PROD, apply, both_tools, default_tool};
+use super::machine::Machine;
+use super::network::{Network, REAL_PROVIDERS};
+use super::page::{AIR_GAP, INTRODUCTION, Page};
+use super::recipe::Recipe;
+
+/// Both sides, and the recipes that later sections refer to.
+struct Fixture<'a> {
+    page: Page,
+    outside: Machine<'a>,
+    inside: Machine<'a>,
+    set_mirror: Recipe,
+    update: [Recipe; 4],
+}
+
+impl<'a> Fixture<'a> {
+    /// Follows the page up to the first import.
+    fn new(network: &'a Network, tool: &RealTool) -> Self {
+        let mut page = Page::read(AIR_GAP);
+        let outside = example::adopted(network, tool);
+        let inside = outside.air_gapped_clone();
+
+        let [set_mirror] = page.steps(INTRODUCTION);
+        outside.follow(&set_mirror);
+        inside.follow(&set_mirror);
+
+        let update = page.steps("Update the mirror");
+        let fixture = Self { page, outside, inside, set_mirror, update };
+        fixture.update_mirror();
+        fixture
+    }
+
+    fn update_mirror(&self) {
+        let [receipt, mirror, export, _] = &self.update;
+        self.inside.follow(receipt);
+        self.outside.follow(mirror);
+        self.inside.carry("receipt.json", &self.outside);
+
+        let exported = self.outside.follow(export);
+        self.outside.carry("update.tar", &self.inside);
+        self.import(&self.inside, &exported);
+    }
+
+    fn import(&self, site: &Machine<'_>, exported: &str) {
+        let [.., import] = &self.update;
+        site.follow_with_digest(import, exported);
+    }
+
+    /// An air-gapped machine with an empty mirror of its own.
+    fn new_site(&self) -> Machine<'a> {
+        let site = self.outside.air_gapped_clone();
+        site.follow(&self.set_mirror);
+        site
+    }
+
+    /// An air-gapped machine in [`PROD`] that uses the mirror of `site`.
+    fn client(&self, site: &Machine<'_>) -> Machine<'a> {
+        let mut client = self.outside.air_gapped_clone();
+        client.context.env("PROVENDER_MIRROR", site.context.path("mirror"));
+        client.cd(PROD);
+        client
+    }
+
+    #[track_caller]
+    fn assert_supplies(&self, site: &Machine<'_>, version: &str) {
+        let client = self.client(site);
+        client.run("provender install --locked");
+        client.assert_installed(PROD, "random", version);
+    }
+
+    fn use_mirror(&mut self) {
+        let [install, init, exec, serve] = self.page.steps("Use it");
+        self.client(&self.inside).follow_all(&[install, init]);
+        self.client(&self.inside).follow(&exec);
+        example::init_through_server(&self.inside, &self.inside.serve(&serve), PROD);
+
+        // The tool alone needs the registry.
+        self.client(&self.inside).try_run("terraform init").expect_code(1);
+    }
+
+    fn use_one_way_link(&mut self) {
+        let site = self.new_site();
+        let [first, later] = self.page.steps("Use a one-way link");
+        let send = |recipe: &Recipe| {
+            let exported = self.outside.follow(recipe);
+            self.outside.carry("update.tar", &site);
+            self.import(&site, &exported);
+        };
+
+        send(&first);
+        self.assert_supplies(&site, "3.6.3");
+
+        self.outside.run("provender mirror hashicorp/null@3.3.0");
+        send(&later);
+        assert!(site.run("provender versions hashicorp/null").contains("3.3.0"));
+    }
+
+    fn supply_a_site_on_small_media(&mut self) {
+        let site = self.new_site();
+        site.run("provender mirror receipt berlin.json");
+        site.carry("berlin.json", &self.outside);
+
+        let [export] = self.page.steps("Supply several sites");
+        let exported = self.outside.follow(&export);
+        self.outside.run("mv berlin.tar update.tar");
+
+        let [split, join] = self.page.steps("Use small media");
+        self.outside.follow(&split);
+        self.outside.carry("update.tar.part-aa", &site);
+        site.follow(&join);
+
+        self.import(&site, &exported);
+        self.assert_supplies(&site, "3.6.3");
+    }
+
+    fn upgrade_and_prune(&mut self) {
+        self.outside.network.publish_new_releases();
+        self.outside.follow_all(&self.page.section("Move to newer versions"));
+        self.update_mirror();
+        self.outside.git(&["commit", "--all", "--message=upgrade"]);
+        self.inside.git(&["pull"]);
+
+        let [prune] = self.page.steps("Deny and remove versions");
+        for side in [&self.outside, &self.inside] {
+            // A reader confirms on the terminal.
+            side.run(&format!("{} --yes", prune.commands.join("\n")));
+        }
+        self.assert_supplies(&self.inside, "3.7.2");
+    }
+
+    fn repair(&mut self) {
+        self.inside.run("echo damage | tee /srv/mirror/*/hashicorp/random/*3.7.2_linux_amd64.zip");
+
+        let [fix] = self.page.steps("Repair the mirror");
+        assert_ne!(self.inside.try_run(&fix.commands.join("\n")).code, 0);
+        self.update_mirror();
+
+        self.inside.follow(&fix);
+        self.assert_supplies(&self.inside, "3.7.2");
+    }
+
+    fn copy_from_bucket(&mut self) {
+        let mut gateway = self.outside.fresh_clone();
+        let bucket = TestBucket::start(&mut gateway.context);
+        let url = bucket.url("mirror");
+        gateway.run(&format!("provender mirror --recursive --to {url}"));
+
+        let [copy] = self.page.steps("Copy without a file");
+        gateway.run(&copy.commands.join("\n").replace("s3://outside/mirror", &url));
+        self.assert_supplies(&gateway, "3.7.2");
+    }
+}
+
+#[test]
+fn commands_work_in_order() {
+    for tool in both_tools() {
+        let network = Network::start();
+        let mut fixture = Fixture::new(&network, &tool);
+
+        fixture.use_mirror();
+        fixture.use_one_way_link();
+        fixture.supply_a_site_on_small_media();
+        fixture.upgrade_and_prune();
+        fixture.repair();
+        fixture.copy_from_bucket();
+        fixture.page.finish();
+    }
+}
+
+#[test]
+fn init_works_before_and_after_the_apply_that_removes_a_provider() {
+    let Some(_) = programs::from_variable(REAL_PROVIDERS) else { return };
+    let Some(tool) = default_tool() else { return };
+
+    let network = Network::start();
+    let mut fixture = Fixture::new(&network, &tool);
+    let [install, init, exec, _serve] = fixture.page.steps("Use it");
+    let initialize = || {
+        fixture.client(&fixture.inside).follow(&exec);
+
+        let client = fixture.client(&fixture.inside);
+        client.follow(&install);
+        client.follow(&init);
+        client
+    };
+    apply(&initialize(), "1 added");
+
+    // As the page says, the requirement stays until the resource is gone.
+    fixture.outside.edit("envs/prod/main.tf", NULL_RESOURCE, "");
+    fixture.outside.commit();
+    apply(&initialize(), "1 destroyed");
+
+    fixture.outside.edit("envs/prod/main.tf", NULL, "");
+    fixture.outside.commit();
+    initialize();
+}

@@ -1,0 +1,84 @@
+//! `docs/ci.md`, in a repository that has followed the guide to adoption.
+
+use serde_json::Value;
+
+use super::example::{self, PROD, default_tool};
+use super::job::{TOP, follow_hints};
+use super::machine::Machine;
+use super::network::Network;
+use super::page::{CI, INTRODUCTION, Page};
+
+#[test]
+fn commands_work_in_order() {
+    let Some(tool) = default_tool() else { return };
+    let mut page = Page::read(CI);
+    let network = Network::start();
+    let laptop = example::adopted(&network, &tool);
+
+    deploy(&mut page, &laptop, INTRODUCTION, PROD);
+    deploy(&mut page, &laptop, "GitHub Actions", TOP);
+    deploy(&mut page, &laptop, "GitLab CI", TOP);
+    deploy(&mut page, &laptop, "Make init faster", PROD);
+
+    laptop.fresh_clone().follow_all(&page.section("Check pull requests"));
+    check_a_missing_platform(&mut page, &laptop.fresh_clone());
+    laptop.fresh_clone().follow_all(&page.section("Check hashes"));
+    check_both_tools(&mut page, &laptop.fresh_clone());
+    deploy(&mut page, &laptop, "HCP Terraform and other hosted runners", PROD);
+
+    upgrade(&mut page, &laptop);
+    write_sbom(&mut page, &laptop.fresh_clone());
+    for section in ["pre-commit", "Renovate and Dependabot", "Keep the cache small"] {
+        laptop.follow_all(&page.section(section));
+    }
+    page.finish();
+}
+
+fn deploy(page: &mut Page, laptop: &Machine<'_>, section: &str, dir: &str) {
+    let runner = laptop.fresh_clone();
+    runner.cd(dir);
+    runner.follow_all(&page.section(section));
+
+    runner.assert_installed(PROD, "random", "3.6.3");
+    assert!(runner.has("envs/prod/.terraform/terraform.tfstate"), "`{section}` set up no backend");
+}
+
+fn check_a_missing_platform(page: &mut Page, laptop: &Machine<'_>) {
+    laptop.run("rm envs/*/.terraform.lock.hcl && provender lock --platform linux_amd64");
+
+    let [check] = page.steps("Check lock files");
+    follow_hints(laptop, &laptop.try_run(&check.commands.join("\n")).expect_code(11));
+    laptop.follow(&check);
+}
+
+fn check_both_tools(page: &mut Page, laptop: &Machine<'_>) {
+    laptop.edit("provender.hcl", "\"terraform\"", "\"tofu\"");
+    laptop.context.write("legacy/provender.hcl", "tool = \"terraform\"\n");
+    example::write_module(laptop, "legacy/app");
+    laptop.run("rm */*/.*.lock.hcl && provender lock");
+    laptop.commit();
+
+    laptop.fresh_clone().follow_all(&page.section("Repositories with both tools"));
+}
+
+/// After a new release, the scheduled check fails until the scheduled upgrade is merged.
+fn upgrade(page: &mut Page, laptop: &Machine<'_>) {
+    laptop.network.publish_new_releases();
+
+    let [outdated, check] = page.steps("Look for new versions");
+    assert!(laptop.follow(&outdated).contains("3.7.2"));
+    laptop.fresh_clone().try_run(&check.commands.join("\n")).expect_code(11);
+
+    let bot = laptop.fresh_clone();
+    bot.follow_all(&page.section("Open a pull request with upgrades"));
+    assert!(bot.run("cat \"$RUNNER_TEMP/summary.md\"").contains("3.7.2"));
+    bot.commit();
+    bot.fresh_clone().follow(&check);
+}
+
+fn write_sbom(page: &mut Page, runner: &Machine<'_>) {
+    runner.follow_all(&page.section("Write an SBOM"));
+
+    let sbom: Value = serde_json::from_str(&runner.context.read("sbom.cdx.json")).unwrap();
+    assert_eq!(sbom["bomFormat"], "CycloneDX");
+}

@@ -1,0 +1,21 @@
+//! Runs the commands of the README and of the guides, in a shell and with the real tools.
+//!
+//! The commands come from the pages. A test supplies only what the prose asks of the reader, such
+//! as carrying a file to another machine, and checks what the prose promises. [`skipped`] lists the
+//! commands that do not run.
+
+mod example;
+mod job;
+mod machine;
+mod network;
+mod page;
+mod recipe;
+mod skipped;
+
+mod adopt;
+mod air_gap;
+mod changes;
+mod ci;
+mod first_steps;
+mod readme;
+mod spoilt;
