@@ -2,15 +2,16 @@
 //!
 //! [`Secret`] and [`RedactedUrl`] print a mask, so that a log line or an error cannot leak a secret
 //! by accident. `redact` masks passwords and signed queries in any text. `known` masks secrets that
-//! only their value identifies.
+//! only their value identifies, and `path_token` finds possible ones in the path of a URL.
 
 mod known;
+mod path_token;
 mod redact;
 mod redacted_url;
 mod sanitize;
 mod value;
 
-pub use known::{excerpt, redact_known_secrets, register_path_tokens};
+pub use known::{excerpt, redact_known_secrets, register_path_tokens, sent_path_tokens};
 pub(crate) use redact::without_credentials;
 pub use redact::{Redacted, may_have_secrets, redact, redact_url};
 pub use redacted_url::RedactedUrl;

@@ -116,10 +116,12 @@ fn secrets_in_header(header: &str) -> impl Iterator<Item = Secret> {
 /// be a valid URL.
 pub fn secrets_in_address(address: &str) -> Vec<Secret> {
     let rest = address.split_once("://").map_or(address, |(_, rest)| rest);
-    let (credentials, _) = rest.rsplit_once('@').unwrap_or_default();
+    let (credentials, location) = rest.rsplit_once('@').unwrap_or_default();
     let (user, password) = credentials.split_once(':').unwrap_or((credentials, ""));
 
-    let secrets = [password].into_iter().chain(looks_like_token(user).then_some(user));
+    // Some hosts use the owner of the repository as the user name.
+    let is_token = looks_like_token(user) && !location.split('/').any(|segment| segment == user);
+    let secrets = [password].into_iter().chain(is_token.then_some(user));
     let forms = secrets.flat_map(|secret| {
         let decoded = unescape(secret).map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
         // Git takes what follows an unescaped delimiter for the host, and prints that.
@@ -194,5 +196,13 @@ mod tests {
             let secrets = secrets_in_address(address);
             assert_eq!(secrets.iter().map(Secret::expose).collect::<Vec<_>>(), expected);
         }
+    }
+
+    #[test]
+    fn owner_of_the_repository_is_not_a_secret() {
+        let user = "acme-platform-engineering";
+
+        assert_eq!(secrets_in_address(&format!("https://{user}@h.test/{user}/net")), []);
+        assert_ne!(secrets_in_address(&format!("https://{user}@h.test/acme/net")), []);
     }
 }

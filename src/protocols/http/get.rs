@@ -6,7 +6,7 @@ use reqwest::Method;
 use reqwest::header::{ACCEPT, ACCEPT_ENCODING, HeaderMap, HeaderName, HeaderValue};
 use url::Url;
 
-use provender_foundation::secret::{RedactedUrl, Secret};
+use provender_foundation::secret::{RedactedUrl, Secret, sent_path_tokens};
 
 use crate::http::attempt::{
     AttemptError, OutgoingRequest, ResponseStream, send_following_redirects, waiting_for,
@@ -165,6 +165,12 @@ impl Client {
 
             let mut response =
                 read_response(stream, request.max_size, request.overflow, timeouts).await?;
+
+            if !response.is_success() {
+                for token in sent_path_tokens(&request.url) {
+                    response.body = token.redact_bytes(response.body);
+                }
+            }
 
             let secrets = request.bearer.cloned().into_iter().chain(url_secrets(&request.url));
             for secret in secrets {
