@@ -20,11 +20,12 @@ const MASK: &str = "***";
 const PUNCTUATION: &str = "\"'`#=:,?!&|<>()[]{}$%*+/\\";
 
 /// Blocks whose labels are shown.
-const BLOCKS: [&str; 13] = [
+const BLOCKS: [&str; 14] = [
     "allow",
     "check",
     "data",
     "deny",
+    "deprecate",
     "ephemeral",
     "module",
     "output",
@@ -36,15 +37,20 @@ const BLOCKS: [&str; 13] = [
     "backend",
 ];
 
-/// Arguments whose strings are shown, apart from the secrets in URLs.
-const ARGUMENTS: [&str; 12] = [
+/// Arguments whose values are shown, apart from the secrets in URLs.
+const ARGUMENTS: [&str; 17] = [
     "alias",
     "constraints",
     "exclude",
     "hash",
     "hashes",
+    "latest",
     "min_age",
+    "not_after",
+    "per",
     "platforms",
+    "reason",
+    "recursive",
     "required_version",
     "source",
     "tool",
@@ -178,6 +184,9 @@ impl<'t> TokenFilter<'t> {
     }
 
     fn mask_word<'w>(&mut self, word: &'w str, rest: &str) -> &'w str {
+        // More text after a value without quotes may be the rest of a login.
+        let is_value =
+            self.shows_strings && self.previous == "=" && ["", "}"].contains(&rest.trim());
         let is_block = self.previous.is_empty() && (BLOCKS.contains(&word) || rest.trim() == "{");
         let is_argument = self.may_begin_item() && is_assignment(rest);
         self.shows_strings = (is_block && rest.trim_start().starts_with('"'))
@@ -186,7 +195,11 @@ impl<'t> TokenFilter<'t> {
         let is_code = KEYWORDS.contains(&word)
             || REFERENCES.iter().any(|start| word.starts_with(start))
             || (rest.starts_with('(') && word.bytes().all(|byte| byte.is_ascii_lowercase()));
-        if is_block || is_argument || is_code || self.quotes(word) { word } else { MASK }
+        if is_block || is_argument || is_value || is_code || self.quotes(word) {
+            word
+        } else {
+            MASK
+        }
     }
 
     fn may_begin_item(&self) -> bool {
@@ -233,6 +246,9 @@ mod tests {
             (r#"source = f("hunter2")"#, r#"source = f("***")"#),
             (r#"password = "hun\"ter2""#, r#"password = "***""#),
             (r#"password "hunter2""#, r#"*** "***""#),
+            (r#"latest = "two""#, r#"latest = "two""#),
+            ("latest = 0", "latest = 0"),
+            ("source = hunter2:x@h", "source = ***:***"),
             ("password = hunter2", "password = ***"),
             (r#"a = "${f("hunter2")}""#, r#"a = "***"***"***""#),
             (r#"  "hunter2" : null"#, r#"  "***" : null"#),
