@@ -39,12 +39,16 @@ pub(super) fn paint(text: &str, code: &str, colour: Colour) -> String {
 }
 
 /// The parts of a line, and whether each is a name. A literal with a space, such as a command,
-/// keeps its backticks, since nothing else would show its end without colour.
+/// keeps its backticks, since nothing else would show its end without colour. So does a name that
+/// repeats the word before it, as in "the mirror `mirror`".
 fn split_names(mut line: &str) -> Vec<(&str, bool)> {
     let mut parts = Vec::new();
     while let Some((before, rest)) = line.split_once('`') {
+        let previous_word = before.split_whitespace().next_back();
         match rest.split_once('`') {
-            Some((name, after)) if !name.is_empty() && !name.contains(' ') => {
+            Some((name, after))
+                if !name.is_empty() && !name.contains(' ') && previous_word != Some(name) =>
+            {
                 parts.extend([(before, false), (name, true)]);
                 line = after;
             }
@@ -80,5 +84,11 @@ mod tests {
             assert!(!result_line("`::error`", colour).contains("::"));
             assert!(!result_line("#`#vso[x]`", colour).contains("##"));
         }
+    }
+
+    #[test]
+    fn name_that_repeats_its_noun_keeps_its_backticks() {
+        let line = result_line("the mirror `mirror` does not have `a/b`", Colour::Off);
+        assert_eq!(line, "the mirror `mirror` does not have a/b");
     }
 }
