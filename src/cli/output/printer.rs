@@ -22,7 +22,7 @@ use crate::output::lines::{Lines, sanitize_json, sanitize_line, sanitize_url};
 use crate::output::snippet;
 use crate::output::style::{paint, result_line};
 use crate::output::terminal::{stderr_width, stdout_width};
-use crate::output::wrap::message_lines;
+use crate::output::wrap::{command_lines, message_lines, wrap};
 
 /// How long a repeated warning is suppressed. A server runs for months, so it must warn again.
 const WARNING_INTERVAL: Duration = Duration::from_secs(10 * 60);
@@ -173,6 +173,13 @@ impl Printer {
         self.write_stdout(&lines.into().into_iter().map(styled).collect::<String>());
     }
 
+    /// Like [`Self::result`], for sentences, which wrap in a terminal.
+    pub(crate) fn sentences(&self, lines: impl Into<Lines>) {
+        let width = stdout_width();
+        let wrapped = lines.into().into_iter().flat_map(|line| wrap(&sanitize_line(&line), width));
+        self.result(wrapped.collect::<Lines>());
+    }
+
     /// Adds to what [`Self::print_changes`] prints.
     pub(super) fn record_change(&self, add: impl FnOnce(&mut Changes)) {
         add(&mut self.changes.lock());
@@ -212,11 +219,22 @@ impl Printer {
 
     /// Prints what a run has done on stdout, unless `-q` or another format than text is given.
     pub(crate) fn summary(&self, lines: impl Into<Lines>) {
-        if self.options.verbosity >= Verbosity::Normal && self.options.format == Format::Text {
+        if self.shows_summary() {
             let width = stdout_width();
             let wrapped = lines.into().into_iter().flat_map(|line| message_lines("", &line, width));
             self.result(wrapped.collect::<Lines>());
         }
+    }
+
+    /// Like [`Self::summary`], for a line that is a shell command.
+    pub(crate) fn command(&self, line: &str) {
+        if self.shows_summary() {
+            self.output(Lines::from_iter(command_lines(&sanitize_line(line), stdout_width())));
+        }
+    }
+
+    fn shows_summary(&self) -> bool {
+        self.options.verbosity >= Verbosity::Normal && self.options.format == Format::Text
     }
 
     /// Prints trusted text, such as a man page, on stdout without escaping.

@@ -24,16 +24,16 @@ impl Report for CacheListing {
     fn print_text(&self, printer: &Printer) {
         printer.output(provider_lines(&self.contents.archives));
         printer.output(cached_module_lines(&self.contents.modules));
-        printer.result(cache_totals(&self.cache));
+        printer.sentences(cache_totals(&self.cache));
     }
 }
 
 impl Report for CacheVerifyReport {
     fn print_text(&self, printer: &Printer) {
         if self.findings.is_empty() {
-            printer.result(format!("no problems found: {}", cache_totals(&self.cache)));
+            printer.sentences(format!("no problems found: {}", cache_totals(&self.cache)));
         } else {
-            printer.result(self.findings.iter().map(cache_finding_line).collect::<Lines>());
+            printer.sentences(self.findings.iter().map(cache_finding_line).collect::<Lines>());
         }
     }
 
@@ -59,7 +59,7 @@ impl Report for CacheGcReport {
         if self.redundant_bytes > 0 {
             let verb = if is_dry_run { "would remove" } else { "removed" };
             let size = format_bytes(self.redundant_bytes);
-            printer.result(format!("{verb} {size} of redundant files"));
+            printer.sentences(format!("{verb} {size} of redundant files"));
         }
 
         let label = if is_dry_run { "would remain" } else { "remaining" };

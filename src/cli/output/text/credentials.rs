@@ -10,13 +10,13 @@ use crate::output::{Lines, Printer, Report, Table};
 
 impl Report for LoginOutcome {
     fn print_text(&self, printer: &Printer) {
-        printer.result(login_lines(self));
+        printer.sentences(login_lines(self));
     }
 }
 
 impl Report for LogoutOutcome {
     fn print_text(&self, printer: &Printer) {
-        printer.result(logout_lines(self));
+        printer.sentences(logout_lines(self));
     }
 }
 

@@ -9,7 +9,7 @@ use crate::output::{Lines, Printer, Report};
 
 impl Report for ExplainReport {
     fn print_text(&self, printer: &Printer) {
-        printer.result(explanation_lines(self));
+        printer.sentences(explanation_lines(self));
     }
 
     fn errors(&self) -> Vec<Diagnostic> {

@@ -17,6 +17,14 @@ pub(crate) fn print_server_start(printer: &Printer, start: &ServerStart) {
     };
 
     let text = [format!("Upstreams: {upstreams}"), format!("Rules: {rules}"), String::new()];
-    let lines = text.iter().map(String::as_str).chain(start.instructions.lines());
-    printer.summary(lines.collect::<Lines>());
+    printer.summary(Lines::from_iter(text));
+
+    // The commands are the indented lines.
+    for line in start.instructions.lines() {
+        if line.starts_with(' ') {
+            printer.command(line);
+        } else {
+            printer.summary(line);
+        }
+    }
 }
