@@ -16,6 +16,7 @@ mod credentials_helper;
 mod definition;
 mod embedded;
 mod help;
+mod help_wrapping;
 mod interrupt;
 mod manual;
 mod operands;

@@ -11,6 +11,7 @@ use provender_foundation::diagnostic::{ExitCode, Hint, hint};
 use crate::compatibility::compat_hint;
 use crate::definition::{Cli, innermost_command};
 use crate::help::command_with_help;
+use crate::help_wrapping::{protect_spaces, restore_spaces};
 use crate::output::{Format, is_safe_line};
 use crate::runtime::{finish, plain_printer};
 
@@ -18,7 +19,8 @@ use crate::runtime::{finish, plain_printer};
 /// unchanged, unless that could break the layout, the format is JSON or there is a better hint.
 pub(super) fn report_usage(args: &[OsString], error: clap::Error) -> process::ExitCode {
     // The help layout is built only here, so that valid command lines do not pay for it.
-    let mut error = command_with_help().try_get_matches_from(args).err().unwrap_or(error);
+    let parsed = protect_spaces(command_with_help()).try_get_matches_from(args);
+    let mut error = parsed.err().map_or(error, restore_spaces);
     if is_help_or_version(&error) {
         return print_clap_message(&error);
     }
