@@ -3,11 +3,12 @@
 //! A command returns a `Report`, which `report` prints in the chosen format.
 //! `Printer` writes to stdout and stderr, and `Lines` escapes untrusted text for it. `text` and
 //! `json` format the results of commands, `error_report` and `snippet` format errors, and
-//! `progress` draws the bars. `abbreviation`, `wrap` and `table` make text fit the screen.
-//! `dialog` and `prompt` read input during a login.
+//! `progress` draws the bars. `abbreviation`, `wrap`, `table` and `column` make text fit the
+//! screen. `dialog` and `prompt` read input during a login.
 
 mod abbreviation;
 mod changes;
+mod column;
 mod dialog;
 mod error_report;
 mod json;

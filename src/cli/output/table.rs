@@ -1,35 +1,35 @@
-//! Tables without borders or colours. In a terminal, cells wrap between words so that the table fits;
-//! in a pipe, each row is one line.
-
-use comfy_table::presets::NOTHING;
-use comfy_table::{ColumnConstraint, ContentArrangement, Width};
+//! Tables without borders or colours. In a pipe, each row is one line with all columns.
+//!
+//! In a terminal, cells wrap between words, and empty columns are left out. After a word that is too
+//! long for its column, only that row continues on the next line.
 
 use provender_foundation::address::short_source;
 
 use crate::output::abbreviation::{abbreviate, is_verbose};
+use crate::output::column::{Column, GAP, cell_lines, shrink, total_width};
 use crate::output::lines::{Lines, sanitize_line};
 use crate::output::terminal::stdout_width;
+use crate::output::wrap::{length, wrap};
 
 /// Longer cells are cut, except with `-v`; the JSON report has the full text.
 const MAX_CELL_CHARS: usize = 400;
-
-/// The space between columns.
-const GAP: u16 = 2;
-
-const INDENT: &str = "  ";
-
-/// Marks the end of a row. No cell has this character, since cells are escaped.
-const ROW_END: &str = "\u{2800}";
 
 /// A header and rows of text. Cells are escaped and abbreviated as they are added.
 #[derive(Debug, Clone)]
 pub(crate) struct Table {
     rows: Vec<Vec<String>>,
+    optional: &'static [&'static str],
 }
 
 impl Table {
     pub(crate) fn new(header: &[&str]) -> Self {
-        Self { rows: vec![header.iter().map(|&title| title.to_owned()).collect()] }
+        Self { rows: vec![header.iter().map(|&title| title.to_owned()).collect()], optional: &[] }
+    }
+
+    /// Names the columns that a narrow terminal leaves out without `-v`, the least important first.
+    /// In these, `-` counts as empty.
+    pub(crate) fn with_optional(self, titles: &'static [&'static str]) -> Self {
+        Self { optional: titles, ..self }
     }
 
     /// Adds a row. Missing cells are empty. Long cells are cut, because their text may come from a
@@ -51,81 +51,88 @@ impl Table {
         self.render_within(stdout_width())
     }
 
-    /// Lines of at most `width` columns, without trailing spaces. No word is split, so that it can be
-    /// read and copied. If the words do not fit side by side, the widest column becomes a heading
-    /// above its rows.
+    /// Lines without trailing spaces. Only a single word can be wider than `width`.
     pub(super) fn render_within(&self, width: Option<usize>) -> Lines {
-        let words = longest_words(&self.rows);
-        let needed =
-            words.iter().map(|word| word + usize::from(GAP)).sum::<usize>() - usize::from(GAP);
-        let widest = (0..words.len()).max_by_key(|column| words[*column]);
-
-        match (width, widest) {
-            (Some(width), Some(widest)) if needed > width && words.len() > 1 => {
-                self.render_with_headings(widest, width)
-            }
-            _ => self.rows_within(width).into_iter().flatten().collect(),
-        }
+        self.rows_within(width).into_iter().flatten().collect()
     }
 
-    fn render_with_headings(&self, column: usize, width: usize) -> Lines {
-        let mut rest = self.clone();
-        let take = |row: &mut Vec<String>| {
-            if column < row.len() { row.remove(column) } else { String::new() }
-        };
-        let headings: Vec<String> = rest.rows.iter_mut().map(take).collect();
-        let rows = rest.rows_within(Some(width.saturating_sub(INDENT.len())));
-
-        let mut lines = Lines::default();
-        for (index, (heading, row)) in headings.iter().zip(rows).enumerate() {
-            if index == 0 || *heading != headings[index - 1] {
-                lines.push(heading);
-            }
-            lines.extend(row.iter().map(|line| format!("{INDENT}{line}")));
+    /// The lines of the header, of each row, and of a note if columns did not fit.
+    pub(super) fn rows_within(&self, width: Option<usize>) -> Vec<Vec<String>> {
+        let mut columns: Vec<_> = (0..self.rows[0].len()).map(|index| self.column(index)).collect();
+        let mut omitted = Vec::new();
+        if let Some(width) = width {
+            columns.retain(|column| !self.is_blank(column));
+            omitted = self.remove_optional(&mut columns, width);
+            shrink(&mut columns, width);
         }
-        lines
+
+        let limit = width.unwrap_or(usize::MAX);
+        let mut rows: Vec<_> =
+            (0..self.rows.len()).map(|row| row_lines(&columns, row, limit)).collect();
+        if !omitted.is_empty() {
+            rows.push(wrap(&format!("(more columns with -v: {})", omitted.join(", ")), width));
+        }
+        rows
     }
 
-    /// The lines of each row.
-    fn rows_within(&self, width: Option<usize>) -> Vec<Vec<String>> {
-        // A line between the rows shows where each of them ends.
-        let mut table = comfy_table::Table::new();
-        table
-            .load_style(NOTHING)
-            .add_rows(self.rows.iter().flat_map(|row| [row.clone(), vec![ROW_END.to_owned()]]));
+    fn column(&self, index: usize) -> Column<'_> {
+        Column::new(self.rows.iter().map(|row| row.get(index).map_or("", String::as_str)).collect())
+    }
 
-        for (column, word) in table.column_iter_mut().zip(longest_words(&self.rows)) {
-            let padding = if column.index == 0 { 0 } else { GAP };
-            let minimum = u16::try_from(word).unwrap_or_default() + padding;
-            column.set_padding((padding, 0));
-            column.set_constraint(ColumnConstraint::LowerBoundary(Width::Fixed(minimum)));
-        }
-        if let Some(width) = width.and_then(|width| u16::try_from(width).ok()) {
-            table.set_content_arrangement(ContentArrangement::Dynamic).set_width(width);
+    fn is_blank(&self, column: &Column<'_>) -> bool {
+        let is_optional = self.optional.contains(&column.title());
+        column.has_only(if is_optional { &["", "-"] } else { &[""] })
+    }
+
+    /// Removes optional columns until most rows fit, and returns their titles.
+    fn remove_optional(&self, columns: &mut Vec<Column<'_>>, width: usize) -> Vec<&'static str> {
+        let mut removed = Vec::new();
+        for &title in self.optional {
+            if is_verbose() || total_width(columns.iter().map(Column::usual_width)) <= width {
+                break;
+            }
+
+            if let Some(index) = columns.iter().position(|column| column.title() == title) {
+                columns.remove(index);
+                removed.push(title);
+            }
         }
 
-        let lines: Vec<String> = table.lines().map(|line| line.trim_end().to_owned()).collect();
-        lines.split(|line| line == ROW_END).take(self.rows.len()).map(<[String]>::to_vec).collect()
+        removed
     }
 }
 
-/// The length of the longest word in each column.
-fn longest_words(rows: &[Vec<String>]) -> Vec<usize> {
-    let longest = |column: usize| {
-        let cells = rows.iter().filter_map(|row| row.get(column));
-        let words = cells.flat_map(|cell| words(cell));
-        words.map(|word| word.chars().count()).max().unwrap_or(0)
-    };
+/// The lines of the row with this index.
+fn row_lines(columns: &[Column<'_>], row: usize, limit: usize) -> Vec<String> {
+    let mut lines = vec![String::new()];
+    let mut first_line = 0;
+    let mut start = 0;
 
-    (0..rows.iter().map(Vec::len).max().unwrap_or(0)).map(longest).collect()
-}
+    for column in columns {
+        let mut index = first_line;
+        for text in
+            cell_lines(column.cells[row], column.width).iter().filter(|text| !text.is_empty())
+        {
+            // A word that would cross the edge of the terminal moves left, on a line of its own.
+            let indent = start.min(limit.saturating_sub(length(text)));
+            if indent < start {
+                index = lines.len();
+            }
 
-/// A size with its unit counts as one word.
-fn words(cell: &str) -> Vec<&str> {
-    match cell.split_once(' ') {
-        Some((_, "B" | "KiB" | "MiB" | "GiB")) => vec![cell],
-        Some(_) | None => cell.split([' ', '\n']).collect(),
+            lines.resize(lines.len().max(index + 1), String::new());
+            let padding = " ".repeat(indent.saturating_sub(length(&lines[index])));
+            lines[index].extend([padding.as_str(), text]);
+
+            index += 1;
+            if length(text) > column.width {
+                first_line = index;
+            }
+        }
+
+        start += column.width + GAP;
     }
+
+    lines
 }
 
 #[cfg(test)]
@@ -169,19 +176,61 @@ mod tests {
         }
     }
 
-    #[test]
-    fn column_that_does_not_fit_becomes_a_heading() {
-        let mut table = Table::new(&["action", "address", "platform"]);
-        for platform in ["darwin_arm64", "linux_amd64"] {
-            table.add_row(
-                ["fetch", "tf.example.com/acme/net", platform].map(str::to_owned).to_vec(),
-            );
+    fn table<const N: usize>(header: [&str; N], rows: &[[&str; N]]) -> Table {
+        let mut table = Table::new(&header);
+        for row in rows {
+            table.add_row(row.map(str::to_owned).to_vec());
         }
+        table
+    }
 
-        assert_eq!(table.render_within(Some(45)).to_string().lines().count(), 3);
-        assert_eq!(
-            table.render_within(Some(44)).to_string(),
-            "address\n  action  platform\ntf.example.com/acme/net\n  fetch   darwin_arm64\n  fetch   linux_amd64\n"
-        );
+    #[test]
+    fn long_address_folds_only_its_own_row() {
+        let rows = [
+            ["acme/net", "1.0.0", "2.0.0"],
+            ["example.com/acme/a-very-long-name", "v1", "v2"],
+            ["acme/vpc/aws", "1.1.0", "1.2.0"],
+        ];
+        let expected = "\
+address       current  newest
+acme/net      1.0.0    2.0.0
+example.com/acme/a-very-long-name
+              v1       v2
+acme/vpc/aws  1.1.0    1.2.0
+";
+
+        let table = table(["address", "current", "newest"], &rows);
+        assert_eq!(table.render_within(Some(40)).to_string(), expected);
+    }
+
+    #[test]
+    fn every_width_keeps_all_words_and_fits() {
+        let row = [
+            "fetch",
+            "example.com/acme/a-long-name",
+            "darwin_arm64, linux_amd64",
+            "envs/production/network",
+        ];
+        let table = table(["action", "address", "platforms", "by"], &[row]);
+
+        for width in 1..100 {
+            let text = table.render_within(Some(width)).to_string();
+            let words: Vec<_> = text.split_whitespace().collect();
+
+            assert!(row.join(" ").split(' ').all(|word| words.contains(&word)), "{text}");
+            assert!(text.lines().all(|line| line.len() <= width || !line.contains(' ')), "{text}");
+        }
+    }
+
+    #[test]
+    fn only_a_terminal_leaves_out_columns() {
+        let row = ["example.com/acme/network", "", "-", "2026-01-01"];
+        let table = table(["address", "platform", "by", "signed"], &[row; 3])
+            .with_optional(&["by", "signed"]);
+        let text = |width| table.render_within(width).to_string();
+
+        assert!(text(None).contains("platform  by  signed\n"));
+        assert!(text(Some(80)).starts_with("address                   signed\n"));
+        assert!(text(Some(30)).ends_with("network\n(more columns with -v: signed)\n"));
     }
 }

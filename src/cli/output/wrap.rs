@@ -3,6 +3,8 @@
 //! What a user may copy stays usable: a word or a literal in backticks is never split, except that
 //! a command continues after a backslash.
 
+use unicode_width::UnicodeWidthStr as _;
+
 use crate::output::abbreviation::abbreviate;
 use crate::output::lines::sanitize_line;
 
@@ -93,7 +95,7 @@ impl WrappedLines {
 }
 
 /// Splits text at the spaces outside of backticks. A last backtick that opens nothing is ignored.
-fn phrases(text: &str) -> impl Iterator<Item = &str> {
+pub(super) fn phrases(text: &str) -> impl Iterator<Item = &str> {
     let mut remaining = text.matches('`').count();
     let mut is_in_literal = false;
 
@@ -153,8 +155,9 @@ fn shell_words(command: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-fn length(text: &str) -> usize {
-    text.chars().count()
+/// The number of columns that a terminal needs for the text.
+pub(super) fn length(text: &str) -> usize {
+    text.width()
 }
 
 #[cfg(test)]

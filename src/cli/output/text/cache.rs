@@ -8,8 +8,8 @@ use provender_packages::cache::{
 use provender_packages::report::{WriteMode, format_bytes, pluralize};
 
 use crate::output::lines::Lines;
-use crate::output::progress::describe_verdict;
 use crate::output::table::Table;
+use crate::output::text::mirror::verdict_cell;
 use crate::output::text::source_order::SourceSortKey;
 use crate::output::text::summary::plan_lines;
 use crate::output::{Printer, Report};
@@ -109,7 +109,7 @@ fn provider_lines(entries: &[CachedProvider]) -> Lines {
             id.version.to_string(),
             id.platform.to_string(),
             format_bytes(entry.bytes()),
-            describe_verdict(verdict),
+            verdict_cell(verdict),
         ]);
     }
 

@@ -14,8 +14,10 @@ use provender_mirror::{
 };
 use provender_packages::report::{Summary, format_bytes, pluralize};
 use provender_protocols::login::LoginDialog;
+use provender_protocols::signature::Verdict;
 use provender_server::SettingsReport;
 
+use crate::output::abbreviation::is_verbose;
 use crate::output::lines::Lines;
 use crate::output::progress::describe_verdict;
 use crate::output::table::Table;
@@ -250,7 +252,7 @@ fn mirror_lines(entries: &[ListedEntry]) -> Lines {
 
 fn own_table(entries: &[&ListedEntry]) -> Lines {
     let headers = ["address", "version", "platforms", "size", "published", "by", "from"];
-    let mut table = Table::new(&headers);
+    let mut table = Table::new(&headers).with_optional(&["from", "by", "size", "platforms"]);
     for entry in entries {
         let Some(Provenance { date, token, source }) = &entry.provenance else { continue };
 
@@ -275,9 +277,16 @@ fn source_cell(source: &ReleaseSource) -> String {
 fn mirrored_table(listed: &[&ListedEntry]) -> Lines {
     let headers =
         ["address", "version", "platforms", "size", "verified as", "signed", "requested", "by"];
-    let mut table = Table::new(&headers);
+    let mut table = Table::new(&headers).with_optional(&[
+        "signed",
+        "by",
+        "requested",
+        "verified as",
+        "size",
+        "platforms",
+    ]);
     for entry in listed {
-        let verdict = entry.verdict.as_ref().map(describe_verdict);
+        let verdict = entry.verdict.as_ref().map(verdict_cell);
         let signed = entry.signed.map(|time| Offset::UTC.to_datetime(time).date());
         let signature = [or_dash(verdict), or_dash(signed)];
         table.add_row([&content_cells(entry)[..], &signature, &request_cells(entry)].concat());
@@ -289,7 +298,7 @@ fn mirrored_table(listed: &[&ListedEntry]) -> Lines {
 /// One line for each entry that `prune` removes from the index files, or whose files it deletes.
 fn prune_lines(entries: &[ListedEntry]) -> Lines {
     let headers = ["action", "address", "version", "platforms", "size", "requested", "by"];
-    let mut table = Table::new(&headers);
+    let mut table = Table::new(&headers).with_optional(&["by", "platforms", "size"]);
     for entry in entries {
         let action = [if entry.status.is_listed() { "remove" } else { "delete" }.to_owned()];
         table.add_row([&action[..], &content_cells(entry), &request_cells(entry)].concat());
@@ -319,6 +328,16 @@ fn status_sentence(entry: &ListedEntry) -> Option<String> {
     };
 
     Some(format!("`{}`{version} is {status}", short_source(&entry.name)))
+}
+
+/// A terminal has room for the key id only with `-v`.
+pub(super) fn verdict_cell(verdict: &Verdict) -> String {
+    let is_brief = stdout_width().is_some() && !is_verbose();
+    if is_brief && matches!(verdict, Verdict::Signed { expired: false, .. }) {
+        return "signed".to_owned();
+    }
+
+    describe_verdict(verdict)
 }
 
 fn or_dash(value: Option<impl ToString>) -> String {
