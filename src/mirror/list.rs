@@ -35,6 +35,9 @@ pub struct ListedEntry {
     #[serde(rename = "address")]
     pub name: String,
     pub version: Option<String>,
+    /// Only for a repository: see [`Contents::revisions`].
+    #[serde(skip)]
+    pub revisions: Vec<String>,
     pub status: Status,
     /// The reason, if it is deprecated.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -135,6 +138,7 @@ impl ListedEntry {
         Self {
             name: catalog.name(),
             version: entry.id().version(),
+            revisions: entry.contents.revisions(),
             status: entry.status.clone(),
             deprecation: entry.deprecation_reason(),
             published: entry.is_published(),

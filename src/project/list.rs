@@ -15,6 +15,7 @@ use provender_foundation::version::Version;
 use provender_packages::context::RunContext;
 use provender_packages::module::{ModulesDir, read_module_lock};
 use provender_packages::provider::{AcceptedLayouts, FilesystemMirrorSource, ProvidersDir};
+use provender_packages::report::compared_revisions;
 
 use crate::roots::{
     SearchMode, add_named_roots, locate_lock_files, read_locks, search_directories,
@@ -52,6 +53,9 @@ pub struct ListedPackage {
     pub locked: Option<String>,
     /// The installed versions, usually one.
     pub installed: Vec<String>,
+    /// Only for modules from git: the locked and the installed tag or commit, for text output.
+    #[serde(skip)]
+    pub revisions: [Option<String>; 2],
 }
 
 /// A directory that `--recursive` has visited, the role that it was given, and why.
@@ -137,6 +141,7 @@ fn list_providers(
             is_installed: !versions.is_empty(),
             locked,
             installed,
+            revisions: [None, None],
         });
     }
 
@@ -162,7 +167,10 @@ fn list_modules(
     installed: &RootModule,
 ) -> Result<Vec<ListedPackage>, Diagnostic> {
     let lock = read_module_lock(root)?.unwrap_or_default();
-    let manifest = ModulesDir::for_root(installed).read_manifest(root.tool)?;
+    let modules_dir = ModulesDir::for_root(installed);
+    let manifest = modules_dir.read_manifest(root.tool)?;
+    let commits = modules_dir.recorded_commits(&manifest);
+
     let is_local = |source: &str| source.is_empty() || source.starts_with('.');
     let mut installed = manifest.records;
     installed.retain(|_, record| !is_local(&record.source));
@@ -176,6 +184,12 @@ fn list_modules(
             .or(record.map(|record| record.source.as_str()));
         let installed = record.and_then(|record| record.version.as_ref());
 
+        let installed_source = record.map(|record| redact_url(&record.source).to_string());
+        let revisions = compared_revisions([
+            entry.map_or(("", None), |entry| (entry.source.as_str(), entry.identity.commit())),
+            (installed_source.as_deref().unwrap_or_default(), commits.get(key)),
+        ]);
+
         ListedPackage {
             kind: "module",
             address: source.map(|source| redact_url(source).to_string()).unwrap_or_default(),
@@ -185,6 +199,7 @@ fn list_modules(
             is_installed: record.is_some(),
             locked: entry.and_then(|entry| entry.version.as_ref()).map(ToString::to_string),
             installed: installed.iter().map(ToString::to_string).collect(),
+            revisions,
         }
     });
 

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 
 use parking_lot::RwLock;
 
-use provender_foundation::address::{Tool, short_source};
+use provender_foundation::address::{Tool, short_source, split_query};
 use provender_foundation::diagnostic::HintTarget;
 use provender_packages::report::pluralize;
 
@@ -69,6 +69,15 @@ pub(super) fn abbreviate(text: &str) -> String {
 /// and warnings quote a source in full, because its protocol or spelling may be the problem.
 pub(super) fn shorten_sources(text: &str) -> String {
     text.split('`').map(short_source).collect::<Vec<_>>().join("`")
+}
+
+/// A source that stands beside its version. One from git is short, and loses its query.
+pub(super) fn unversioned_source(source: &str) -> String {
+    if source.starts_with("git::") {
+        short_source(split_query(source).0)
+    } else {
+        source.to_owned()
+    }
 }
 
 /// The directory of the root module with this name.

@@ -7,15 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::address::{Platform, short_repository, split_subdir};
 use provender_foundation::version::VersionSortKey;
-use provender_packages::report::{Action, ModuleOutcome, PackageOutcome, pluralize};
+use provender_packages::report::{Action, ModuleOutcome, PackageOutcome, git_ref, pluralize};
 use provender_protocols::signature::Verdict;
 
 use crate::output::progress::describe_verdict;
-use crate::output::text::git_ref;
-
-/// The length of a full and of an abbreviated commit id.
-const COMMIT_LEN: usize = 40;
-const SHORT_COMMIT_LEN: usize = 7;
 
 /// The package that a module call uses, without the directory in it.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -35,13 +30,6 @@ impl ModulePackageKey {
 
         let version = outcome.version.clone().unwrap_or_default();
         Self { address: split_subdir(source).package, version }
-    }
-
-    fn short_version(&self) -> String {
-        let version = self.version.as_str();
-        let is_commit =
-            version.len() == COMMIT_LEN && version.bytes().all(|c| c.is_ascii_hexdigit());
-        if is_commit { &version[..SHORT_COMMIT_LEN] } else { version }.to_owned()
     }
 }
 
@@ -98,7 +86,7 @@ impl Changes {
     /// With `is_recursive`, the calls of one package share a line.
     pub(super) fn add_module(&mut self, outcome: &ModuleOutcome, is_recursive: bool) {
         let package = ModulePackageKey::new(outcome);
-        let version = package.short_version();
+        let version = outcome.version_label().unwrap_or_default();
         let change = Change {
             is_module: true,
             call: if is_recursive { String::new() } else { outcome.key.clone() },

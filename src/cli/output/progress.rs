@@ -276,13 +276,13 @@ impl Drop for ProgressReporter {
 
 /// One line with the action, the call and its source.
 fn module_line(outcome: &ModuleOutcome) -> String {
-    let ModuleOutcome { key, source, version, previous, action, .. } = outcome;
+    let ModuleOutcome { key, source, previous, action, .. } = outcome;
 
     let mut words = vec![action_verb(*action).to_owned(), "module".to_owned()];
     words.extend((!key.is_empty()).then(|| format!("`{key}` from")));
     words.push(format!("`{source}`"));
     words.extend(previous.as_ref().map(|previous| format!("{previous} ->")));
-    words.extend(version.clone());
+    words.extend(outcome.version_label());
     words.join(" ")
 }
 

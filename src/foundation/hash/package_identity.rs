@@ -51,6 +51,13 @@ impl fmt::Display for PackageIdentity {
     }
 }
 
+impl CommitId {
+    /// The first digits, for people.
+    pub fn short(&self) -> &str {
+        &self.0[..7]
+    }
+}
+
 impl FromStr for CommitId {
     type Err = CommitIdError;
 

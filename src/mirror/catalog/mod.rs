@@ -502,6 +502,20 @@ impl Entry {
 }
 
 impl Contents {
+    /// What people see as the versions of a repository: its tags, the highest first, or else a short
+    /// commit id. Empty for other contents.
+    pub fn revisions(&self) -> Vec<String> {
+        let Self::Repository(repository) = self else { return Vec::new() };
+
+        let tags = repository.tags();
+        if tags.is_empty() {
+            return Vec::from_iter(
+                repository.main_commit().map(|commit| commit.short().to_owned()),
+            );
+        }
+        tags.into_iter().map(|(name, _)| name.to_owned()).collect()
+    }
+
     /// Fails if these contents do not belong into `catalog`, or cannot become file names.
     pub(crate) fn validate(&self, catalog: &CatalogId) -> Result<(), &'static str> {
         /// Leaves room for suffixes in the 255 bytes that file systems allow.

@@ -101,6 +101,27 @@ impl ModulePackage {
 }
 
 impl Repository {
+    /// The publisher's tags with their objects: the highest version first, other names last.
+    pub fn tags(&self) -> Vec<(&str, String)> {
+        let refs = self.refs.iter().filter(|(name, _)| !name.starts_with(KEPT_TAG_PREFIX));
+        let mut tags: Vec<_> = refs
+            .filter_map(|(name, id)| Some((name.strip_prefix("refs/tags/")?, id.to_string())))
+            .collect();
+
+        tags.sort_by_cached_key(|(name, _)| {
+            let version = name.trim_start_matches('v').parse::<ModuleVersion>().ok();
+            std::cmp::Reverse(version.map(|version| (!version.is_prerelease(), version)))
+        });
+        tags
+    }
+
+    /// The commit of the default branch, or else of any ref.
+    pub(super) fn main_commit(&self) -> Option<CommitId> {
+        let head = self.head.as_deref().unwrap_or_default();
+        let commit = self.refs.get(head).cloned().or_else(|| head.parse().ok());
+        commit.or_else(|| self.refs.values().next().cloned())
+    }
+
     /// Sets a ref, and removes the refs that git cannot store beside it, such as `a` beside `a/b`.
     /// Returns the objects that the overwritten and the removed refs pointed to.
     pub(crate) fn set_ref(&mut self, name: &str, object: &CommitId) -> Vec<CommitId> {

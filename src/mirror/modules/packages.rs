@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 
 use provender_foundation::address::Getter;
 use provender_foundation::diagnostic::{Diagnostic, Location};
-use provender_foundation::hash::CommitId;
+use provender_foundation::hash::{CommitId, PackageIdentity};
 use provender_packages::module::{
     FetchedModulePackage, ModuleInstallError, ModuleJob, ModulePackage, ResolvedModuleJob,
     ScratchDir,
@@ -181,27 +181,35 @@ impl<'r> ModulePackages<'r> {
         };
 
         if states.insert(commit, state.clone()) {
-            self.report(first, action, trees);
+            self.report(first, &state, action, trees);
         }
         (state, None)
     }
 
-    fn report(&self, call: &ResolvedModuleJob, action: Action, trees: &dyn CallTrees) {
+    fn report(
+        &self,
+        call: &ResolvedModuleJob,
+        state: &PackageState,
+        action: Action,
+        trees: &dyn CallTrees,
+    ) {
         let source = match &call.package {
             ModulePackage::Release(addr, _) => addr.to_string(),
             ModulePackage::Remote(module) => module.module.redacted().to_string(),
         };
-        let version = call.job.version.as_ref();
+        let identity = if let PackageState::Present(stored) = state {
+            Some(&stored.files.identity)
+        } else {
+            call.job.locked.as_ref().map(|locked| &locked.identity)
+        };
+        let outcome = ModuleOutcome::new("", source, call.job.version.as_ref(), action)
+            .at_commit(identity.and_then(PackageIdentity::commit));
+
         if action == Action::Mirrored {
             // A mirror has packages, whichever calls need them.
-            self.reporter.on_module_change(&ModuleOutcome::new("", &source, version, action));
+            self.reporter.on_module_change(&outcome);
         }
-        self.outcomes.lock().push(ModuleOutcome::new(
-            trees.key(&call.job),
-            source,
-            version,
-            action,
-        ));
+        self.outcomes.lock().push(ModuleOutcome { key: trees.key(&call.job), ..outcome });
     }
 
     /// Records that a call needs its package, and returns the files.

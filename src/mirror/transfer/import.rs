@@ -565,9 +565,11 @@ impl Addition {
             let modules = files.iter().filter(|file| file.platform.is_none());
             if let Some(action) = modules.map(action).min_by_key(|action| *action == Action::Kept) {
                 let outcome = ModuleOutcome::new("", self.incoming.name(), None, action);
-                self.summary
-                    .modules
-                    .push(ModuleOutcome { version: entry.id().version(), ..outcome });
+                self.summary.modules.push(ModuleOutcome {
+                    version: entry.id().version(),
+                    revision: entry.contents.revisions().into_iter().next(),
+                    ..outcome
+                });
             }
         }
 

@@ -278,7 +278,8 @@ impl<'a> CatalogCheck<'a> {
             (CatalogId::Module(_) | CatalogId::Repository(_) | CatalogId::Archive(_), _) => {
                 let source = self.catalog.name();
                 let version = entry.and_then(EntryId::version);
-                let module = Some(ModuleSubject { key: String::new(), source, version });
+                let module =
+                    Some(ModuleSubject { key: String::new(), source, version, revision: None });
                 FindingSubject { module, ..FindingSubject::default() }
             }
         };

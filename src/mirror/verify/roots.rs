@@ -12,7 +12,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode, Scope, with_causes}
 use provender_foundation::version::ModuleVersion;
 use provender_packages::context::{MirrorLocation, Purpose, RunContext};
 use provender_packages::report::{
-    Action, Finding, FindingKind, FindingSubject, ModuleOutcome, ModuleSubject, Summary,
+    Action, Finding, FindingKind, FindingSubject, ModuleOutcome, Summary,
 };
 use provender_project::{CachedSupplier, CallPackage, NamedRoot, ParsedLockFile, ResolvedCall};
 
@@ -136,7 +136,7 @@ impl CheckedNeeds {
         let mut denied = BTreeSet::new();
         for (outcome, call, version) in &modules.failed_calls {
             if report_denied_call(context, reader, call, version.as_ref()).await {
-                denied.insert(subject(outcome));
+                denied.insert(outcome.subject());
             }
         }
 
@@ -149,7 +149,7 @@ impl CheckedNeeds {
         for mut outcome in unselected.chain(modules.outcomes) {
             let missing = outcome.error.take_if(|error| error.exit_code() == ExitCode::NotFound);
             if let Some(error) = missing {
-                let mut finding = Finding::new(FindingKind::Missing, subject(&outcome));
+                let mut finding = Finding::new(FindingKind::Missing, outcome.subject());
                 finding.needs_manual_fix = denied.contains(&finding.subject);
                 self.findings.push(finding.because(reason(&error)));
             }
@@ -161,11 +161,12 @@ impl CheckedNeeds {
 
     fn add_module(&mut self, root: &NamedRoot, module: &ResolvedCall, is_denied: bool) {
         let version = called_version(module);
-        let outcome = ModuleOutcome::for_call(&module.call, version.as_ref(), Action::Failed);
+        let outcome = ModuleOutcome::for_call(&module.call, version.as_ref(), Action::Failed)
+            .at_commit(module.locked_commit.as_ref());
         let mut outcome = ModuleOutcome { root: root.name.clone(), ..outcome };
 
         let ModuleOutcome { key, source, .. } = &outcome;
-        let subject = subject(&outcome);
+        let subject = outcome.subject();
         let finding =
             |kind| Finding { lock_name: root.name.clone(), ..Finding::new(kind, subject) };
 
@@ -233,12 +234,6 @@ async fn report_denied_call(
 
 fn called_version(module: &ResolvedCall) -> Option<ModuleVersion> {
     module.version.clone().or_else(|| exact_version(module.call.constraints.as_ref()))
-}
-
-fn subject(ModuleOutcome { key, source, version, .. }: &ModuleOutcome) -> FindingSubject {
-    let module =
-        ModuleSubject { key: key.clone(), source: source.clone(), version: version.clone() };
-    FindingSubject { module: Some(module), ..FindingSubject::default() }
 }
 
 /// The causes of an error whose own message only names the module.

@@ -46,6 +46,8 @@ pub struct ModuleSubject {
     pub source: String,
     /// Only for modules from registries.
     pub version: Option<String>,
+    /// Only for modules from git: the tag or commit, for text output.
+    pub revision: Option<String>,
 }
 
 /// The kind of a problem; see [`Self::description`]. Reports list the problems of one subject in

@@ -2,7 +2,8 @@
 //!
 //! `reporter` receives progress events, and `spans` labels log lines. `outcome` and
 //! `module_outcome` hold the result for each package. `finding` and `verification` hold the results
-//! of `verify`. `document` serializes them all, and `format` words counts and sizes.
+//! of `verify`. `document` serializes them all, and `format` words counts and sizes. `revision`
+//! names the version of a module from git.
 
 mod action;
 mod document;
@@ -12,6 +13,7 @@ mod module_outcome;
 mod outcome;
 mod policy_outcome;
 mod reporter;
+mod revision;
 mod spans;
 mod verification;
 mod write_mode;
@@ -27,6 +29,7 @@ pub use outcome::{
 };
 pub use policy_outcome::{PolicyDecision, PolicyOutcome};
 pub use reporter::{Reporter, SilentReporter, Stage, Warnings};
+pub use revision::{compared_revisions, git_ref, git_revision};
 pub(crate) use spans::module_span;
 pub use spans::{labelled_span, package_span, provider_span, release_span};
 pub use verification::{CheckedDetails, CheckedPackage, FixState, VerifiedAgainst, VerifyReport};

@@ -4,10 +4,13 @@ use provender_configuration::UnresolvedCall;
 use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{ModuleSource, split_query};
 use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::hash::CommitId;
 use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::parse_pinned_commit;
 
 use crate::report::action::Action;
+use crate::report::finding::{FindingSubject, ModuleSubject};
+use crate::report::revision::{compared_revisions, git_revision};
 
 /// The result for a call of a module that is not local, or for a module package.
 #[derive(Debug)]
@@ -18,7 +21,9 @@ pub struct ModuleOutcome {
     pub source: String,
     /// Only for modules from registries.
     pub version: Option<String>,
-    /// The locked version that it replaces.
+    /// Only for modules from git: the tag or commit, for text output.
+    pub revision: Option<String>,
+    /// The locked version or revision that it replaces.
     pub previous: Option<String>,
     /// What the run did with the module.
     pub action: Action,
@@ -38,9 +43,11 @@ impl ModuleOutcome {
         version: Option<&ModuleVersion>,
         action: Action,
     ) -> Self {
+        let source = source.into();
         Self {
             key: key.into(),
-            source: source.into(),
+            revision: git_revision(&source, None),
+            source,
             version: version.map(ToString::to_string),
             action,
             error: None,
@@ -63,6 +70,44 @@ impl ModuleOutcome {
     /// The outcome of an entry in the module lock.
     pub fn for_entry(key: &str, entry: &LockedModule, action: Action) -> Self {
         Self::new(key, entry.source.as_str(), entry.version.as_ref(), action)
+            .at_commit(entry.identity.commit())
+    }
+
+    /// Completes the revision with the commit of the package.
+    #[must_use]
+    pub fn at_commit(self, commit: Option<&CommitId>) -> Self {
+        Self { revision: git_revision(&self.source, commit), ..self }
+    }
+
+    /// Names the `old` lock entry that `new` replaces, if it is another version of the same module.
+    #[must_use]
+    pub fn replacing(self, old: &LockedModule, new: &LockedModule) -> Self {
+        if split_query(old.source.as_str()).0 != split_query(new.source.as_str()).0 {
+            return self;
+        }
+
+        let packages = [old, new].map(|entry| (entry.source.as_str(), entry.identity.commit()));
+        let [old_revision, revision] = compared_revisions(packages);
+        let has_moved = old.version != new.version || old_revision != revision;
+
+        let previous = old.version.as_ref().map(ToString::to_string).or(old_revision);
+        if has_moved { Self { revision, previous, ..self } } else { self }
+    }
+
+    /// The version, or else the revision.
+    pub fn version_label(&self) -> Option<String> {
+        self.version.clone().or_else(|| self.revision.clone())
+    }
+
+    /// The module as the subject of a finding.
+    pub fn subject(&self) -> FindingSubject {
+        let module = ModuleSubject {
+            key: self.key.clone(),
+            source: self.source.clone(),
+            version: self.version.clone(),
+            revision: self.revision.clone(),
+        };
+        FindingSubject { module: Some(module), ..FindingSubject::default() }
     }
 
     /// Attaches the error, and changes the action to `Failed`.

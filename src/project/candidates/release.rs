@@ -9,9 +9,6 @@ use provender_foundation::address::{
 use provender_foundation::hash::CommitId;
 use provender_foundation::version::{MajorMinor, ModuleVersion, Version, VersionTag};
 
-/// How many digits of a commit id text output shows.
-const SHORT_COMMIT_LEN: usize = 12;
-
 /// Something that has versions. `Display` prints its short spelling.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Package {
@@ -158,8 +155,8 @@ impl Ord for Release {
 
 impl fmt::Display for Release {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let is_commit = self.name.parse::<CommitId>().is_ok();
-        f.write_str(if is_commit { &self.name[..SHORT_COMMIT_LEN] } else { &self.name })
+        let commit = self.name.parse::<CommitId>();
+        f.write_str(commit.as_ref().map_or(&self.name, CommitId::short))
     }
 }
 

@@ -53,9 +53,7 @@ pub(super) async fn apply_module_changes(
     let changes = if is_written_by_source { &[][..] } else { &diff.modules };
     for (key, change) in changes {
         let action = if is_skipped { Action::Skipped } else { change_action(change, write_mode) };
-        let outcome = ModuleOutcome::for_entry(key, change.entry(), action);
-        let previous = change.previous_version().map(ToString::to_string);
-        let outcome = ModuleOutcome { previous, ..outcome };
+        let outcome = change.outcome(key, action);
 
         if !is_skipped {
             state.options.reporter.on_module_change(&outcome);

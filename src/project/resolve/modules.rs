@@ -15,7 +15,6 @@ use provender_foundation::address::CallKey;
 use provender_foundation::archive::ModuleHashes;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
-use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
     DownloadedModule, FetchedModulePackage, ModuleInstallError, ModuleJob, ModuleRecord,
     ModuleVisit, ModuleVisitor, ModulesDir, ModulesManifest, ResolvedModuleJob, check_directory,
@@ -200,7 +199,8 @@ impl<'t> ModuleTree<'t> {
         self.reading.supplier.resolver().register_call_host(&call);
         let package = self.modules_dir.own_package(&call.key, &record.dir);
         self.walk.resolve_call(&call.key, package, record.dir, record.version.clone());
-        self.add_call(call, record.version, CallPackage::Installed);
+        let job = ModuleJob { version: record.version, ..ModuleJob::new(call, None) };
+        self.add_call(job, CallPackage::Installed);
         None
     }
 
@@ -214,12 +214,10 @@ impl<'t> ModuleTree<'t> {
         self.modules_dir.is_plausible_dir(&call.key, &record.dir, &call.source).then_some(record)
     }
 
-    fn add_call(
-        &mut self,
-        call: UnresolvedCall,
-        version: Option<ModuleVersion>,
-        package: CallPackage,
-    ) {
+    fn add_call(&mut self, job: ModuleJob, package: CallPackage) {
+        let ModuleJob { call, version, locked, .. } = job;
+        let locked_commit = locked.and_then(|locked| locked.identity.commit().cloned());
+
         let record = self.manifest.records.get(&call.key);
         let record = record.filter(|record| record.source == call.written_source().to_string());
         let installed = record.and_then(|record| record.version.clone());
@@ -229,7 +227,10 @@ impl<'t> ModuleTree<'t> {
             self.manifest.remove_subtree(&call.key);
         }
 
-        self.calls.insert(call.key.clone(), ResolvedCall { call, version, installed, package });
+        self.calls.insert(
+            call.key.clone(),
+            ResolvedCall { call, version, installed, package, locked_commit },
+        );
     }
 
     /// The state of a call whose package could not be fetched.
@@ -275,7 +276,7 @@ impl<'t> ModuleTree<'t> {
             }
         };
 
-        self.add_call(job.call, job.version, package);
+        self.add_call(job, package);
     }
 }
 

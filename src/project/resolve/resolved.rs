@@ -6,6 +6,7 @@ use provender_configuration::lockfile::{LockedModule, Locks, ModuleLock};
 use provender_configuration::{DependencyGraph, RootModule, UnresolvedCall};
 use provender_foundation::address::{CallKey, ProviderAddr, Tool};
 use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::hash::CommitId;
 use provender_foundation::version::{ModuleVersion, Version, VersionConstraints};
 
 use crate::resolve::unused::OtherUsers;
@@ -61,6 +62,8 @@ pub struct ResolvedCall {
     /// The version that is installed from the same source, even if the call no longer allows it.
     pub(crate) installed: Option<ModuleVersion>,
     pub package: CallPackage,
+    /// The commit of the lock entry that the call has used.
+    pub locked_commit: Option<CommitId>,
 }
 
 /// What is known about the package of a call.

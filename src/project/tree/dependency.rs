@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use provender_configuration::{DeclaredProvider, DependencyGraph, GraphCall, GraphModule};
 use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr};
 use provender_foundation::diagnostic::Location;
+use provender_foundation::hash::CommitId;
 use provender_foundation::version::Version;
 
 /// What a root module depends on.
@@ -27,6 +28,8 @@ pub struct DependencyEdge {
     pub address: String,
     /// The selected version of a provider or a registry module.
     pub version: Option<String>,
+    /// The commit of a module, if it is known.
+    pub commit: Option<CommitId>,
     /// The version constraints; empty if there are none.
     pub constraints: String,
     pub location: Location,
@@ -60,6 +63,7 @@ impl DependencyEdge {
             call: None,
             address: provider.addr.to_string(),
             version: versions.get(&provider.addr).map(ToString::to_string),
+            commit: None,
             constraints: provider.constraints.to_string(),
             location: provider.location.clone(),
             is_unread: false,
@@ -74,6 +78,7 @@ impl DependencyEdge {
             call: Some((key.clone(), call.name.clone())),
             address: call.source.redacted().to_string(),
             version: module.version.as_ref().map(ToString::to_string),
+            commit: None,
             constraints: call.constraints.as_ref().map(ToString::to_string).unwrap_or_default(),
             location: call.location.clone(),
             is_unread: !module.is_read,

@@ -1,11 +1,15 @@
 //! Reads the graphs of root modules and selects versions, without changing any of their files.
 
-use provender_foundation::address::PackagePattern;
+use std::collections::BTreeMap;
+
+use provender_foundation::address::{CallKey, PackagePattern};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Scope, hint};
+use provender_foundation::hash::CommitId;
 use provender_packages::context::{Purpose, RunContext};
+use provender_packages::module::ModulesDir;
 
 use crate::candidates::ReleaseLists;
-use crate::resolve::{ResolvedRoot, resolve_for_display};
+use crate::resolve::{CallPackage, ResolvedCall, ResolvedRoot, resolve_for_display};
 use crate::roots::{DependencyScope, RootContext, SearchMode, SelectedRoots};
 use crate::tree::dependency::{ProviderVersions, RootTree, all_dependencies};
 use crate::tree::invert::dependencies_on;
@@ -66,6 +70,7 @@ async fn build_trees(
         let versions: ProviderVersions = (resolved.providers())
             .filter_map(|(addr, version)| Some((addr.clone(), version.clone().ok()?)))
             .collect();
+        let commits = module_commits(root, &resolved);
         let graph = resolved.into_graph();
 
         let mut dependencies = match request.target {
@@ -74,6 +79,10 @@ async fn build_trees(
             }
             None => all_dependencies(&graph, &versions, request.depth),
         };
+        for dependency in &mut dependencies {
+            dependency.commit = dependency.key().and_then(|key| commits.get(key)).cloned();
+        }
+
         dependencies.sort_by(|a, b| (&a.required_by, a.key()).cmp(&(&b.required_by, b.key())));
         if request.target.is_none() || !dependencies.is_empty() {
             trees.push(RootTree { name: root.name.clone(), graph, dependencies });
@@ -85,6 +94,24 @@ async fn build_trees(
     }
 
     TreeReport { trees, inverted_depth: request.target.and(Some(request.depth)), failures }
+}
+
+/// The commit of each call: the fetched, the installed or the locked one.
+fn module_commits(root: &RootContext<'_>, resolved: &ResolvedRoot) -> BTreeMap<CallKey, CommitId> {
+    // No call uses an installed module if the manifest is unreadable.
+    let dir = ModulesDir::for_root(&root.module);
+    let installed = dir.recorded_commits(&dir.read_manifest(resolved.tool()).unwrap_or_default());
+
+    let commit = |(key, called): (&CallKey, &ResolvedCall)| {
+        let commit = match &called.package {
+            CallPackage::Hashed(entry) => entry.identity.commit(),
+            CallPackage::Installed => installed.get(key),
+            CallPackage::Unread | CallPackage::Failed { .. } => called.locked_commit.as_ref(),
+        };
+        Some((key.clone(), commit?.clone()))
+    };
+
+    resolved.calls().iter().filter_map(commit).collect()
 }
 
 fn not_required(address: &str, roots: &[RootContext<'_>]) -> Diagnostic {

@@ -30,7 +30,7 @@ use provender_packages::module::{
 };
 use provender_packages::provider::ProviderFetcher;
 use provender_packages::report::{
-    Action, Finding, FindingKind, FindingSubject, ModuleOutcome, ModuleSubject, Reporter,
+    Action, Finding, FindingKind, FindingSubject, ModuleOutcome, Reporter,
 };
 
 use crate::roots::RootContext;
@@ -315,14 +315,12 @@ impl CallCheck<'_> {
     }
 
     fn finding(&self, kind: FindingKind) -> Finding {
-        let version = self.locked.version.as_ref();
-        Finding::new(kind, module_subject(self.key, &self.locked.source, version))
+        Finding::new(kind, self.outcome(false).subject())
     }
 
     fn outcome(&self, is_ok: bool) -> ModuleOutcome {
         let action = if is_ok { Action::Verified } else { Action::Failed };
-        let LockedModule { source, version, .. } = self.locked;
-        ModuleOutcome::new(&**self.key, source.as_str(), version.as_ref(), action)
+        ModuleOutcome::for_entry(self.key, self.locked, action)
     }
 }
 
@@ -424,7 +422,7 @@ impl ModuleTreeCheck<'_> {
             }
         };
 
-        let subject = module_subject(&call.key, &call.source.redacted(), None);
+        let subject = module_subject(&call.key, &call.source.redacted());
         let finding = Finding::new(FindingKind::Unlocked, subject);
         Some(finding.at(self.modules_dir.package_dir(&call.key).unchecked()).because(explanation))
     }
@@ -451,8 +449,7 @@ impl ModuleTreeCheck<'_> {
         let descendant =
             self.manifest.descendants(key).find(|nested| self.lock.calls.contains_key(*nested))?;
 
-        let finding =
-            Finding::new(FindingKind::Missing, module_subject(key, &source.redacted(), None));
+        let finding = Finding::new(FindingKind::Missing, module_subject(key, &source.redacted()));
         let explanation =
             "it is not in `modules.json`, so `init` would download the modules that it calls again";
         Some(finding.at(self.modules_dir.package_dir(descendant).unchecked()).because(explanation))
@@ -467,8 +464,7 @@ impl ModuleTreeCheck<'_> {
             return self.check_unrecorded(key, source);
         };
 
-        let finding =
-            Finding::new(FindingKind::Mismatch, module_subject(key, &source.redacted(), None));
+        let finding = Finding::new(FindingKind::Mismatch, module_subject(key, &source.redacted()));
         if !record.satisfies(source, None) {
             let finding = finding
                 .at(self.modules_dir.package_dir(key).unchecked())
@@ -490,19 +486,8 @@ impl ModuleTreeCheck<'_> {
 /// A record names another directory than the locked one. This is reported elsewhere.
 struct WrongDirectory;
 
-fn module_subject(
-    key: &str,
-    source: &impl ToString,
-    version: Option<&ModuleVersion>,
-) -> FindingSubject {
-    FindingSubject {
-        module: Some(ModuleSubject {
-            key: key.to_owned(),
-            source: source.to_string(),
-            version: version.map(ToString::to_string),
-        }),
-        ..FindingSubject::default()
-    }
+fn module_subject(key: &str, source: &impl ToString) -> FindingSubject {
+    ModuleOutcome::new(key, source.to_string(), None, Action::Failed).subject()
 }
 
 fn format_version(version: Option<&ModuleVersion>) -> String {

@@ -11,9 +11,7 @@ use futures_util::{StreamExt, stream};
 use provender_configuration::{PartKind, UnreadPart};
 use provender_foundation::diagnostic::{ExitCode, hint};
 use provender_packages::module::RefsCache;
-use provender_packages::report::{
-    Action, Finding, FindingKind, FindingSubject, ModuleOutcome, ModuleSubject, SilentReporter,
-};
+use provender_packages::report::{Action, Finding, FindingKind, ModuleOutcome, SilentReporter};
 
 use crate::resolve::{
     CallPackage, LockDiff, ModuleChange, ModuleFiles, ResolveOptions, ResolvedRoot, Resolver,
@@ -148,10 +146,5 @@ fn reject_unread_parts(verified: &mut ModuleVerification, resolved: &ResolvedRoo
 }
 
 fn finding(kind: FindingKind, outcome: &ModuleOutcome) -> Finding {
-    let module = ModuleSubject {
-        key: outcome.key.clone(),
-        source: outcome.source.clone(),
-        version: outcome.version.clone(),
-    };
-    Finding::new(kind, FindingSubject { module: Some(module), ..FindingSubject::default() })
+    Finding::new(kind, outcome.subject())
 }

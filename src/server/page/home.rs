@@ -173,7 +173,12 @@ fn summary(state: &ServerState, catalog: &Catalog) -> Markup {
                         }
                     }
                 },
-                None => p { (widgets::total_size(catalog, latest).unwrap_or_default()) },
+                None => {
+                    @if let Some(revision) = latest.contents.revisions().first() {
+                        strong { bdi { (revision) } }
+                    }
+                    p { (widgets::total_size(catalog, latest).unwrap_or_default()) }
+                },
             }
         }
     }

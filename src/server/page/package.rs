@@ -105,7 +105,7 @@ impl<'a> PackagePage<'a> {
         let entry = widgets::latest(&candidates)?;
 
         let tags = if let Contents::Repository(repository) = &entry.contents {
-            usage::tags(repository)
+            repository.tags()
         } else {
             vec![]
         };

@@ -1,8 +1,6 @@
 //! The HCL snippet that users copy into their configuration to use a package.
 
 use provender_foundation::address::escape_component;
-use provender_foundation::version::ModuleVersion;
-use provender_mirror::catalog::{KEPT_TAG_PREFIX, Repository};
 use provender_mirror::{Catalog, CatalogId, Contents, Entry};
 
 /// HCL for `entry`. `tag` selects a tag of a repository.
@@ -38,20 +36,6 @@ pub(super) fn block(catalog: &Catalog, entry: &Entry, tag: Option<&str>) -> Stri
 pub(super) fn submodule_block(catalog: &Catalog, version: &str, path: &str) -> String {
     let name = path.rsplit('/').next().unwrap_or_default();
     registry_block(name, &format!("{}//{path}", catalog.name()), version)
-}
-
-/// The publisher's tags with their objects: the highest version first, other names last.
-pub(super) fn tags(repository: &Repository) -> Vec<(&str, String)> {
-    let refs = repository.refs.iter().filter(|(name, _)| !name.starts_with(KEPT_TAG_PREFIX));
-    let mut tags: Vec<_> = refs
-        .filter_map(|(name, id)| Some((name.strip_prefix("refs/tags/")?, id.to_string())))
-        .collect();
-
-    tags.sort_by_cached_key(|(name, _)| {
-        let version = name.trim_start_matches('v').parse::<ModuleVersion>().ok();
-        std::cmp::Reverse(version.map(|version| (!version.is_prerelease(), version)))
-    });
-    tags
 }
 
 fn registry_block(name: &str, source: &str, version: &str) -> String {

@@ -1,12 +1,14 @@
 //! The text output of the `cache` commands: entries, totals, findings.
 
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay as _};
+use provender_foundation::hash::PackageIdentity;
 use provender_packages::cache::{
     CacheFinding, CacheGcReport, CacheListing, CacheLocation, CacheTotals, CacheVerifyReport,
     CachedModule, CachedProvider,
 };
-use provender_packages::report::{WriteMode, format_bytes, pluralize};
+use provender_packages::report::{WriteMode, format_bytes, git_revision, pluralize};
 
+use crate::output::abbreviation::{is_verbose, unversioned_source};
 use crate::output::lines::Lines;
 use crate::output::table::Table;
 use crate::output::text::mirror::verdict_cell;
@@ -80,16 +82,28 @@ fn cached_module_lines(modules: &[CachedModule]) -> Lines {
     let mut rows: Vec<_> = modules.iter().collect();
     rows.sort_by_cached_key(|module| (SourceSortKey::new(&module.source), &module.identity));
 
-    let mut table = Table::new(&["module source", "package", "files"]);
+    let mut table = Table::new(&["module source", "version", "size"]);
     for module in rows {
         table.add_row(vec![
-            module.source.clone(),
-            module.identity.to_string(),
+            unversioned_source(&module.source),
+            version_cell(module),
             format_bytes(module.bytes),
         ]);
     }
 
     table.render()
+}
+
+/// The tag or commit, or the start of an archive's digest. With `-v`, the whole commit or digest.
+fn version_cell(CachedModule { source, identity, .. }: &CachedModule) -> String {
+    match identity {
+        _ if is_verbose() => identity.to_string(),
+        PackageIdentity::Commit(commit) => {
+            git_revision(source, Some(commit)).unwrap_or_else(|| commit.short().to_owned())
+        }
+        PackageIdentity::Archive(digest) => format!("sha256:{}", &digest.to_string()[..7]),
+        PackageIdentity::Directory => "-".to_owned(),
+    }
 }
 
 fn provider_lines(entries: &[CachedProvider]) -> Lines {

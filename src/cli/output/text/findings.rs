@@ -13,7 +13,7 @@ use provender_packages::report::{
 };
 use provender_protocols::signature::Verdict;
 
-use crate::output::abbreviation::root_module_dir;
+use crate::output::abbreviation::{root_module_dir, unversioned_source};
 use crate::output::error_report::ErrorReport;
 use crate::output::lines::Lines;
 use crate::output::table::Table;
@@ -178,7 +178,10 @@ fn kind_label(finding: &Finding) -> String {
 
 fn subject_cells(finding: &Finding) -> [String; 3] {
     let subject = &finding.subject;
-    [subject.address(), subject.version_text(), subject.platform.as_ref().map(ToString::to_string)]
+    let address = subject.address().as_deref().map(unversioned_source);
+    let version = subject.version_text().or_else(|| subject.module.as_ref()?.revision.clone());
+
+    [address, version, subject.platform.as_ref().map(ToString::to_string)]
         .map(Option::unwrap_or_default)
 }
 

@@ -2,12 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use provender_foundation::address::short_source;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::VersionSortKey;
 use provender_project::{ListReport, ListedDirectory, ListedPackage};
 
-use crate::output::abbreviation::is_verbose;
+use crate::output::abbreviation::{is_verbose, unversioned_source};
 use crate::output::lines::Lines;
 use crate::output::table::Table;
 use crate::output::text::source_order::SourceSortKey;
@@ -93,6 +92,9 @@ fn package_cells(row: &ListedPackage) -> [String; 3] {
         (true, _) => format_list(versions),
     };
 
-    let locked = cell(row.is_locked, row.locked.as_slice());
-    [short_source(&row.address), locked, cell(row.is_installed, &row.installed)]
+    let [locked, installed] = &row.revisions;
+    let locked = cell(row.is_locked, &[row.locked.as_slice(), locked.as_slice()].concat());
+    let installed =
+        cell(row.is_installed, &[row.installed.as_slice(), installed.as_slice()].concat());
+    [unversioned_source(&row.address), locked, installed]
 }

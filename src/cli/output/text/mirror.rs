@@ -265,10 +265,8 @@ fn own_table(entries: &[&ListedEntry]) -> Lines {
 }
 
 fn source_cell(source: &ReleaseSource) -> String {
-    const COMMIT_LEN: usize = 12;
-
     let mut words = Vec::from_iter(source.moved_from.clone().or(source.repository.clone()));
-    words.extend(source.commit.as_ref().map(|commit| commit.to_string()[..COMMIT_LEN].to_owned()));
+    words.extend(source.commit.as_ref().map(|commit| commit.short().to_owned()));
     words.extend(source.has_changes.then(|| "(changed)".to_owned()));
 
     or_dash((!words.is_empty()).then(|| words.join(" ")))
@@ -309,7 +307,14 @@ fn prune_lines(entries: &[ListedEntry]) -> Lines {
 fn content_cells(entry: &ListedEntry) -> [String; 4] {
     let platforms: Vec<_> = entry.platforms.iter().map(ToString::to_string).collect();
     let platforms = (!platforms.is_empty()).then(|| format_list(&platforms));
-    let version = or_dash(entry.version.as_ref());
+    let version = match entry.revisions.as_slice() {
+        [] => or_dash(entry.version.as_ref()),
+        [highest, rest @ ..] if rest.len() > 1 && !is_verbose() => {
+            format!("{highest} (+{})", rest.len())
+        }
+        all => all.join(", "),
+    };
+
     [entry.name.clone(), version, or_dash(platforms), format_bytes(entry.size)]
 }
 

@@ -26,4 +26,3 @@ mod versions;
 pub(crate) use mirror::{confirm_delete, confirm_digest, confirm_prune};
 pub(crate) use publish::confirm_keys;
 pub(crate) use serve::print_server_start;
-pub(super) use source_order::git_ref;

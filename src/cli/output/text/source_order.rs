@@ -1,7 +1,8 @@
 //! The order of packages in tables and trees.
 
-use provender_foundation::address::{query_pairs, short_source, split_query};
+use provender_foundation::address::{short_source, split_query};
 use provender_foundation::version::VersionSortKey;
+use provender_packages::report::git_ref;
 
 /// Sorts addresses and module sources by their short spelling, and then by the version in `ref`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -18,10 +19,4 @@ impl SourceSortKey {
 
         Self { address: address.to_owned(), version }
     }
-}
-
-/// The value of `ref` in a module source.
-pub(crate) fn git_ref(source: &str) -> Option<String> {
-    let (_, query) = split_query(source);
-    query_pairs(query)?.into_iter().find_map(|(key, value)| (key == "ref").then_some(value))
 }

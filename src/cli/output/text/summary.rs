@@ -11,6 +11,7 @@ use provender_packages::report::{
 };
 use provender_project::RootsSummary;
 
+use crate::output::abbreviation::unversioned_source;
 use crate::output::changes::ModulePackageKey;
 use crate::output::error_report::ErrorReport;
 use crate::output::lines::Lines;
@@ -268,8 +269,8 @@ pub(crate) fn plan_lines(summary: &Summary) -> Lines {
     for outcome in &summary.modules {
         table.add_row(vec![
             plan_verb(outcome.action).to_owned(),
-            outcome.source.clone(),
-            outcome.version.clone().unwrap_or_default(),
+            unversioned_source(&outcome.source),
+            outcome.version_label().unwrap_or_default(),
             String::new(),
             "?".to_owned(),
         ]);

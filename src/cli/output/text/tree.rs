@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use provender_foundation::address::short_source;
+use provender_packages::report::git_revision;
 use provender_project::{DependencyEdge, RootTree};
 
-use crate::output::abbreviation::abbreviate;
+use crate::output::abbreviation::{abbreviate, unversioned_source};
 use crate::output::lines::Lines;
 
 /// A line of a tree, and the lines below it.
@@ -63,8 +63,10 @@ pub(super) fn root_label(tree: &RootTree) -> &str {
 }
 
 pub(super) fn package_label(dependency: &DependencyEdge) -> String {
-    let address = abbreviate(&short_source(&dependency.address));
-    match &dependency.version {
+    let address = abbreviate(&unversioned_source(&dependency.address));
+    let revision = git_revision(&dependency.address, dependency.commit.as_ref());
+
+    match dependency.version.as_ref().or(revision.as_ref()) {
         Some(version) => format!("{address} {version}"),
         None => address,
     }

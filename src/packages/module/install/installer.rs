@@ -21,6 +21,7 @@ use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, shell_word};
 use provender_foundation::fs;
 use provender_foundation::fs::RootedPath;
+use provender_foundation::hash::CommitId;
 use provender_foundation::task::run_blocking;
 
 use crate::cache::PackageCache;
@@ -106,6 +107,7 @@ struct NewModule {
     package: PathBuf,
     /// The module's directory, as written in the manifest.
     dir: String,
+    commit: Option<CommitId>,
     /// `None` in a dry run.
     record: Option<InstallRecord>,
 }
@@ -335,7 +337,7 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
         let ModuleJob { call, version, .. } = job;
         let outcome = ModuleOutcome::for_call(&call, version.as_ref(), Action::Installed);
         match result {
-            Ok(NewModule { package, dir, record }) => {
+            Ok(NewModule { package, dir, commit, record }) => {
                 if self.outdated.remove(&call.key) {
                     // Another version may call other modules.
                     self.manifest.remove_subtree(&call.key);
@@ -345,7 +347,7 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
                 }
 
                 self.walk.resolve_call(&call.key, Some(package), dir, version);
-                self.outcomes.push(outcome);
+                self.outcomes.push(outcome.at_commit(commit.as_ref()));
             }
             Err(error) => {
                 self.walk.skip_call(&call.key);
@@ -523,8 +525,9 @@ impl TreeInstaller<'_, '_> {
         }
 
         let outcome = ModuleOutcome::for_call(call, version.as_ref(), Action::Installed);
-        self.installer.reporter.on_module_change(&outcome);
-        Ok(NewModule { package, dir: entry.dir, record: Some(record) })
+        let commit = installed.identity.commit().cloned();
+        self.installer.reporter.on_module_change(&outcome.at_commit(commit.as_ref()));
+        Ok(NewModule { package, dir: entry.dir, commit, record: Some(record) })
     }
 
     /// Fetches a package for a dry run, which needs its calls and its providers.
@@ -542,7 +545,8 @@ impl TreeInstaller<'_, '_> {
         locked.map_or(Ok(()), |locked| check_directory(locked, &directory))?;
 
         let dir = fs::to_slash_string(&directory.to_path(&downloaded.root_dir));
-        Ok(NewModule { package: downloaded.root_dir, dir, record: None })
+        let commit = downloaded.identity.commit().cloned();
+        Ok(NewModule { package: downloaded.root_dir, dir, commit, record: None })
     }
 
     /// Completes the module manifest. Writes it and the install records, except in a dry run.

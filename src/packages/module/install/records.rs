@@ -15,7 +15,7 @@ use provender_foundation::fs;
 use provender_foundation::fs::DiskError;
 use provender_foundation::hash::{CommitId, PackageHash, Sha256Digest};
 
-use crate::module::install::manifest_format::ModuleRecord;
+use crate::module::install::manifest_format::{ModuleRecord, ModulesManifest};
 use crate::module::install::modules_dir::ModulesDir;
 
 const RECORDS_NAME: &str = "records.json";
@@ -109,6 +109,20 @@ impl InstallRecords {
         if self.has_changed {
             modules_dir.write_private(RECORDS_NAME, &serde_json::json!(self.records));
         }
+    }
+}
+
+impl ModulesDir {
+    /// The commits that `install` has recorded for these entries of the manifest. They are not
+    /// verified, and only for display.
+    pub fn recorded_commits(&self, manifest: &ModulesManifest) -> BTreeMap<CallKey, CommitId> {
+        let records = InstallRecords::read(self);
+        let commit = |(key, entry): (&CallKey, &ModuleRecord)| {
+            let commit = records.get(key, Some(entry))?.commit.as_ref()?;
+            Some((key.clone(), commit.parse().ok()?))
+        };
+
+        manifest.records.iter().filter_map(commit).collect()
     }
 }
 

@@ -3,8 +3,9 @@
 use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::hash::PackageIdentity;
-use provender_foundation::version::{ModuleVersion, Version, VersionConstraints};
+use provender_foundation::version::{Version, VersionConstraints};
 use provender_packages::module::describe_identity;
+use provender_packages::report::{Action, ModuleOutcome};
 
 /// How the entry of a provider has to change.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -58,12 +59,13 @@ impl ModuleChange {
         }
     }
 
-    /// The version of the same module that the new entry replaces.
-    pub(crate) fn previous_version(&self) -> Option<&ModuleVersion> {
-        let Self::Replace { old, new } = self else { return None };
-
-        let has_moved = old.source == new.source && old.version != new.version;
-        if has_moved { old.version.as_ref() } else { None }
+    /// The result of this change for the call `key`.
+    pub(crate) fn outcome(&self, key: &str, action: Action) -> ModuleOutcome {
+        let outcome = ModuleOutcome::for_entry(key, self.entry(), action);
+        match self {
+            Self::Replace { old, new } => outcome.replacing(old, new),
+            Self::Add(_) | Self::Remove(_) => outcome,
+        }
     }
 
     pub(super) fn describe(&self, key: &str) -> String {

@@ -65,7 +65,10 @@ fn call_module(root: &mut ResolvedRoot, key: &str, version: &str) {
     root.required.graph.modules.insert(key.clone(), node);
 
     let package = CallPackage::Hashed(module_entry(version));
-    root.calls.insert(key, ResolvedCall { call, version: None, installed: None, package });
+    root.calls.insert(
+        key,
+        ResolvedCall { call, version: None, installed: None, package, locked_commit: None },
+    );
 }
 
 #[test]

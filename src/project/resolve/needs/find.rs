@@ -215,7 +215,8 @@ impl ModuleVisitor for LockEntries<'_> {
     }
 
     async fn record(&mut self, job: ModuleJob, result: ModuleResult) {
-        let ModuleJob { tree_index, call, version, .. } = job;
+        let ModuleJob { tree_index, call, version, locked, .. } = job;
+        let locked_commit = locked.and_then(|locked| locked.identity.commit().cloned());
 
         let package = match result {
             Ok(Some(module)) => CallPackage::Hashed(module.entry),
@@ -228,7 +229,7 @@ impl ModuleVisitor for LockEntries<'_> {
             }
         };
 
-        let module = ResolvedCall { call, version, installed: None, package };
+        let module = ResolvedCall { call, version, installed: None, package, locked_commit };
         self.needs[tree_index].modules.push(module);
     }
 }

@@ -352,8 +352,8 @@ fn info_lists_packages_of_modules() {
     let outcome = fixture.fixture.run(["cache", "info"]).expect_code(0);
     let lines: Vec<&str> = outcome.stdout.lines().collect();
     let words = |line: &str| line.split_whitespace().map(str::to_owned).collect::<Vec<_>>();
-    assert_eq!(words(lines[0]), ["module", "source", "package", "files"]);
-    assert_eq!(words(lines[2])[..3], ["[HOST]/net?ref=v1", "commit", "[COMMIT]"]);
+    assert_eq!(words(lines[0]), ["module", "source", "version", "size"]);
+    assert_eq!(words(lines[2])[..2], ["[HOST]/net", "v1"]);
     assert!(lines[1].starts_with("http://[HOST]/a.zip?token="), "{outcome}");
     assert!(
         lines[3].starts_with("0 archives (0 B, unpacked 0 B), 2 module packages ("),

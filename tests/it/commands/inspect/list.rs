@@ -207,9 +207,9 @@ fn recursive_list_groups_spellings_sorts_tags_and_survives_a_broken_lock_file() 
     let outcome = fixture.run(["list", "--recursive"]);
 
     assert_snapshot!(outcome.stdout.split("\n\n").next().unwrap(), @"
-    address                 locked  installed  in
-    h.test/vpc?ref=v1.9.0   yes     -          c, d
-    h.test/vpc?ref=v1.10.0  yes     -          b
+    address     locked   installed  in
+    h.test/vpc  v1.9.0   -          c, d
+    h.test/vpc  v1.10.0  -          b
     ");
     assert!(outcome.stderr.starts_with("error: cannot list the root module `a`"), "{outcome}");
     assert_eq!(outcome.code, fixture.run(["list", "-C", "a"]).code);
