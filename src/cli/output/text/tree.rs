@@ -6,7 +6,9 @@ use provender_packages::report::git_revision;
 use provender_project::{DependencyEdge, RootTree};
 
 use crate::output::abbreviation::{abbreviate, unversioned_source};
-use crate::output::lines::Lines;
+use crate::output::lines::{Lines, sanitize_line};
+use crate::output::stdout_width;
+use crate::output::wrap::{length, wrap};
 
 /// A line of a tree, and the lines below it.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -74,12 +76,12 @@ pub(super) fn package_label(dependency: &DependencyEdge) -> String {
 
 /// The trees, with blank lines between them.
 pub(super) fn draw(roots: impl Iterator<Item = Node>) -> Lines {
-    let mut drawing = Drawing::default();
+    let mut drawing = Drawing { width: stdout_width(), ..Drawing::default() };
     for root in roots {
         if !drawing.lines.is_empty() {
             drawing.lines.push(String::new());
         }
-        drawing.lines.push(root.label.clone());
+        drawing.add_label(&root.label, "", "");
         drawing.add_children(&root, "", &mut BTreeSet::new());
     }
 
@@ -93,10 +95,20 @@ pub(super) fn draw(roots: impl Iterator<Item = Node>) -> Lines {
 #[derive(Default)]
 struct Drawing {
     lines: Vec<String>,
+    width: Option<usize>,
     has_folded: bool,
 }
 
 impl Drawing {
+    /// Adds a label after `branch`. If it wraps, its further lines start with `below`.
+    fn add_label(&mut self, label: &str, branch: &str, below: &str) {
+        let width = self.width.map(|width| width.saturating_sub(length(branch)));
+
+        for (index, line) in wrap(&sanitize_line(label), width).iter().enumerate() {
+            self.lines.push(format!("{}{line}", if index == 0 { branch } else { below }));
+        }
+    }
+
     fn add_children<'n>(
         &mut self,
         parent: &'n Node,
@@ -105,18 +117,18 @@ impl Drawing {
     ) {
         for (index, node) in parent.children.iter().enumerate() {
             let is_last = index + 1 == parent.children.len();
-            let (branch, below) =
-                if is_last { ("└── ", "    ") } else { ("├── ", "│   ") };
+            let marks = if is_last { ["└── ", "    "] } else { ["├── ", "│   "] };
+            let [branch, below] = marks.map(|mark| format!("{indent}{mark}"));
 
             if let Some(package) = node.package.as_deref()
                 && !node.children.is_empty()
                 && !seen.insert((package, node.children.as_slice()))
             {
-                self.lines.push(format!("{indent}{branch}{} (*)", node.label));
+                self.add_label(&format!("{} (*)", node.label), &branch, &below);
                 self.has_folded = true;
             } else {
-                self.lines.push(format!("{indent}{branch}{}", node.label));
-                self.add_children(node, &format!("{indent}{below}"), seen);
+                self.add_label(&node.label, &branch, &below);
+                self.add_children(node, &below, seen);
             }
         }
     }
