@@ -11,7 +11,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, HintTarget, h
 use provender_foundation::fs::RootedPath;
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::{
-    ChangedFiles, ModulesDir, locked_versions_note, read_module_lock,
+    ChangedFiles, ModulesDir, PlanRecord, locked_versions_note, read_module_lock,
 };
 use provender_packages::provider::{LockMode, ProvidersDir};
 use provender_packages::report::{Action, Reporter, SilentReporter, Summary, Warnings, WriteMode};
@@ -38,6 +38,8 @@ pub enum NextStep {
     /// Runs the tool, with `args` after the user's arguments. `checkpoint` says what to check or undo
     /// afterwards.
     RunTool { args: Vec<OsString>, checkpoint: Option<Box<Checkpoint>> },
+    /// Runs the tool, and adds this record to the plan that it saves.
+    SavePlan(PlanRecord),
     /// Fails with these errors, without starting the tool.
     Stop(Vec<Diagnostic>),
 }
@@ -235,7 +237,7 @@ impl<'a> CallInstaller<'a> {
             hint!("run ", ["install"]).for_roots(&HintTarget::Named(vec![dir]))
         };
         if self.call.saved_plan.is_some() {
-            // A plan keeps what it has read from data files, and no later check can see that.
+            // A plan keeps what it has read from data files.
             hint = hint.and("then make the plan again");
         }
 
@@ -260,10 +262,15 @@ impl<'a> CallInstaller<'a> {
         }
 
         self.mark_packages_used();
-        match unit {
-            Some(unit) => self.refresh_providers(unit).await,
-            None => Ok(NextStep::run_tool(Vec::new())),
+        if let Some(unit) = unit
+            && let stop @ NextStep::Stop(_) = self.refresh_providers(unit).await?
+        {
+            return Ok(stop);
         }
+
+        let new_plan = self.call.value("out").map(|file| self.root.dir.join(file));
+        let record = new_plan.and_then(|path| modules.plan_record(path));
+        Ok(record.map_or_else(|| NextStep::run_tool(Vec::new()), NextStep::SavePlan))
     }
 
     /// Keeps `cache gc` from deleting the packages of a job that only plans or applies. Blocks.

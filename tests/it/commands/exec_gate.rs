@@ -128,7 +128,8 @@ fn saved_plan_of_an_older_lock_is_not_applied() {
 
     for name in ["sub/main.tf", "added.tf"] {
         plan();
-        assert_eq!(tool(&modules, "apply saved").expect_code(0).stderr, "");
+        let outcome = tool(&modules, "apply saved").expect_code(0);
+        assert!(outcome.stderr.contains("make plans with `provender exec`"), "{outcome}");
 
         net.commit([(name, "# newer")], "v2");
         lock(&modules);
@@ -160,4 +161,34 @@ fn saved_plan_of_a_release_with_other_data_files_is_not_applied() {
 
     let outcome = tool(&modules, "apply saved").expect_code(1);
     assert!(outcome.stderr.contains("another source or version"), "{outcome}");
+}
+
+#[test]
+fn saved_plan_of_another_commit_with_other_data_files_is_not_applied() {
+    for real in terraform::all() {
+        let (modules, net) = installed();
+        let script = format!("exec '{}' \"$@\"", real.program.display());
+        write_program(&modules.fixture, "bin/terraform", &script);
+        modules.fixture.cx.write("a/output.tf", "output \"changed\" { value = 1 }\n");
+        tool(&modules, "plan -detailed-exitcode -out saved").expect_code(2);
+        let arguments = ["-chdir=a", "plan", "-out=plain"];
+        modules.fixture.cx.run_program(&real.program, arguments).expect_code(0);
+
+        net.commit([("env.txt", "two")], "v2");
+        lock(&modules);
+        modules.fixture.uninstall_in("a");
+        modules.install("a", []).expect_code(0);
+
+        let outcome = tool(&modules, "apply saved").expect_code(1);
+        assert!(outcome.stderr.contains("its package had other files"), "{outcome}");
+
+        // A failed call must not add a record to an older plan.
+        let plain = || fs::read(modules.fixture.cx.work_dir().join("a/plain")).unwrap();
+        let before = plain();
+        tool(&modules, "plan -out=plain -unknown").expect_code(1);
+        assert_eq!(plain(), before);
+
+        tool(&modules, "plan -out=saved").expect_code(0);
+        assert_eq!(tool(&modules, "apply saved").expect_code(0).stderr, "");
+    }
 }

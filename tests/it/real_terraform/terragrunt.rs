@@ -310,16 +310,18 @@ fn saved_plan_of_an_older_source_is_not_applied() {
     let apply = || live.exec("unit", &format!("--source-update -- apply {}", saved.display()));
 
     let call = "module \"sub\" {\n  source = \"./sub\"\n}\n";
-    let release = |main, sub| {
-        publish_archive(&registry, &[("call.tf", call), ("main.tf", main), ("sub/main.tf", sub)]);
+    let release = |main, sub, data| {
+        let files = [("call.tf", call), ("main.tf", main), ("sub/main.tf", sub), ("env.txt", data)];
+        publish_archive(&registry, &files);
         live.fixture.provender(&["lock", "-r", "--upgrade"]);
     };
     context.write("unit/terragrunt.hcl", unit(&registry.url("/module.zip//app"), ""));
-    release("", "");
+    release("", "", "");
 
-    for (main, sub) in [("# newer", ""), ("# newer", "# newer")] {
+    for (main, sub, data) in [("# new", "", ""), ("# new", "# new", ""), ("# new", "# new", "new")]
+    {
         plan();
-        release(main, sub);
+        release(main, sub, data);
 
         let outcome = apply();
         assert!(outcome.code != 0 && outcome.stderr.contains("make the plan again"), "{outcome}");

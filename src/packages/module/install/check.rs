@@ -3,7 +3,7 @@
 //! It follows the calls as `install` does. Where a call cannot be followed, the manifest stands in
 //! for it, because the tool only runs if the two agree.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::ModuleLock;
 use provender_configuration::{ModuleWalk, RootModule, UnresolvedCall};
@@ -17,6 +17,7 @@ use crate::module::install::installed::{InstallState, InstalledTree, KeptModule}
 use crate::module::install::installer::ModuleInstaller;
 use crate::module::install::manifest_format::MODULES_MANIFEST_NAME;
 use crate::module::install::modules_dir::ModulesDir;
+use crate::module::install::plan_record::{PackageHashes, PlanRecord};
 use crate::module::install::saved_plan::{CheckedModule, check_saved_plan};
 use crate::module::install::unlocked::pinned_commit;
 use crate::module::lock::entries::{find_lock_entry, pins_package};
@@ -35,16 +36,23 @@ pub struct ModuleCheck {
     modules: Vec<CheckedModule>,
     /// The root module, and the modules that it calls by path.
     local_modules: Vec<CheckedModule>,
+    /// Of the locked calls whose sources name no commit. A unit's source has the root module's key.
+    hashes: PackageHashes,
     tool: Tool,
 }
 
 impl ModuleCheck {
+    /// What to add to the plan that the tool will save at `path`, if anything. Blocks.
+    pub fn plan_record(&self, path: PathBuf) -> Option<PlanRecord> {
+        (!self.hashes.is_empty()).then(|| PlanRecord::new(path, self.hashes.clone()))
+    }
+
     /// Compares the saved plan at `path` with the modules that have passed. Warns if it cannot be
     /// read. Blocks.
     ///
-    /// Fails if the plan has another source, version or configuration for one of them.
+    /// Fails if the plan has another source, version, package or configuration for one of them.
     pub fn check_saved_plan(&self, path: &Path) -> Result<(), Diagnostic> {
-        check_saved_plan(path, self.tool, &self.modules, &|_| true)
+        check_saved_plan(path, self.tool, &self.modules, &self.hashes, &|_| true)
     }
 
     /// Like [`Self::check_saved_plan`], for the root module and the modules that it calls by path.
@@ -56,7 +64,7 @@ impl ModuleCheck {
         path: &Path,
         is_compared: &dyn Fn(&Path) -> bool,
     ) -> Result<(), Diagnostic> {
-        check_saved_plan(path, self.tool, &self.local_modules, is_compared)
+        check_saved_plan(path, self.tool, &self.local_modules, &self.hashes, is_compared)
     }
 }
 
@@ -82,6 +90,10 @@ impl ModuleInstaller<'_> {
 
         if lock.calls.is_empty() && !checker.lists_pinned_commit() {
             return Ok(checker.result);
+        }
+
+        if let Some(source) = lock.calls.get(&CallKey::unit_source()) {
+            checker.result.hashes.insert(CallKey::root().to_string(), source.hash.all.to_string());
         }
 
         match ModuleWalk::start(root, &root.inputs()) {
@@ -235,6 +247,9 @@ impl TreeChecker<'_> {
         let is_fixed = locked.is_some() || (is_listed && pinned_commit(call).is_some());
         if is_fixed {
             self.fixed.push(call.key.clone());
+        }
+        if let (Some(locked), None) = (locked, pinned_commit(call)) {
+            self.result.hashes.insert(call.key.to_string(), locked.hash.all.to_string());
         }
 
         let difference = match state {

@@ -15,8 +15,9 @@ use provender_foundation::address::{CallKey, ModuleSource, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 
 use crate::module::install::manifest_format::{ModuleRecord, ModulesManifest};
+use crate::module::install::plan_record::{PackageHashes, RECORD_NAME};
 
-const MAX_MANIFEST_BYTES: u64 = 16 << 20;
+const MAX_ENTRY_BYTES: u64 = 16 << 20;
 
 /// A module as it is installed.
 #[derive(Debug)]
@@ -29,12 +30,13 @@ pub(super) struct CheckedModule {
     pub(super) record: Option<ModuleRecord>,
 }
 
-/// Fails if the plan at `path` has another source or version for one of `modules`, or other
-/// configuration in a file for whose path `is_compared` holds. Blocks.
+/// Fails if the plan at `path` has another source or version for one of `modules`, another hash than
+/// the `locked` one, or other configuration in a file for whose path `is_compared` holds. Blocks.
 pub(super) fn check_saved_plan(
     path: &Path,
     tool: Tool,
     modules: &[CheckedModule],
+    locked: &PackageHashes,
     is_compared: &dyn Fn(&Path) -> bool,
 ) -> Result<(), Diagnostic> {
     if modules.is_empty() || !path.is_file() {
@@ -47,12 +49,25 @@ pub(super) fn check_saved_plan(
         return Ok(());
     };
 
+    let record = read_entry(&mut plan, RECORD_NAME);
+    let recorded: PackageHashes =
+        record.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
+
+    let mut is_unrecorded = false;
     for module in modules {
+        let key = module.key.as_str();
+        let hashes = locked.get(key).zip(recorded.get(key));
+        is_unrecorded |=
+            locked.contains_key(key) && hashes.is_none() && manifest.records.contains_key(key);
+
         let difference = match find_other_file(&mut plan, module, is_compared) {
             Some(name) => format!("`{}` differs", name.escape_debug()),
             // The plan keeps what it has read from the data files of that package.
             None if has_other_package(&manifest, module, tool) => {
                 "it has another source or version".to_owned()
+            }
+            None if hashes.is_some_and(|(locked, recorded)| locked != recorded) => {
+                "its package had other files".to_owned()
             }
             None => continue,
         };
@@ -66,17 +81,26 @@ pub(super) fn check_saved_plan(
             format!("the saved plan was not made with the locked {subject}: {difference}");
         return Err(ExitCode::Verification.error(message).hint("make the plan again"));
     }
+
+    if is_unrecorded {
+        tracing::warn!(
+            "the saved plan does not show whether it has read the data files of the locked modules; make plans with `provender exec`"
+        );
+    }
     Ok(())
 }
 
 fn open_plan(path: &Path, tool: Tool) -> Option<(ZipArchive<File>, ModulesManifest)> {
     let mut plan = ZipArchive::new(File::open(path).ok()?).ok()?;
-
-    let mut bytes = Vec::new();
-    let entry = plan.by_name("tfconfig/modules.json").ok()?;
-    entry.take(MAX_MANIFEST_BYTES).read_to_end(&mut bytes).ok()?;
+    let bytes = read_entry(&mut plan, "tfconfig/modules.json")?;
 
     Some((plan, ModulesManifest::parse_planned(&bytes, tool).ok()?))
+}
+
+fn read_entry(plan: &mut ZipArchive<File>, name: &str) -> Option<Vec<u8>> {
+    let mut bytes = Vec::new();
+    plan.by_name(name).ok()?.take(MAX_ENTRY_BYTES).read_to_end(&mut bytes).ok()?;
+    Some(bytes)
 }
 
 /// Compares ids, because a login in the source may have changed since the plan was made.
