@@ -214,6 +214,15 @@ impl Matches {
     }
 }
 
+/// Warns if `text`, which was parsed as `pattern`, asks for modules that can have no address.
+pub(crate) fn warn_if_only_providers(text: &str, pattern: &PackagePattern) {
+    if text.contains("**") && pattern.modules().is_none() {
+        tracing::warn!(
+            "`{text}` matches only providers, because no module address can begin like that; for modules, use a host with a dot, such as `127.0.0.1`"
+        );
+    }
+}
+
 /// Fails if the run may not list the pattern's registry.
 fn listing_client<'c>(
     clients: &'c Clients,

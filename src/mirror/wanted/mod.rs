@@ -15,7 +15,7 @@ mod roots;
 mod stored_names;
 mod targets;
 
-pub(crate) use expand::{Matches, NameSource};
+pub(crate) use expand::{Matches, NameSource, warn_if_only_providers};
 pub(crate) use named::NamedPackages;
 pub(crate) use platforms::WantedPlatforms;
 pub use roots::LockFileRule;

@@ -19,7 +19,9 @@ use provender_settings::{LoadedProjectFile, display_path_in_repository};
 use crate::add::command::COPY_HINT;
 use crate::backend::MAX_CONCURRENT_REQUESTS;
 use crate::modules::ModuleMirrorRequirement;
-use crate::wanted::{Matches, NameSource, StoredNames, TargetGroup, WantedOptions};
+use crate::wanted::{
+    Matches, NameSource, StoredNames, TargetGroup, WantedOptions, warn_if_only_providers,
+};
 use crate::{CatalogId, EntryId};
 
 /// The named packages of one group. No address enters a [`Wanted`](super::Wanted) in another way.
@@ -116,7 +118,8 @@ impl Collector<'_> {
                 self.named.filtered.push(modules.to_string());
                 request.pattern = providers;
             }
-            (Some(_), _) => {}
+            (Some(_), _) if self.options.providers_only => {}
+            (Some(_), _) => warn_if_only_providers(text, &request.pattern),
         }
 
         Ok(request)

@@ -15,7 +15,7 @@ use crate::publish::move_in::providers::{FormerProvider, confirm_keys};
 use crate::publish::move_in::{
     FormerKey, KeyConfirmation, Move, MoveRequest, MoveRun, MovedPackage,
 };
-use crate::wanted::Matches;
+use crate::wanted::{Matches, warn_if_only_providers};
 use crate::{Excuse, MatchCount, MirrorContext, Remainder};
 
 /// If the target fails for this many packages in a row, the rest of their namespace is not tried.
@@ -119,7 +119,10 @@ fn parse_patterns(
 
     let to = PackagePattern::parse(new, Tool::Terraform)?;
     check_own_host(to.host())?;
-    Ok((to, PackagePattern::parse(&former, Tool::Terraform)?))
+
+    let from = PackagePattern::parse(&former, Tool::Terraform)?;
+    warn_if_only_providers(&former, &from);
+    Ok((to, from))
 }
 
 /// The new address has the literal parts of the new pattern, and the others of `former`.

@@ -304,3 +304,21 @@ fn token_goes_to_each_page_but_not_to_another_host() {
     assert_eq!(tokens, [Some("Bearer secret-token"); 2]);
     assert_eq!(other.requests()[0].header("authorization"), None);
 }
+
+#[test]
+fn pattern_for_both_kinds_warns_if_its_host_can_have_no_modules() {
+    let mut fixture = unlisted_registry();
+    fixture.cx.config(&fixture.registry.host_block("localhost"));
+    list(&fixture.registry, "providers", &PROVIDERS.packages);
+
+    for (line, warns) in [
+        ("mirror localhost/** --to mirror", true),
+        ("mirror localhost/acme/**@1.0.0 --to mirror", true),
+        ("publish tf.example.test/** --from localhost --mirror own --dry-run", true),
+        ("mirror localhost/** --to mirror --providers-only", false),
+        ("mirror localhost/*/* --to mirror", false),
+    ] {
+        let outcome = fixture.cx.run(line.split(' '));
+        assert_eq!(outcome.stderr.contains("matches only providers"), warns, "{outcome}");
+    }
+}
