@@ -125,9 +125,9 @@ impl SourceMirror {
         Ok(Arc::new(catalog.without_external()))
     }
 
-    /// Where a package of the catalogs read so far is, if no index lists it.
-    pub(crate) fn unindexed_path(&self, file: &PackageFile) -> Option<MirrorPath> {
-        Some(self.unindexed.lock().get(&file.package_id()?)?.path.clone())
+    /// A package of the catalogs read so far, if no index lists it.
+    pub(crate) fn unindexed_package(&self, file: &PackageFile) -> Option<UnindexedPackage> {
+        self.unindexed.lock().get(&file.package_id()?).cloned()
     }
 
     /// The verified archive of a package that no index lists; `None` for all other packages.
@@ -135,7 +135,7 @@ impl SourceMirror {
         &self,
         file: &PackageFile,
     ) -> Result<Option<LocalCopy>, Diagnostic> {
-        let package = file.package_id().and_then(|id| self.unindexed.lock().get(&id).cloned());
+        let package = self.unindexed_package(file);
         let Some(package) = package else { return Ok(None) };
 
         let copy = Box::pin(self.fetch_unindexed(&package, &self.temp_dir)).await?;

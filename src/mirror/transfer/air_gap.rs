@@ -102,6 +102,12 @@ pub async fn export(
     let mirror = existing_mirror(context, &location).await?;
     let mirror = SourceMirror::open(mirror, CopyFilter::default(), context).await?;
 
+    if since.as_ref().is_some_and(|receipt| receipt.assumes_same_bucket(&mirror)) {
+        context.note(
+            "note: the receipt's unindexed packages count as sent; if it is of another bucket with this name, export once without `--since`",
+        );
+    }
+
     let target = RootedPath::from_file(&context.resolve_path(request.file));
     let jobs = context.settings.jobs;
     let mut contents = write_export(&mirror, since.as_ref(), request.pruned, target, jobs).await?;

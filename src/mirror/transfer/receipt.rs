@@ -11,13 +11,13 @@ use serde::{Deserialize, Serialize};
 
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::canonicalize;
+use provender_foundation::fs::{FileFingerprint, canonicalize};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json::JsonError;
 use provender_packages::context::RunContext;
 use provender_settings::format_utc_minute;
 
-use crate::adopt::SourceMirror;
+use crate::adopt::{SourceMirror, UnindexedPackage};
 use crate::catalog::{KEPT_TAG_PREFIX, Reservation, ReservationState};
 use crate::{
     Catalog, CatalogId, Contents, Entry, EntryId, EntryOrigin, Excuse, IndexCheck, Mirror,
@@ -38,7 +38,8 @@ pub struct Receipt {
     pub(super) label: ReceiptLabel,
     catalogs: BTreeMap<CatalogId, CatalogReceipt>,
     /// The packages that no index lists, by path. They count only for exports of the same mirror:
-    /// a destination does not serve them, and an interrupted import leaves such archives.
+    /// a destination does not serve them, and an interrupted import leaves such archives. See
+    /// [`copy_digest`] for the values.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     unindexed: BTreeMap<String, Sha256Digest>,
 }
@@ -153,8 +154,10 @@ impl Receipt {
         }
 
         let is_sent = |file: &PackageFile| {
-            let path = source.unindexed_path(file);
-            path.is_some_and(|path| self.unindexed.get(path.as_str()) == Some(&file.sha256))
+            source.unindexed_package(file).is_some_and(|found| {
+                let digest = copy_digest(source, &found, file.sha256);
+                self.unindexed.get(found.path.as_str()) == Some(&digest)
+            })
         };
         for (version, sent) in CatalogReceipt::new(catalog, true, is_sent).0 {
             if let Some(stored) = inventory.0.get_mut(&version) {
@@ -165,6 +168,14 @@ impl Receipt {
         }
 
         inventory
+    }
+
+    /// Whether unindexed packages count as sent only because `source` has the receipt's address.
+    /// Buckets on two servers may have the same one.
+    pub(super) fn assumes_same_bucket(&self, source: &Mirror) -> bool {
+        !self.unindexed.is_empty()
+            && source.backend().local_dir().is_none()
+            && self.describes(source)
     }
 
     fn describes(&self, mirror: &Mirror) -> bool {
@@ -191,11 +202,21 @@ async fn hash_unindexed(
         if policy.rules.check_provider(&found.id.addr, &found.id.version).is_ok()
             && let Ok(package) = mirror.read_unindexed(&found, &context.temp_dir()).await
         {
-            digests.insert(found.path.to_string(), package.sha256);
+            digests.insert(found.path.to_string(), copy_digest(mirror, &found, package.sha256));
         }
     }
 
     digests
+}
+
+/// The digest of a package's `content` and the fingerprints of its files. These tell it from a copy
+/// at the same path on another machine. Blocks.
+fn copy_digest(mirror: &Mirror, package: &UnindexedPackage, content: Sha256Digest) -> Sha256Digest {
+    let Some(dir) = mirror.backend().local_dir() else { return content };
+
+    let files = package.files.keys().map(|file| FileFingerprint::read(&dir.join(file)).ok());
+    let identity = serde_json::to_vec(&(content, files.collect::<Vec<_>>()));
+    Sha256Digest::compute(&identity.expect("texts and numbers make JSON"))
 }
 
 impl fmt::Display for ReceiptLabel {

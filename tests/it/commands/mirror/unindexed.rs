@@ -7,7 +7,7 @@ use serde_json::Value;
 use crate::commands::fixture::{Fixture, LINUX};
 use crate::commands::publish_fixture::{expect_error, run};
 use crate::support::serve::MirrorServer;
-use crate::support::{Outcome, TestBucket, archive};
+use crate::support::{Outcome, TestBucket, archive, tree};
 
 const OWN: &str = "tf.example.test/acme/cmdb";
 const NET: &str = "registry.example.test/acme/net";
@@ -82,6 +82,12 @@ fn bucket_offers_unindexed_archives_and_unpacked_providers() {
     for version in ["1.0.0", "2.0.0"] {
         assert_eq!(listed_h1(&fixture, "inside", OWN, version), archive::h1(&zip).unwrap());
     }
+
+    let succeed =
+        |line| run(&fixture.cx, &format!("{line} --mirror {}", bucket.url("m"))).expect_code(0);
+    succeed("mirror receipt sent.json");
+    let outcome = succeed("mirror export b.tar --since sent.json");
+    assert!(outcome.stderr.contains("count as sent"), "{outcome}");
 }
 
 #[test]
@@ -268,6 +274,12 @@ fn unindexed_packages_count_only_in_the_receipt_of_the_source() {
 
     add_unpacked(&fixture, OWN, "1.0.0", 8);
     assert_eq!(delta()["packages"], 1);
+
+    // Another mirror with the same path and the same files.
+    let dir = fixture.cx.work_dir();
+    fs::rename(dir.join("mirror"), dir.join("first")).unwrap();
+    tree::copy(&dir.join("first"), &dir.join("mirror"));
+    assert_eq!(delta()["packages"], 2);
 }
 
 #[cfg(unix)]
