@@ -13,14 +13,15 @@ use std::path::{Path, PathBuf};
 
 use futures_util::{StreamExt, stream};
 
-use provender_configuration::lockfile::ProviderLock;
-use provender_foundation::address::{PackageId, Platform, ProviderAddr};
+use provender_configuration::lockfile::{Locks, ProviderLock};
+use provender_foundation::address::{PackageId, Platform, ProviderAddr, Tool};
 use provender_foundation::archive::{DirectoryHashError, hash_directory};
-use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, with_causes};
+use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, hint, with_causes};
 use provender_foundation::fs;
 use provender_foundation::fs::{FileFingerprint, RootedPath};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::task::run_blocking;
+use provender_foundation::version::{Prereleases, VersionConstraints};
 use provender_packages::provider::{
     PackageError, Prepared, ProviderFetcher, ProvidersDir, WorkerSlot, run_largest_first,
 };
@@ -30,6 +31,7 @@ use provender_packages::report::{
 };
 
 use crate::lock::{HashedPackage, PackageHasher};
+use crate::resolve::lock_again_hint;
 use crate::roots::{RootContext, root_requirements};
 use crate::verify::lock_file::{
     LockFileLocation, ParsedLockFile, comparable_hashes, format_hashes,
@@ -74,6 +76,7 @@ pub(crate) async fn verify_installed(
             Ok(plan) => {
                 findings.extend(plan.findings);
                 checks.extend(plan.checks);
+                failures.extend(plan.failure.map(|error| error.in_root("verify", name)));
             }
             Err(error) => failures.push(error.in_root("verify", name)),
         }
@@ -124,6 +127,7 @@ pub(crate) async fn verify_installed(
 struct CheckPlan {
     checks: Vec<DirCheck>,
     findings: Vec<Finding>,
+    failure: Option<Diagnostic>,
 }
 
 /// A directory to read, and the lock of its package.
@@ -139,7 +143,7 @@ struct DirCheck {
 
 /// The providers that `install` installs for a root module.
 struct RequiredProviders {
-    providers: BTreeSet<ProviderAddr>,
+    providers: BTreeMap<ProviderAddr, VersionConstraints>,
     /// Whether configuration that could not be read may require any other provider.
     is_incomplete: bool,
 }
@@ -150,15 +154,41 @@ impl RequiredProviders {
         match required.inspect(|required| required.unread.warn_if_not_understood(Warnings::Show)) {
             Ok(required) => Self {
                 is_incomplete: !(required.not_installed.is_empty() && required.failures.is_empty()),
-                providers: (required.requirements.into_keys())
-                    .filter(|addr| !root.dev_overrides.contains_key(addr))
+                providers: (required.requirements.into_iter())
+                    .filter(|(addr, _)| !root.dev_overrides.contains_key(addr))
                     .collect(),
             },
             Err(error) => {
                 tracing::info!("cannot find the required providers: {}", with_causes(&error));
-                Self { providers: BTreeSet::new(), is_incomplete: true }
+                Self { providers: BTreeMap::new(), is_incomplete: true }
             }
         }
+    }
+
+    /// Fails if the constraints exclude a locked version, which the tools then refuse to run.
+    fn check(&self, locks: &Locks, tool: Tool) -> Result<(), Diagnostic> {
+        let mut problems = Vec::new();
+        let mut lowered = Vec::new();
+        for (addr, constraints) in &self.providers {
+            let Some(locked) = locks.providers.get(addr) else { continue };
+            let version = &locked.version;
+            if constraints.allows(version, Prereleases::ExactOnly) {
+                continue;
+            }
+
+            let name = addr.for_display(tool);
+            problems
+                .push(format!("`{name}` is locked at {version}, which `{constraints}` excludes"));
+            if !constraints.allows_newer_than(version) {
+                lowered.push(name);
+            }
+        }
+
+        if problems.is_empty() {
+            return Ok(());
+        }
+        let hint = lock_again_hint(lowered).and(hint!("then run ", ["install"]));
+        Err(ExitCode::Difference.error(problems.join("; ")).hint(hint))
     }
 }
 
@@ -201,19 +231,21 @@ fn plan_checks(
                 root: root.name.clone(),
             });
         } else if copy.is_some()
-            && (required.is_incomplete || required.providers.contains(&id.addr))
+            && (required.is_incomplete || required.providers.contains_key(&id.addr))
         {
             findings.push(missing_finding(&id, &dir));
         }
     }
 
     if let Some(locks) = &lock.locks {
-        let addrs = required.providers.iter().filter(|addr| !locks.providers.contains_key(*addr));
+        let addrs = required.providers.keys().filter(|addr| !locks.providers.contains_key(*addr));
         findings.extend(addrs.map(unlocked_finding));
     }
 
+    let failure =
+        lock.locks.as_ref().and_then(|locks| required.check(locks, root.module.tool).err());
     let findings = findings.into_iter().map(|finding| lock.label(finding));
-    Ok(CheckPlan { checks, findings: findings.chain(lock.findings.clone()).collect() })
+    Ok(CheckPlan { checks, findings: findings.chain(lock.findings.clone()).collect(), failure })
 }
 
 /// Reports the directories that `install` removes. Blocks.

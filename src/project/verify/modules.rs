@@ -5,8 +5,8 @@
 //! entry is compared with the directory where the module has to be. All files are read. Added files
 //! that are not configuration are only a note.
 //!
-//! As in `install`, a lock entry only counts for a call that it matches, and entries that
-//! are no longer called (facts/modules 3.2) are ignored.
+//! A lock entry that does not match its call is a finding. Entries that are no longer called
+//! (facts/modules 3.2) are ignored.
 //!
 //! Local calls are checked even without a lock. If the manifest has a different source, the tools
 //! may have computed a source that was never checked.
@@ -369,14 +369,18 @@ impl ModuleTreeCheck<'_> {
                     calls.locked.insert(call.key.clone(), call.clone());
                     record.and_then(|record| self.package_dir(&call.key, record).ok())
                 }
-                (Some(_), Some(record))
+                (Some(gap), Some(record))
                     if self.modules_dir.is_plausible_dir(&call.key, &record.dir, &call.source) =>
                 {
-                    calls.has_unlocked = true;
+                    let stale = self.check_stale_entry(call, &gap);
+                    calls.has_unlocked |= stale.is_none();
+                    calls.findings.extend(stale);
                     Some(self.modules_dir.own_package(&call.key, &record.dir))
                 }
                 (Some(gap), _) => {
-                    calls.findings.extend(self.check_not_installed(call, &gap));
+                    let stale = self.check_stale_entry(call, &gap);
+                    let unrecorded = || self.check_unrecorded(&call.key, &call.source);
+                    calls.findings.extend(stale.or_else(unrecorded));
                     None
                 }
             };
@@ -409,11 +413,10 @@ impl ModuleTreeCheck<'_> {
         Ok(calls)
     }
 
-    /// Reports a call that is neither installed nor locked, if the module lock knows it or a call
-    /// below it.
-    fn check_not_installed(&self, call: &UnresolvedCall, gap: &ModuleLockGap) -> Option<Finding> {
+    /// Reports a call that has a lock entry, but is not locked by it.
+    fn check_stale_entry(&self, call: &UnresolvedCall, gap: &ModuleLockGap) -> Option<Finding> {
         let explanation = match gap {
-            ModuleLockGap::Absent => return self.check_unrecorded(&call.key, &call.source),
+            ModuleLockGap::Absent => return None,
             ModuleLockGap::Other(_) => {
                 "the source, version or directory in the module lock does not match the call"
             }

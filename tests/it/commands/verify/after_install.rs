@@ -1,4 +1,4 @@
-//! `verify` passes after a successful `install`.
+//! `verify` passes after a successful `install`, unless a lock entry is stale.
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
@@ -6,8 +6,8 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::commands::install::modules::{self as install_modules, far};
 use crate::commands::lock::modules::lock;
-use crate::support::Outcome;
 use crate::support::module::call;
+use crate::support::{Outcome, ProviderSpec};
 
 const LOCK: &str = ".terraform.lock.hcl";
 
@@ -119,5 +119,38 @@ fn vendored_provider_behind_a_link_is_installed_without_a_warning() {
         assert!(!outcome.stderr.contains("warning"), "{outcome}");
         install_and_verify(&fixture, &[]);
         assert_eq!(plugin.metadata().unwrap().permissions().mode() & 0o777, mode);
+    }
+}
+
+#[test]
+fn module_that_is_installed_past_its_lock_entry_is_named() {
+    let fixture = installed();
+    let stale = fixture.cx.read(".provender.lock.hcl").replace("acme/far/any", "acme/former/any");
+    fixture.cx.write(".provender.lock.hcl", stale);
+
+    let outcome = fixture.run(["verify", "--platform", LINUX]).expect_code(11);
+    assert!(outcome.stdout.contains("acme/far/any"), "{outcome}");
+    assert!(outcome.stderr.contains("run `provender lock"), "{outcome}");
+
+    lock(&fixture, &[]).expect_code(0);
+    install_and_verify(&fixture, &[]);
+}
+
+#[test]
+fn locked_provider_that_the_constraints_exclude_is_named() {
+    let net = ProviderSpec::new("acme/net").version("1.0.0").version("2.0.0");
+    let fixture = Fixture::with_providers([net]);
+    fixture.root([("acme/net", "1.0.0")]);
+    install_and_verify(&fixture, &[]);
+
+    for constraint in [">= 2.0.0", "< 2.0.0"] {
+        fixture.root([("acme/net", constraint)]);
+
+        let outcome = fixture.run(["verify", "--platform", LINUX]).expect_code(11);
+        assert!(outcome.stderr.contains(constraint), "{outcome}");
+
+        let hint = outcome.stderr.split('`').find_map(|text| text.strip_prefix("provender "));
+        fixture.cx.run(hint.unwrap().split(' ')).expect_code(0);
+        install_and_verify(&fixture, &[]);
     }
 }
