@@ -140,11 +140,12 @@ impl Remainder {
         Some(error)
     }
 
+    /// An address is only excused as a whole if its source offers no matching version.
     fn lacks_release(&self, address: &str) -> bool {
-        let excuses = self.excuses(address);
-        let of_source = BTreeSet::from([Excuse::NoRelease, Excuse::Unknown, Excuse::Unrunnable]);
+        let whole = self.packages.get(&PackageName::new(address));
 
-        !excuses.is_empty() && excuses.is_subset(&of_source)
+        matches!(whole, Some(Explanation::Excused { .. }))
+            || self.excuses(address) == BTreeSet::from([Excuse::Unrunnable])
     }
 
     fn excuses(&self, address: &str) -> BTreeSet<Excuse> {

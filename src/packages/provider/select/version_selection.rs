@@ -69,6 +69,8 @@ pub(crate) struct ChosenVersions {
     pub(crate) versions: Vec<Version>,
     /// The releases that were passed over because neither tool can run them.
     pub(crate) unsupported: Vec<Version>,
+    /// Whether these are all the matching releases.
+    pub(crate) are_all_unsupported: bool,
 }
 
 /// Why no version can be chosen.
@@ -231,13 +233,17 @@ impl<'a> VersionCandidates<'a> {
         };
 
         if *necessity != Necessity::Required && selection.has_only_unusable() {
-            return Ok(ChosenVersions { versions: Vec::new(), unsupported: selection.unsupported });
+            return Ok(ChosenVersions {
+                versions: Vec::new(),
+                unsupported: selection.unsupported,
+                are_all_unsupported: selection.rejected.is_empty(),
+            });
         }
 
         let unsupported = std::mem::take(&mut selection.unsupported);
         let versions = selection.into_versions(self.policy.warnings())?;
         if !versions.is_empty() {
-            return Ok(ChosenVersions { versions, unsupported });
+            return Ok(ChosenVersions { versions, unsupported, are_all_unsupported: false });
         }
 
         Err(match unsupported.first() {
@@ -254,7 +260,11 @@ impl<'a> VersionCandidates<'a> {
 
         match denial.map_err(|error| versions_error(self.addr, error))? {
             Some(denied) => Err(denied.into()),
-            None => Ok(ChosenVersions { versions: vec![version.clone()], unsupported: Vec::new() }),
+            None => Ok(ChosenVersions {
+                versions: vec![version.clone()],
+                unsupported: Vec::new(),
+                are_all_unsupported: false,
+            }),
         }
     }
 

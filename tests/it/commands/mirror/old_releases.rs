@@ -107,20 +107,22 @@ fn unsupported_release_that_is_named_is_an_error() {
 }
 
 #[test]
-fn fix_says_to_change_a_block_that_matches_only_unsupported_releases() {
+fn block_that_matches_only_unsupported_releases_fails_with_a_hint() {
     let fixture = with_unsupported_releases();
     fixture.mirror([NET, "--latest", "1"]).expect_code(0);
 
-    for (versions, code) in [("1.0.0", 11), (">= 4.0.0", 11), ("< 3.0.0", 0)] {
+    for (versions, code) in [("1.0.0", 12), (">= 4.0.0", 12), ("< 3.0.0", 0)] {
         fixture.cx.write(
             "provender.hcl",
             format!("provider \"{NET}\" {{ versions = \"{versions}\" }}\n"),
         );
 
-        let outcome =
-            fixture.cx.run(["mirror", "verify", "mirror", "-r", "--fix"]).expect_code(code);
+        let fixed = fixture.cx.run(["mirror", "verify", "mirror", "-r", "--fix"]);
 
-        assert_eq!(outcome.stderr.contains("hint: change `versions`"), code != 0, "{outcome}");
+        for outcome in [fixed, fixture.mirror([]).expect_code(code)] {
+            assert_eq!(outcome.code == 0, code == 0, "{outcome}");
+            assert_eq!(outcome.stderr.contains("hint: change `versions`"), code != 0, "{outcome}");
+        }
     }
 }
 
