@@ -81,6 +81,14 @@ impl Catalog {
             && incoming.last_time().is_some_and(|time| stored.contains(time))
     }
 
+    /// Whether `source` has never seen one of the denials of `id` since its last `allow` here.
+    pub(crate) fn has_denial_unknown_to(&self, source: &Self, id: &EntryId) -> bool {
+        let newest_first = self.denial_history(id).0.iter().rev();
+        let mut denials = newest_first.take_while(|(_, decision)| decision.denied);
+
+        denials.any(|(time, _)| !source.denial_history(id).contains(*time))
+    }
+
     /// Adds the denial of an `entry` of `source`. A denial that is new here counts whatever its
     /// time, so a wrong clock cannot suppress it.
     pub(crate) fn import_denial(&mut self, source: &Self, entry: &Entry) {

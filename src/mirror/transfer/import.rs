@@ -241,7 +241,20 @@ impl Importer<'_> {
     }
 
     fn warn_about_lifted_denials(&self, addition: &Addition) {
-        let Addition { original, merged, .. } = addition;
+        let Addition { snapshot, original, merged, .. } = addition;
+        let stored = &snapshot.catalog;
+
+        for entry in addition.lifted_denials() {
+            let id = entry.id();
+            if stored.has_denial_unknown_to(original, &id)
+                && find_rule(stored, &id, self.rules).is_none()
+            {
+                let name = stored.entry_name(entry);
+                tracing::warn!(
+                    "the source lifts another mirror's denial of {name}; to keep it, add a `deny` block here"
+                );
+            }
+        }
 
         for entry in original.entries().filter(|entry| entry.status.is_denied()) {
             let id = entry.id();
@@ -516,6 +529,14 @@ impl Importer<'_> {
 }
 
 impl Addition {
+    /// The stored entries that are no longer denied. Those without packages are then removed.
+    fn lifted_denials(&self) -> impl Iterator<Item = &Entry> {
+        self.snapshot.catalog.entries().filter(|stored| {
+            stored.status.is_denied()
+                && self.merged.get(&stored.id()).is_none_or(|merged| !merged.status.is_denied())
+        })
+    }
+
     /// Reports the failures, and leaves their entries out.
     fn fail(&mut self, failures: Vec<(EntryId, Diagnostic)>) {
         for (id, error) in failures {
@@ -538,6 +559,13 @@ impl Addition {
         let action =
             |file: &PackageFile| if needed.contains(&file.path) { action } else { Action::Kept };
 
+        let allowed = |entry: &Entry| {
+            let entry = Entry { status: Status::Listed, deprecation: None, ..entry.clone() };
+            outcome(&self.snapshot.catalog, &entry)
+        };
+        let lifted: Vec<_> = self.lifted_denials().map(allowed).collect();
+        self.summary.policy.extend(lifted);
+
         for entry in self.incoming.entries() {
             let Some(merged) = self.merged.get(&entry.id()) else { continue };
             let earlier = self.snapshot.catalog.get(&entry.id()).map(|stored| &stored.status);
@@ -547,8 +575,6 @@ impl Addition {
                 if !merged.is_published() {
                     continue;
                 }
-            } else if matches!(earlier, Some(Status::Denied { .. })) {
-                self.summary.policy.insert(outcome(&self.merged, merged));
             }
 
             let was_listed = earlier.is_some_and(Status::is_listed);

@@ -270,3 +270,22 @@ fn transfer_names_the_modules_that_it_adds() {
         }
     }
 }
+
+#[test]
+fn lifted_denial_of_another_source_is_named() {
+    for (method, options) in [(Method::Export, ""), (Method::Copy, "--platform aix_ppc64")] {
+        let fixture = filled();
+        let decide =
+            |action| fill_with_rules(&fixture, &format!("{action} \"{NET}@1.1.0\" {{}}\n"));
+        decide("deny");
+        send(&fixture, method, "near", "").expect_code(0);
+
+        fs::remove_dir_all(fixture.cx.work_dir().join("near")).unwrap();
+        decide("deny");
+        decide("allow");
+        let outcome = send(&fixture, method, "near", options);
+
+        assert!(outcome.stderr.contains("lifts another mirror's denial"), "{outcome}");
+        assert!(outcome.to_string().contains("1.1.0 is allowed"), "{outcome}");
+    }
+}
