@@ -146,6 +146,7 @@ fn describe(catalog: &Catalog) -> Option<ListingEntry> {
                 name: addr.ty().to_owned(),
                 provider: None,
                 version: Some(version.to_string()),
+                internal: None,
             })
         }
         CatalogId::Module(addr) => {
@@ -156,6 +157,7 @@ fn describe(catalog: &Catalog) -> Option<ListingEntry> {
                 name: addr.name().to_owned(),
                 provider: Some(addr.target_system().to_owned()),
                 version: Some(version.to_string()),
+                internal: None,
             })
         }
         CatalogId::Repository(_) | CatalogId::Archive(_) => None,

@@ -44,6 +44,9 @@ pub struct ListingEntry {
     /// The newest version, unless the registry has an entry for each version.
     #[serde(default, deserialize_with = "invalid_as_none")]
     pub version: Option<String>,
+    /// Whether the module is hidden from searches. Only Terrareg sends this (facts/listings 1.6).
+    #[serde(default, deserialize_with = "invalid_as_none", skip_serializing)]
+    pub internal: Option<bool>,
 }
 
 /// Go writes an empty list as `null`. Only a document without the field is not a listing.

@@ -22,6 +22,8 @@ const MAX_NAMES: usize = 100_000;
 const MAX_PAGES: usize = 10_000;
 /// A registry that hides entries after paging may send empty pages before the last one.
 const MAX_EMPTY_PAGES: usize = 100;
+/// How often a listing is read again before it has to show no further name.
+const MAX_REPEATS: usize = 4;
 
 /// The paged listing of a host, or of one of its namespaces.
 pub(super) struct PagedListing<'a> {
@@ -51,9 +53,45 @@ impl PagedListing<'_> {
 
     /// The names on `first` and on all pages after it.
     ///
+    /// A deletion between two pages moves a name to the page that was already read. So a listing of
+    /// several pages is read again, until that adds no name.
+    pub(super) async fn read_from(&self, first: Page) -> Result<BTreeSet<ListedName>, Diagnostic> {
+        self.warn_about_internal_modules(&first);
+
+        let is_one_page = first.meta.next_offset.is_none();
+        let mut names = self.read_once(first).await?;
+        if is_one_page {
+            return Ok(names);
+        }
+
+        for _ in 0..MAX_REPEATS {
+            let again = self.read_once(self.page(0, PAGE_LIMIT).await?).await?;
+            if again.is_subset(&names) {
+                return Ok(names);
+            }
+            names.extend(again);
+        }
+        Err(self.incomplete(PagingError::Unstable))
+    }
+
+    /// See facts/listings 1.6.
+    fn warn_about_internal_modules(&self, page: &Page) {
+        let is_marked = |entry: &ListingEntry| entry.internal.is_some();
+
+        if self.api.kind == RegistryKind::Modules
+            && self.request.namespace.is_none()
+            && page.entries.iter().any(is_marked)
+        {
+            let host = self.request.host;
+            tracing::warn!(
+                "`{host}` may list internal modules only by namespace; to include them, write `{host}/NAMESPACE/**`"
+            );
+        }
+    }
+
     /// An offset may advance by more than a page's entries. That is harmless if the registry hides
     /// some, but not if it caps `limit` and advances by the requested one. So gaps are requested too.
-    pub(super) async fn read_from(&self, first: Page) -> Result<BTreeSet<ListedName>, Diagnostic> {
+    async fn read_once(&self, first: Page) -> Result<BTreeSet<ListedName>, Diagnostic> {
         let mut cursor = Cursor::default();
         let mut names_in_gaps = BTreeSet::new();
         let mut page = first;
@@ -137,6 +175,8 @@ enum PagingError {
     RepeatedPage { offset: usize },
     #[error("the offsets of its pages skip entries")]
     SkippedEntries,
+    #[error("it has other names each time")]
+    Unstable,
     #[error("it does not end after {pages} pages")]
     Endless { pages: usize },
 }
@@ -209,6 +249,7 @@ mod tests {
                 name: format!("p{number}"),
                 provider: None,
                 version: None,
+                internal: None,
             };
 
             let mut cursor = Cursor::default();

@@ -1,5 +1,7 @@
 //! The paged listing behind patterns: a short list never passes for a whole one.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
+
 use serde_json::json;
 
 use crate::commands::fixture::{Fixture, HOST};
@@ -93,7 +95,7 @@ fn small_pages_with_an_entry_for_each_version_are_read_to_the_end() {
         mirror(&fixture, kind.pattern).expect_code(0);
 
         assert_eq!(kind.stored(&fixture), [true, true]);
-        assert_eq!(fixture.registry.requests_for(&kind.path()).len(), 4);
+        assert_eq!(fixture.registry.requests_for(&kind.path()).len(), 2 * 4);
     }
 }
 
@@ -301,7 +303,7 @@ fn token_goes_to_each_page_but_not_to_another_host() {
 
     let pages = fixture.registry.requests_for(&PROVIDERS.path());
     let tokens: Vec<_> = pages.iter().map(|request| request.header("authorization")).collect();
-    assert_eq!(tokens, [Some("Bearer secret-token"); 2]);
+    assert_eq!(tokens, [Some("Bearer secret-token"); 4]);
     assert_eq!(other.requests()[0].header("authorization"), None);
 }
 
@@ -320,5 +322,47 @@ fn pattern_for_both_kinds_warns_if_its_host_can_have_no_modules() {
     ] {
         let outcome = fixture.cx.run(line.split(' '));
         assert_eq!(outcome.stderr.contains("matches only providers"), warns, "{outcome}");
+    }
+}
+
+#[test]
+fn deletion_between_two_pages_hides_no_name() {
+    for (kind, deleted) in [(PROVIDERS, "acme/a"), (MODULES, "acme/a/aws")] {
+        let fixture = unlisted_registry();
+        let requests = AtomicUsize::new(0);
+        kind.route(&fixture, move |offset| match requests.fetch_add(1, Ordering::Relaxed) {
+            0 => Reply::json(&page(kind.name, &[deleted], Some(1))),
+            _ => kind.page(offset, (offset == 0).then_some(1)),
+        });
+
+        mirror(&fixture, kind.pattern).expect_code(0);
+
+        assert_eq!(kind.stored(&fixture), [true, true]);
+    }
+}
+
+#[test]
+fn listing_that_keeps_changing_fails_the_run() {
+    let fixture = unlisted_registry();
+    let requests = AtomicUsize::new(0);
+    PROVIDERS.route(&fixture, move |offset| {
+        let name = format!("acme/p{}", requests.fetch_add(1, Ordering::Relaxed));
+        Reply::json(&page("providers", &[name], (offset == 0).then_some(1)))
+    });
+
+    assert_reports(&mirror(&fixture, "acme/*").expect_code(13), "other names each time");
+}
+
+#[test]
+fn whole_listing_warns_if_it_may_lack_internal_modules() {
+    let fixture = unlisted_registry();
+    let mut listing = page("modules", &MODULES.packages, None);
+    listing["modules"][0]["internal"] = json!(false);
+
+    for (namespace, pattern, warns) in [("", "*/*/*", true), ("acme", "acme/*/*", false)] {
+        fixture.registry.route(&format!("/v1/modules/{namespace}"), Reply::json(&listing));
+
+        let outcome = mirror(&fixture, pattern).expect_code(0);
+        assert_eq!(outcome.stderr.contains("internal modules"), warns, "{outcome}");
     }
 }
