@@ -9,7 +9,7 @@ use provender_foundation::diagnostic::Location;
 use provender_foundation::version::{ModuleConstraints, ModuleVersion, VersionConstraints};
 
 use crate::module_walk::{ModuleWalk, parse_call};
-use crate::scan::{DeclaredProvider, ModuleCall, Requirements};
+use crate::scan::{DeclaredProvider, ModuleCall, Requirements, is_override_file};
 
 /// Stands for the directory of a downloaded package in paths that users see.
 pub const PACKAGE_PLACEHOLDER: &str = "<package>";
@@ -48,6 +48,17 @@ pub struct GraphCall {
     pub constraints: Option<ModuleConstraints>,
     /// The `version` argument, or else the `source` argument.
     pub location: Location,
+}
+
+impl GraphCall {
+    /// The name of the user's override file that points the call to a local path, if any.
+    pub fn local_override(&self) -> Option<&str> {
+        let name = self.location.file.file_name()?.to_str()?;
+        let is_local = matches!(self.source, ModuleSource::Local(_))
+            && !DependencyGraph::is_downloaded(&self.location);
+
+        (is_local && is_override_file(name)).then_some(name)
+    }
 }
 
 impl ModuleWalk {

@@ -226,6 +226,11 @@ pub(super) fn is_ignored(name: &str) -> bool {
     name.starts_with('.') || name.ends_with('~') || (name.starts_with('#') && name.ends_with('#'))
 }
 
+/// Whether either tool reads a file of this name as an override file.
+pub(crate) fn is_override_file(name: &str) -> bool {
+    is_override(name, configuration_suffixes(Tool::Tofu))
+}
+
 fn is_override(name: &str, suffixes: &[&str]) -> bool {
     strip_any_suffix(name, suffixes)
         .is_some_and(|base| base == "override" || base.ends_with("_override"))

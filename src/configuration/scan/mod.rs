@@ -48,7 +48,7 @@ mod tool_hints;
 mod tool_versions;
 mod unknown_block;
 
-pub(crate) use file_set::{DEFAULT_TEST_DIR, is_stack, is_stack_file};
+pub(crate) use file_set::{DEFAULT_TEST_DIR, is_override_file, is_stack, is_stack_file};
 pub use file_set::{ModuleKind, has_unread_tests, is_configuration_file};
 pub use interface::{DeclaredValue, ModuleInterface};
 pub(crate) use local_calls::LocalCalls;

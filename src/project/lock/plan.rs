@@ -38,7 +38,10 @@ impl<'r> LockPlan<'r> {
         keep: &Keep,
         reporter: &'r dyn Reporter,
     ) -> Self {
-        let diff = LockDiff::new(&resolved, unused);
+        let mut diff = LockDiff::new(&resolved, unused);
+        if unused != UnusedEntries::Remove {
+            diff.keep_overridden_calls(&resolved, reporter);
+        }
         let scope = resolved.scope();
 
         let mut modules = Summary::default();

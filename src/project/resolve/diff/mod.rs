@@ -52,6 +52,33 @@ impl LockDiff {
         diff
     }
 
+    /// Keeps and names the entries of the calls that an override file points to a local path, and
+    /// keeps those below them. Such a file is rarely committed, so other checkouts need them.
+    pub(crate) fn keep_overridden_calls(
+        &mut self,
+        resolved: &ResolvedRoot,
+        reporter: &dyn Reporter,
+    ) {
+        for (key, _, call) in resolved.required.graph.calls() {
+            let Some(file) = call.local_override() else { continue };
+
+            let prefix = format!("{key}.");
+            let count = self.modules.len();
+            self.modules.retain(|(other, change)| {
+                let is_below = other == key || other.starts_with(&prefix);
+                !(is_below && matches!(change, ModuleChange::Remove(_)))
+            });
+
+            if self.modules.len() < count {
+                let file = file.escape_debug();
+                let note = format!(
+                    "note: `{file}` replaces module `{key}` with a local one; it stays locked until `provender lock --prune`"
+                );
+                reporter.note_in_root(&note, None);
+            }
+        }
+    }
+
     /// The module lock `old` after these changes.
     pub(crate) fn apply_to_modules(&self, old: Option<&ModuleLock>) -> ModuleLock {
         let mut lock = old.cloned().unwrap_or_default();
