@@ -47,17 +47,14 @@ impl<'e> Session<'e> {
             search_dir: Some(options.dir()),
             tool: None,
             is_verbose: args.verbose > 0,
-            is_full_search: false,
+            all_roots: None,
         }
         .install();
 
         let console = Arc::new(printer.clone());
         let context = MirrorContext::new(&options, environment, console)?;
 
-        let settings = &context.settings;
-        Abbreviations::set_full_search(
-            settings.is_recursive && settings.roots.is_empty() && !settings.has_exclude_option,
-        );
+        Abbreviations::set_all_roots(context.settings.root_options(&context.dir));
         Ok(Self { context, printer })
     }
 }

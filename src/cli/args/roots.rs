@@ -25,11 +25,10 @@ pub(crate) struct RootArgs {
     pub(crate) root: Vec<PathBuf>,
 
     /// With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable
-    /// [default: `exclude` in the project file]
     ///
     /// A name such as `examples` matches at any depth. A pattern with a slash, such as `modules/*`,
     /// is relative to `--chdir`. Modules in a skipped directory are still read if a root module
-    /// calls them.
+    /// calls them. The patterns add to `exclude` in the project file.
     #[arg(
         long,
         value_name = "GLOB",

@@ -23,12 +23,8 @@ const MAX_ROOT_LIST_LEN: usize = 30;
 const DELIMITERS: [char; 6] = ['`', ' ', ',', ')', ':', ';'];
 
 /// The abbreviations of this process.
-static CURRENT: RwLock<Abbreviations> = RwLock::new(Abbreviations {
-    search_dir: None,
-    tool: None,
-    is_verbose: false,
-    is_full_search: false,
-});
+static CURRENT: RwLock<Abbreviations> =
+    RwLock::new(Abbreviations { search_dir: None, tool: None, is_verbose: false, all_roots: None });
 
 /// What the output leaves out.
 #[derive(Debug)]
@@ -39,8 +35,8 @@ pub(crate) struct Abbreviations {
     pub(crate) tool: Option<Tool>,
     /// Whether lists are complete.
     pub(crate) is_verbose: bool,
-    /// Whether `--recursive` alone selects the root modules of the run.
-    pub(crate) is_full_search: bool,
+    /// The options that select the root modules of the run.
+    pub(crate) all_roots: Option<HintTarget>,
 }
 
 impl Abbreviations {
@@ -54,9 +50,9 @@ impl Abbreviations {
         CURRENT.write().tool = tool;
     }
 
-    /// Sets [`Self::is_full_search`], once the project file has been read.
-    pub(crate) fn set_full_search(is_full_search: bool) {
-        CURRENT.write().is_full_search = is_full_search;
+    /// Sets [`Self::all_roots`], once the project file has been read.
+    pub(crate) fn set_all_roots(options: HintTarget) {
+        CURRENT.write().all_roots = Some(options);
     }
 }
 
@@ -87,7 +83,17 @@ pub(super) fn root_module_dir(name: &str) -> Option<PathBuf> {
 
 /// How a command in a hint selects the root modules with these names.
 pub(super) fn select_roots(names: Vec<String>) -> HintTarget {
-    if CURRENT.read().is_full_search { HintTarget::Found(names) } else { HintTarget::Named(names) }
+    let full_search = HintTarget::Run { is_recursive: true, options: Vec::new() };
+    if select_all_roots() == Some(full_search) {
+        HintTarget::Found(names)
+    } else {
+        HintTarget::Named(names)
+    }
+}
+
+/// How a command in a hint selects all root modules of the run.
+pub(super) fn select_all_roots() -> Option<HintTarget> {
+    CURRENT.read().all_roots.clone()
 }
 
 /// Whether `-v` is given.

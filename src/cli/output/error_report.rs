@@ -8,7 +8,7 @@ use provender_foundation::diagnostic::{
 };
 use provender_packages::report::pluralize;
 
-use crate::output::abbreviation::{format_list, root_module_dir, select_roots};
+use crate::output::abbreviation::{format_list, root_module_dir, select_all_roots, select_roots};
 
 pub(super) struct ErrorReport {
     pub(super) message: String,
@@ -78,7 +78,7 @@ fn root_option(error: &Diagnostic) -> Option<HintTarget> {
     match error.scope()? {
         Scope::Root { dir, .. } => Some(select_roots(vec![dir.clone()])),
         Scope::Roots(dirs) => Some(select_roots(dirs.clone())),
-        Scope::AllRoots => Some(HintTarget::Recursive),
+        Scope::AllRoots => select_all_roots(),
         Scope::Host | Scope::Package => None,
     }
 }

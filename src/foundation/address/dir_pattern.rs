@@ -63,6 +63,12 @@ impl DirPattern {
     }
 }
 
+impl PartialEq for DirPattern {
+    fn eq(&self, other: &Self) -> bool {
+        self.text == other.text && self.search_dir == other.search_dir
+    }
+}
+
 impl fmt::Display for DirPattern {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.text)

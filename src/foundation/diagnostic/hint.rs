@@ -58,8 +58,8 @@ pub enum HintTarget {
     /// The same, for some results of a recursive run. If they are many, a command that leaves
     /// everything alone that fits gets `--recursive` instead.
     Found(Vec<String>),
-    /// `--recursive`
-    Recursive,
+    /// All root modules of the run. `options` are its `--root` and `--exclude`, with their values.
+    Run { is_recursive: bool, options: Vec<(&'static str, String)> },
 }
 
 /// How many `--root` options are easy to read.
@@ -97,7 +97,14 @@ impl fmt::Display for CommandLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "`provender {}", self.subcommand)?;
         match &self.roots {
-            Some(HintTarget::Recursive) => f.write_str(" --recursive")?,
+            Some(HintTarget::Run { is_recursive, options }) => {
+                if *is_recursive {
+                    f.write_str(" --recursive")?;
+                }
+                for (name, value) in options {
+                    write!(f, " {name} {}", shell_word(value))?;
+                }
+            }
             Some(HintTarget::Found(dirs))
                 if dirs.len() > MAX_NAMED_ROOTS && !self.changes_every_root() =>
             {

@@ -9,7 +9,8 @@ use std::time::Duration;
 
 use provender_configuration::{ChosenBy, ToolChoice, UnitEnvironment, VariableArg};
 use provender_foundation::address::{DirPattern, Platform, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, HintTarget, ResultExt, UserDisplay};
+use provender_foundation::fs::{normalize_path, to_slash_string};
 use provender_protocols::http::{AllowedHosts, ClientIdentity};
 use provender_protocols::signature::{ExpiredKeyPolicy, FilenamePolicy};
 use provender_settings::{
@@ -98,10 +99,10 @@ pub struct Settings {
     pub is_recursive: bool,
     /// The directories of `--root`, as absolute paths.
     pub roots: Vec<PathBuf>,
-    /// Directories that a recursive command skips.
+    /// Directories that a recursive command skips: those of the project files and of `--exclude`.
     pub excluded: Vec<DirPattern>,
-    /// Whether `excluded` comes from `--exclude`, and not from project files.
-    pub has_exclude_option: bool,
+    /// The patterns of `--exclude` alone.
+    pub exclude_option: Vec<DirPattern>,
     pub(super) variables: Vec<VariableArg>,
     /// The `-test-directory` of `providers lock`.
     pub(super) test_dir: Option<String>,
@@ -158,11 +159,8 @@ impl Settings {
             default_tool: default_tool(options, environment, project)?,
             second_tool: options.tools.get(1).copied(),
             is_recursive: is_recursive(options, project)?,
-            has_exclude_option: !options.excluded.is_empty(),
-            excluded: match options.excluded {
-                [] => project.excluded(dir),
-                patterns => patterns.to_vec(),
-            },
+            excluded: [&project.excluded(dir), options.excluded].concat(),
+            exclude_option: options.excluded.to_vec(),
             variables: resolve_variables(options.variables, dir)?,
             test_dir: options.test_dir.map(str::to_owned),
             unit_environment: UnitEnvironment::new(environment, &allowed_env(options, environment)),
@@ -215,9 +213,22 @@ impl Settings {
             is_recursive: true,
             roots: Vec::new(),
             excluded: project.excluded(dir),
-            has_exclude_option: false,
+            exclude_option: Vec::new(),
             ..self.clone()
         }
+    }
+
+    /// The options with which a command in a hint selects the same root modules as this run.
+    pub fn root_options(&self, dir: &Path) -> HintTarget {
+        let mut options = Vec::new();
+        for root in &self.roots {
+            let relative = normalize_path(root.strip_prefix(dir).unwrap_or(root));
+            options.push(("--root", to_slash_string(&relative)));
+        }
+        options
+            .extend(self.exclude_option.iter().map(|pattern| ("--exclude", pattern.to_string())));
+
+        HintTarget::Run { is_recursive: self.is_recursive, options }
     }
 
     /// Whether `--recursive` or `--root` selects the root modules, so that reports name them.

@@ -298,8 +298,8 @@ pub(super) async fn discover_directories(
     .await?;
 
     // The patterns of a project file also apply to runs in directories that they do not match.
-    if context.settings.has_exclude_option {
-        for pattern in &discovered.unmatched {
+    for pattern in &context.settings.exclude_option {
+        if discovered.unmatched.contains(pattern) {
             context.note(&format!("note: `--exclude {pattern}` matches no directory"));
         }
     }

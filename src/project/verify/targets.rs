@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::MODULE_LOCK_NAME;
 use provender_configuration::{RootModule, STACK_LOCKS_DIR, ToolChoice};
-use provender_foundation::address::DirPattern;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::{real_path, to_slash_string};
 use provender_foundation::hcl::MAX_HCL_BYTES;
@@ -167,8 +166,11 @@ async fn find_hidden_roots(
     discovered: &[VerifyRoot],
 ) -> Result<Vec<VerifyRoot>, Diagnostic> {
     let settings = &context.settings;
-    let trusts_patterns = settings.has_exclude_option || !settings.project_files.is_in_checkout();
-    let excluded: &[DirPattern] = if trusts_patterns { &settings.excluded } else { &[] };
+    let excluded = if settings.project_files.is_in_checkout() {
+        &settings.exclude_option
+    } else {
+        &settings.excluded
+    };
 
     let mut all = discover_root_modules(
         &context.dir,

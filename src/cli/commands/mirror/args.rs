@@ -32,7 +32,8 @@ pub(super) struct TargetArgs {
     lock: Vec<PathBuf>,
 
     /// With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable
-    /// [default: `exclude` in the project file]
+    ///
+    /// The patterns add to `exclude` in the project file.
     #[arg(long, value_name = "GLOB", value_delimiter = ',', value_parser = DirPattern::parse)]
     #[arg(hide_short_help = true)]
     exclude: Vec<DirPattern>,

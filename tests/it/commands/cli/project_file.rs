@@ -175,7 +175,29 @@ fn excluded_directories_are_relative_to_the_file() {
     assert_eq!(roots(&[]), 1);
     assert_eq!(roots(&["-C", "infra"]), 1);
     assert_eq!(roots(&["-C", "infra/old"]), 2);
-    assert_eq!(roots(&["--exclude", "new"]), 2);
+
+    fixture.root_in("infra/other", [("acme/net", "")]);
+    assert_eq!(roots(&["--exclude", "new"]), 1);
+    assert_eq!(roots(&["-C", "infra", "--exclude", "new"]), 1);
+    assert_eq!(roots(&["--exclude", "new", "--root", "infra/old"]), 2);
+}
+
+#[test]
+fn exclude_option_does_not_let_the_file_hide_a_lock_file() {
+    let fixture = fixture("exclude = [\"hidden\", \"absent\"]\n");
+    for dir in ["app", "hidden", "legacy"] {
+        fixture.root_in(dir, [("acme/net", "")]);
+    }
+    fixture.run(["lock", "--root", "app", "--platform", LINUX]).expect_code(0);
+    fixture.cx.write("hidden/.terraform.lock.hcl", "invalid {");
+
+    let verify = |excluded| {
+        fixture.run(["verify", "--registry", "-r", "--platform", LINUX, "--exclude", excluded])
+    };
+    assert_ne!(verify("legacy").code, 0);
+
+    let outcome = verify("legacy,hidden").expect_code(0);
+    assert!(!outcome.stderr.contains("matches no directory"), "{outcome}");
 }
 
 #[test]

@@ -169,3 +169,19 @@ fn language_block_decides_which_tofu_a_module_needs() {
         assert!(result.starts_with(&format!("acme/far/any 1.0.0 {expected}")), "{text}\n{result}");
     }
 }
+
+#[test]
+fn hint_of_a_check_selects_the_same_root_modules() {
+    let fixture = with_module("");
+    for dir in ["app", "legacy"] {
+        fixture.root_in(dir, [("acme/net", "1.0.0")]);
+    }
+
+    for (options, expected) in [
+        (&["--check", "-r", "--exclude", "leg*"][..], "upgrade --recursive --exclude 'leg*'`"),
+        (&["--check", "--root", "app"], "upgrade --root app`"),
+    ] {
+        let outcome = upgrade(&fixture, options).expect_code(11);
+        assert!(outcome.stderr.contains(expected), "{outcome}");
+    }
+}
