@@ -33,6 +33,8 @@ pub struct ModuleOutcome {
     pub root: Option<String>,
     /// Whether its call names a full commit id.
     pub is_pinned: bool,
+    /// Whether `install` has found no lock entry for its call, although it needs one.
+    pub is_unlocked: bool,
 }
 
 impl ModuleOutcome {
@@ -53,6 +55,7 @@ impl ModuleOutcome {
             error: None,
             root: None,
             is_pinned: false,
+            is_unlocked: false,
             previous: None,
         }
     }

@@ -29,6 +29,7 @@ use crate::exec::tool_call::{ToolCall, ToolCommand};
 use crate::exec::unit::{find_unit, prepare_unit};
 use crate::exec::unit_source::UPDATE_HINT;
 use crate::exec::working_dir::WorkingDir;
+use crate::install::unlocked_modules_note;
 use crate::list::installed_versions;
 use crate::roots::{RootRequirements, Unread, read_locks, root_requirements};
 use crate::{DependencyScope, InstallRequest, RootContext, UnusedEntries, install_roots};
@@ -524,7 +525,17 @@ impl<'a> CallInstaller<'a> {
             scope: pass.scope,
             temp_dir: context.temp_dir(),
         };
-        Ok(install_roots(&clients.fetcher(&*reporter, cache.as_ref()), &request).await.remove(0))
+        let fetcher = clients.fetcher(&*reporter, cache.as_ref());
+        let result = install_roots(&fetcher, &request).await.remove(0);
+
+        if pass.lock_mode == LockMode::Keep
+            && self.root.lock_files.modules.exists()
+            && let Ok(summary) = &result
+            && summary.modules.iter().any(|module| module.is_unlocked)
+        {
+            reporter.note(&unlocked_modules_note().to_string());
+        }
+        Ok(result)
     }
 
     /// Prints a note if the module lock has overruled an option of the call.

@@ -21,4 +21,5 @@ pub use addresses::install_addresses;
 pub use request::InstallRequest;
 pub(crate) use roots::ensure_separate_data_dirs;
 pub use roots::install_roots;
+pub(crate) use run::unlocked_modules_note;
 pub use run::{InstallOptions, InstallReport, install, preview_install};

@@ -4,13 +4,13 @@ use std::time::{Duration, Instant};
 
 use serde::Serialize;
 
-use provender_configuration::RootKind;
+use provender_configuration::{RootKind, RootModule};
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, UserDisplay, hint};
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::ChangedFiles;
 use provender_packages::provider::LockMode;
-use provender_packages::report::{Action, WriteMode};
+use provender_packages::report::{Action, Summary, WriteMode};
 
 use crate::install::request::InstallRequest;
 use crate::install::root_install::difference;
@@ -158,6 +158,13 @@ async fn run(
         note_cache_only_roots(context, &request.roots);
     }
 
+    let mut summaries = modules().zip(&results);
+    if !is_locked && summaries.any(|(root, result)| result.iter().any(|own| needs_lock(root, own)))
+    {
+        let note = unlocked_modules_note().for_roots(&context.settings.root_options(&context.dir));
+        context.note(&note.to_string());
+    }
+
     let is_unreadable = matches!(results[..], [Err(_)]) && !context.settings.has_many_roots();
     let mut roots = RootsSummary::new("install", &request.roots, results);
     roots.explain_other_tools(context, &request.roots);
@@ -170,6 +177,17 @@ async fn run(
     }
 
     Ok(InstallReport { roots, differences: Vec::new(), duration: start.elapsed() })
+}
+
+/// Whether to tell the user about `lock`. A root module without a module lock may not want one, so
+/// there only a new download counts.
+fn needs_lock(root: &RootModule, summary: &Summary) -> bool {
+    let mut unlocked = summary.modules.iter().filter(|module| module.is_unlocked);
+    unlocked.any(|module| module.action == Action::Installed || root.lock_files.modules.exists())
+}
+
+pub(crate) fn unlocked_modules_note() -> Hint {
+    hint!("note: some modules are not locked; ", ["lock"], " locks them")
 }
 
 fn note_cache_only_roots(context: &RunContext<'_>, roots: &[RootContext<'_>]) {

@@ -579,6 +579,7 @@ impl TreeInstaller<'_, '_> {
     fn finish(mut self, installed_keys: &BTreeSet<String>) -> InstalledModules {
         self.outcomes.sort_by(|a, b| a.key.cmp(&b.key));
         for outcome in &mut self.outcomes {
+            outcome.is_unlocked = self.lock_check.is_unlocked(&outcome.key);
             if outcome.action == Action::Kept && installed_keys.contains(&outcome.key) {
                 outcome.action = Action::Installed;
             }

@@ -1,6 +1,6 @@
 //! Reads the module lock, and matches the calls of a root module with its entries.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 use provender_configuration::lockfile::{
     LockFileError, LockFileText, LockedModule, MODULE_LOCK_NAME, ModuleLock,
@@ -172,12 +172,12 @@ pub(crate) struct ModuleLockCheck<'l> {
     mode: LockMode,
     has_calls: bool,
     /// The calls seen so far that are not locked.
-    unlocked: BTreeMap<CallKey, ModuleLockGap>,
+    unlocked: BTreeSet<CallKey>,
 }
 
 impl<'l> ModuleLockCheck<'l> {
     pub(crate) fn new(lock: Option<&'l ModuleLock>, mode: LockMode) -> Self {
-        Self { lock, mode, has_calls: false, unlocked: BTreeMap::new() }
+        Self { lock, mode, has_calls: false, unlocked: BTreeSet::new() }
     }
 
     /// The lock entry that the call's package has to match. It also holds with `--upgrade` (promise
@@ -205,12 +205,12 @@ impl<'l> ModuleLockCheck<'l> {
             let gap = match self.lock {
                 Some(lock) => find_lock_gap(lock, &call),
                 // Nothing is locked, whether the module lock was deleted or never written.
-                None => (self.mode == LockMode::Locked).then_some(ModuleLockGap::Absent),
+                None => Some(ModuleLockGap::Absent),
             };
 
             let gap = if call.needs_lock_entry() { gap } else { None };
-            if let Some(gap) = &gap {
-                self.unlocked.insert(call.key.clone(), gap.clone());
+            if gap.is_some() {
+                self.unlocked.insert(call.key.clone());
             }
 
             match gap {
@@ -224,48 +224,17 @@ impl<'l> ModuleLockCheck<'l> {
         (allowed, rejected)
     }
 
-    /// Prints a note if the user should run `provender lock`.
+    /// Whether the call `key` needs a lock entry, and has none that fits.
+    pub(crate) fn is_unlocked(&self, key: &str) -> bool {
+        self.unlocked.contains(key)
+    }
+
+    /// Prints a note if `--upgrade` has left locked modules as they are.
     pub(crate) fn report(&self, reporter: &dyn Reporter) {
-        if self.lock.is_none() || !self.has_calls {
-            return;
-        }
-
-        match self.mode {
-            LockMode::Locked => {}
-            LockMode::Upgrade => reporter.note(&locked_versions_note()),
-            LockMode::Keep => note_unlocked_calls(&self.unlocked, reporter),
+        if self.lock.is_some() && self.has_calls && self.mode == LockMode::Upgrade {
+            reporter.note(&locked_versions_note());
         }
     }
-}
-
-/// Prints a note about the calls that an existing module lock does not cover, if there are any.
-fn note_unlocked_calls(unlocked: &BTreeMap<CallKey, ModuleLockGap>, reporter: &dyn Reporter) {
-    if unlocked.is_empty() {
-        return;
-    }
-
-    let text = format!("note: {}; run `provender lock` to lock them", describe_unlocked(unlocked));
-    let for_all =
-        "note: some modules are not locked; run `provender lock --recursive` to lock them";
-    reporter.note_in_root(&text, Some(for_all));
-}
-
-/// Lists the calls that are not locked, grouped by the reason.
-fn describe_unlocked(unlocked: &BTreeMap<CallKey, ModuleLockGap>) -> String {
-    let mut by_reason: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-    for (key, gap) in unlocked {
-        let text = match gap {
-            ModuleLockGap::Absent => "missing from",
-            ModuleLockGap::Other(_) => "different in",
-            ModuleLockGap::Incomplete => "without `commit` or `archive` in",
-        };
-        by_reason.entry(text).or_default().push(format!("`{key}`"));
-    }
-
-    let parts = by_reason.iter();
-    let parts =
-        parts.map(|(text, keys)| format!("{text} `{MODULE_LOCK_NAME}`: {}", keys.join(", ")));
-    parts.collect::<Vec<_>>().join("; ")
 }
 
 /// Whether the source may be a directory. A local archive is recognized by its name or by an

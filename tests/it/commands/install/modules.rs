@@ -53,6 +53,7 @@ fn modules_and_their_providers_are_installed() {
     --- stdout
     installed 1 provider and 1 module in [TIME]
     --- stderr
+    note: some modules are not locked; `provender lock` locks them
     + registry.example.test/acme/net 1.0.0
     + module far from registry.example.test/acme/far/any 1.0.0
     ");
@@ -78,6 +79,27 @@ fn modules_and_their_providers_are_installed() {
 }
 
 #[test]
+fn unlocked_modules_of_all_root_modules_cause_one_note() {
+    let fixture = registry_with_modules();
+    for dir in ["a", "b", "unit"] {
+        fixture.cx.write(&format!("{dir}/main.tf"), far());
+        fixture.backend_in(dir);
+    }
+    fixture.cx.write("unit/terragrunt.hcl", "");
+
+    let outcome = fixture.install(["--recursive"]).expect_code(0);
+    let note = "`provender lock --recursive` locks them";
+    assert_eq!(outcome.stderr.matches(note).count(), 1, "{outcome}");
+
+    let outcome = fixture.install(["--root", "unit"]).expect_code(0);
+    assert!(outcome.stderr.contains("`provender lock --root unit` locks them"), "{outcome}");
+
+    fixture.run(["lock", "--recursive", "--modules-only"]).expect_code(0);
+    let outcome = fixture.install(["--recursive"]).expect_code(0);
+    assert!(!outcome.stderr.contains("not locked"), "{outcome}");
+}
+
+#[test]
 fn failed_module_does_not_stop_the_others() {
     let fixture = registry_with_modules();
     let git = "git::https://localhost:1/x.git?ref=--upload-pack=evil";
@@ -89,6 +111,7 @@ fn failed_module_does_not_stop_the_others() {
     --- stdout
     installed 1 module in [TIME], 2 failures
     --- stderr
+    note: some modules are not locked; `provender lock` locks them
     + module far from registry.example.test/acme/far/any 1.0.0
     error: cannot install module `mercurial` (main.tf:4)
       caused by: `hg` sources are not supported yet
@@ -123,6 +146,7 @@ fn providers_and_modules_can_be_installed_separately() {
     --- stdout
     installed 1 module in [TIME]
     --- stderr
+    note: some modules are not locked; `provender lock` locks them
     + module far from registry.example.test/acme/far/any 1.0.0
     ");
     assert_eq!(fixture.lock_file(), lock);

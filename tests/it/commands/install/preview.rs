@@ -65,7 +65,7 @@ fn dry_run_notes_a_call_that_the_module_lock_lacks() {
     assert!(!preview().contains("note:"));
 
     fixture.cx.write("more.tf", far().replace("\"far\"", "\"more\""));
-    assert!(preview().contains("note: missing from `.provender.lock.hcl`: `more`"));
+    assert!(preview().contains("note: some modules are not locked"));
 }
 
 #[test]

@@ -189,7 +189,7 @@ fn locked_version_that_the_call_does_not_allow_is_resolved_again() {
     fixture.cx.write(LOCK, original.replace("\"1.0.0\"", "\"1.1.0\""));
 
     let outcome = fixture.install(["--modules-only"]).expect_code(0);
-    let message = "note: different in `.provender.lock.hcl`: `far`; run `provender lock`";
+    let message = "note: some modules are not locked";
     assert!(outcome.stderr.contains(message), "{outcome}");
 
     fixture.uninstall_in(".");

@@ -464,8 +464,7 @@ fn install_uses_the_locked_version_and_reports_unlocked_calls() {
 
     fixture.cx.write("main.tf", far() + &far().replace("\"far\"", "\"more\""));
     let outcome = fixture.install(["--modules-only"]).expect_code(0);
-    let message =
-        "note: missing from `.provender.lock.hcl`: `more`; run `provender lock` to lock them\n";
+    let message = "note: some modules are not locked; `provender lock` locks them\n";
     assert!(outcome.stderr.contains(message), "{outcome}");
     assert_eq!(module_lock(&fixture), before);
 }
