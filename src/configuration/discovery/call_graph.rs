@@ -162,6 +162,12 @@ impl<'c> CallGraph<'c> {
         names
     }
 
+    /// The real paths of the directories that another one calls.
+    pub(super) fn called_dirs(&self) -> BTreeSet<PathBuf> {
+        let called = self.nodes.iter().flat_map(|node| node.calls.iter().chain(&node.test_calls));
+        called.map(|index| self.nodes[*index].candidate.real.clone()).collect()
+    }
+
     /// Whether a directory, or one that it calls, requires a provider or a remote module.
     fn needs_packages(&self, index: usize) -> bool {
         let reached = self.reachable(&BTreeSet::from([index]), TestScope::RootsOnly);

@@ -98,6 +98,8 @@ pub struct DiscoveredRootModules {
     pub directories: Vec<ClassifiedDirectory>,
     /// The names of the libraries that need packages, and may be root modules without a backend.
     pub uncertain_libraries: Vec<String>,
+    /// The directories that another one calls or has as its source, with links resolved.
+    pub called_dirs: BTreeSet<PathBuf>,
     /// Directories that the tools would read, but that are neither root modules nor called by one.
     pub skipped: Vec<SkippedDirectory>,
     /// The Terragrunt stacks whose units are missing, ordered by path.
@@ -456,6 +458,7 @@ impl<'s> Walk<'s> {
         let graph = CallGraph::new(&Vec::from_iter(&candidates));
         let roles = graph.roles();
         let uncertain_libraries = graph.uncertain_libraries(&roles);
+        let called_dirs = graph.called_dirs();
 
         let mut roots = Vec::new();
         let mut indirect = Vec::new();
@@ -500,6 +503,7 @@ impl<'s> Walk<'s> {
             indirect,
             directories,
             uncertain_libraries,
+            called_dirs,
             skipped,
             ungenerated,
             stale_stacks,

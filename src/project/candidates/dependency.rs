@@ -68,6 +68,9 @@ pub(crate) struct Constraint {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Access {
     Editable(VersionSpans),
+    /// A provider constraint in a module that others call. Callers may rely on every version that
+    /// it allows, so it is edited only where it excludes the new release.
+    EditableIfNeeded(VersionSpans),
     /// The constraint is the user's own, but cannot be edited. The text says why.
     ReadOnly(String),
     /// The constraint is in a downloaded file of the module with this key.
@@ -76,7 +79,9 @@ pub(super) enum Access {
 
 impl Constraint {
     pub(super) fn spans(&self) -> Option<&VersionSpans> {
-        let Access::Editable(spans) = &self.access else { return None };
+        let (Access::Editable(spans) | Access::EditableIfNeeded(spans)) = &self.access else {
+            return None;
+        };
         Some(spans)
     }
 
@@ -278,7 +283,21 @@ impl Dependency {
         if let ReleaseKind::Tag { tag, .. } = &release.kind {
             return tag.version_text().to_owned();
         }
-        rewrite_constraint(&constraint.text, &release.version, self.upper_bounds())
+
+        let keeps_terms = matches!(constraint.access, Access::EditableIfNeeded(_));
+        let terms = constraint.text.split(',').map(|term| {
+            if keeps_terms && self.parse([term.trim()]).allows(release) {
+                return term.to_owned();
+            }
+            rewrite_constraint(term, &release.version, self.upper_bounds())
+        });
+        terms.collect::<Vec<_>>().join(",")
+    }
+
+    /// Whether its goal has a better release than the one that it can keep.
+    pub(super) fn may_move(&self) -> bool {
+        let best = self.releases_in_goal().next();
+        best.is_some() && best != self.keepable(&self.constraints)
     }
 
     /// Whether any upgrade could change `constraint`. A lower bound, for example, always stays.

@@ -1,4 +1,5 @@
-//! The files of root modules that an upgrade does not lock. Editing one would break them.
+//! The files that others depend on: root modules that an upgrade does not lock, and the callers of
+//! local modules. An edit could break them.
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,19 +17,31 @@ pub(crate) struct OtherRoots {
     pub(crate) roots: Vec<(String, RootModule)>,
     /// Tells the user how to include these root modules in the upgrade.
     pub(crate) hint: String,
+    /// The directories that any other directory of the repository calls, without links.
+    pub(crate) called_dirs: BTreeSet<PathBuf>,
 }
 
 /// The files that must not be edited, by their paths without links, each with the reason.
 pub(super) struct ProtectedFiles<'r> {
     find_other_roots: &'r dyn Fn() -> OtherRoots,
     /// The search reads the whole repository, so it waits until a file would be edited.
+    others: OnceCell<OtherRoots>,
+    /// The files with provider constraints in the local modules that the run's root modules call.
+    /// Unlike the search, this covers hidden directories and computed sources.
+    called_in_run: BTreeSet<PathBuf>,
     used_by_others: OnceCell<BTreeMap<PathBuf, String>>,
     used_by_failed: BTreeMap<PathBuf, String>,
 }
 
 impl<'r> ProtectedFiles<'r> {
     pub(super) fn new(find_other_roots: &'r dyn Fn() -> OtherRoots) -> Self {
-        Self { find_other_roots, used_by_others: OnceCell::new(), used_by_failed: BTreeMap::new() }
+        Self {
+            find_other_roots,
+            others: OnceCell::new(),
+            called_in_run: BTreeSet::new(),
+            used_by_others: OnceCell::new(),
+            used_by_failed: BTreeMap::new(),
+        }
     }
 
     /// Protects the files of a root module that has failed. Does blocking I/O.
@@ -39,13 +52,37 @@ impl<'r> ProtectedFiles<'r> {
         }
     }
 
+    /// Records the local modules in the `graph` of `root`. Blocks.
+    pub(super) fn add_called_modules(&mut self, root: &RootModule, graph: &DependencyGraph) {
+        let locations = graph.providers().map(|(_, provider)| &provider.location);
+        let local = locations.filter(|location| !DependencyGraph::is_downloaded(location));
+        let files: BTreeSet<&Path> = local.map(|location| &*location.file).collect();
+
+        let own_dir = fs::canonicalize(&root.dir).ok();
+        for file in files {
+            if file.parent().and_then(|dir| fs::canonicalize(dir).ok()) != own_dir {
+                self.called_in_run.extend(fs::canonicalize(file));
+            }
+        }
+    }
+
+    /// Whether `file` belongs to a module that another directory calls. Blocks.
+    pub(super) fn is_called(&self, file: &Path) -> bool {
+        self.called_in_run.contains(file)
+            || file.parent().is_some_and(|dir| self.others().called_dirs.contains(dir))
+    }
+
+    fn others(&self) -> &OtherRoots {
+        self.others.get_or_init(self.find_other_roots)
+    }
+
     /// Why `file` must not be edited. Blocks.
     pub(super) fn reason(&self, file: &Path) -> Option<&String> {
         let used_by_others = self.used_by_others.get_or_init(|| {
-            let OtherRoots { roots, hint } = (self.find_other_roots)();
+            let OtherRoots { roots, hint, .. } = self.others();
 
             let mut files = BTreeMap::new();
-            for (name, root) in &roots {
+            for (name, root) in roots {
                 for file in used_files(root) {
                     let reason = |file: &PathBuf| format!("{}; {hint}", describe_use(name, file));
                     files.entry(file).or_insert_with_key(reason);

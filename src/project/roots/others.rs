@@ -22,9 +22,6 @@ pub(crate) fn find_other_roots(context: &RunContext<'_>, roots: &[RootContext<'_
 
     let mut repositories = roots.iter().map(|root| root.module.repository.dir());
     let top = repositories.find(|top| dir.starts_with(top)).unwrap_or(&dir);
-    if settings.is_recursive && settings.excluded.is_empty() && top == dir {
-        return OtherRoots::default();
-    }
 
     let search = RootModuleSearch {
         top: top.to_owned(),
@@ -36,23 +33,23 @@ pub(crate) fn find_other_roots(context: &RunContext<'_>, roots: &[RootContext<'_
         project_files: settings.project_files.clone(),
     };
     let found = match find_root_modules(&search) {
-        Ok(found) => found.roots,
-        Err(RootSearchError::NotFound { .. }) => Vec::new(),
+        Ok(found) => found,
+        Err(RootSearchError::NotFound { rest, .. }) => *rest,
         Err(error) => {
             tracing::warn!(
                 "cannot find out whether other root modules use the same files: {error}"
             );
-            Vec::new()
+            return OtherRoots::default();
         }
     };
 
     let in_run: BTreeSet<_> =
         roots.iter().filter_map(|root| fs::canonicalize(&root.module.dir).ok()).collect();
-    let others = found.into_iter().filter(|root| !in_run.contains(&root.dir));
+    let others = found.roots.into_iter().filter(|root| !in_run.contains(&root.dir));
     let others = others.map(|root| (root.name, context.root_module(root.dir, root.tool)));
 
     let condition = if settings.excluded.is_empty() { "" } else { " without excluding it" };
     let hint =
         format!("run `provender upgrade --recursive` at the top of the repository{condition}");
-    OtherRoots { roots: others.collect(), hint }
+    OtherRoots { roots: others.collect(), hint, called_dirs: found.called_dirs }
 }

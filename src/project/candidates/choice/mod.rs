@@ -218,10 +218,14 @@ impl Choice {
         let raised = rewrite_constraint(&constraint.text, &release.version, UpperBounds::Raise);
         Some(match &constraint.access {
             Access::ReadOnly(reason) => reason.clone(),
-            Access::Editable(_) if dependency.parse([raised]).allows(release) => {
+            Access::Editable(_) | Access::EditableIfNeeded(_)
+                if dependency.parse([&raised]).allows(release) =>
+            {
                 format!("{explanation}; `--major` or a named version raises upper bounds")
             }
-            Access::Editable(_) | Access::Downloaded(_) => explanation.clone(),
+            Access::Editable(_) | Access::EditableIfNeeded(_) | Access::Downloaded(_) => {
+                explanation.clone()
+            }
         })
     }
 

@@ -128,3 +128,23 @@ fn choice_aligns_pins_after_interrupted_upgrade() {
     let [choice] = choose([provider("1.0.0", vec![own("a", "1.10.0"), own("b", "1.0.0")])]);
     assert_eq!(describe(&choice), "1.10.0 | 1.10.0");
 }
+
+#[test]
+fn constraint_of_a_called_module_changes_only_where_it_excludes_the_release() {
+    let named = Goal::Exactly("1.9.0".parse().unwrap());
+
+    for (text, goal, expected) in [
+        ("~> 1.0", Goal::Compatible, "1.10.0"),
+        ("~> 1.0", named.clone(), "1.9.0"),
+        ("~> 1.0, < 1.5", named, "1.9.0 | ~> 1.0, < 1.10"),
+        ("~> 1.0", Goal::Newest, "2.1.0 | ~> 2.1"),
+        ("~> 1.0.0", Goal::Compatible, "1.10.0 | ~> 1.10.0"),
+        ("1.0.0", Goal::Compatible, "1.10.0 | 1.10.0"),
+    ] {
+        let mut constraint = own("a", text);
+        constraint.access = Access::EditableIfNeeded(constraint.spans().unwrap().clone());
+
+        let [choice] = choose([Dependency { goal, ..provider("1.0.0", vec![constraint]) }]);
+        assert_eq!(describe(&choice), expected, "{text}");
+    }
+}

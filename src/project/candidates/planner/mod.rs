@@ -90,6 +90,8 @@ impl<'r> Planner<'r> {
             match result {
                 Ok(resolved) => {
                     self.roots[index].keep_locks(&resolved);
+                    let root = &self.roots[index].root.module;
+                    self.protected.add_called_modules(root, &resolved.required().graph);
                     readable.push((index, resolved));
                 }
                 Err(error) => self.fail_root(index, vec![self.roots[index].in_root(error)]),
@@ -143,8 +145,12 @@ impl<'r> Planner<'r> {
     }
 
     fn choose(&mut self) {
+        // All users of a constraint have to treat it alike, also those that are up to date.
+        let movable = self.roots.iter().flat_map(UpgradePlan::movable_provider_constraints);
+        let called = movable.filter(|span| self.protected.is_called(&span.file)).cloned().collect();
+
         for plan in &mut self.roots {
-            plan.reset_choices(&self.protected);
+            plan.reset_choices(&self.protected, &called);
         }
 
         let choices = self.roots.iter_mut().flat_map(|plan| plan.choices.values_mut());

@@ -12,7 +12,7 @@ use provender_foundation::version::{Version, VersionConstraints};
 use crate::candidates::choice::{Choice, Obstacle, Rejections};
 use crate::candidates::conflicts::{Conflict, MovedCalls, Search};
 use crate::candidates::dependency::{Access, Constraint, Dependency, DependencyId};
-use crate::candidates::files::Edits;
+use crate::candidates::files::{Edits, TextSpan};
 use crate::candidates::other_roots::ProtectedFiles;
 use crate::candidates::release::Release;
 use crate::candidates::resolution::{OwnDeclarations, ResolvedDependencies, unread_constraints};
@@ -115,15 +115,31 @@ impl<'r> UpgradePlan<'r> {
         self.failures.iter().cloned().chain(errors).collect()
     }
 
-    /// Starts a round with nothing chosen.
-    pub(super) fn reset_choices(&mut self, protected: &ProtectedFiles<'_>) {
+    /// Where the provider constraints are that an upgrade could change.
+    pub(super) fn movable_provider_constraints(&self) -> impl Iterator<Item = &TextSpan> {
+        let all = self.latest.dependencies.values();
+        let providers =
+            all.filter(|dependency| dependency.id.key().is_none() && dependency.may_move());
+
+        let constraints = providers.flat_map(|provider| {
+            provider.constraints.iter().filter(|constraint| provider.may_rewrite(constraint))
+        });
+        constraints.filter_map(|constraint| Some(&constraint.spans()?.version))
+    }
+
+    /// Starts a round with nothing chosen. `called` are provider constraints in called modules.
+    pub(super) fn reset_choices(
+        &mut self,
+        protected: &ProtectedFiles<'_>,
+        called: &BTreeSet<TextSpan>,
+    ) {
         self.choices.clear();
         if self.has_failed {
             return;
         }
 
         for (id, dependency) in &self.latest.dependencies {
-            let constraints = protect_constraints(dependency, protected);
+            let constraints = protect_constraints(dependency, protected, called);
             let rejections = self.rejections.get(id).cloned().unwrap_or_default();
             let choice = Choice::new(Rc::clone(dependency), constraints, rejections);
             self.choices.insert(id.clone(), choice);
@@ -313,12 +329,23 @@ fn is_repeated(error: &Diagnostic) -> bool {
     error.chain().any(|cause| cause.scope() == Some(&Scope::Package))
 }
 
-/// The constraints of `dependency`. Constraints in `protected` files are marked as not editable.
-fn protect_constraints(dependency: &Dependency, protected: &ProtectedFiles<'_>) -> Vec<Constraint> {
+/// The constraints of `dependency`. Constraints in `protected` files are marked as not editable, and
+/// the `called` ones as editable only if needed.
+fn protect_constraints(
+    dependency: &Dependency,
+    protected: &ProtectedFiles<'_>,
+    called: &BTreeSet<TextSpan>,
+) -> Vec<Constraint> {
     let mut constraints = dependency.constraints.clone();
+    for constraint in &mut constraints {
+        if let Some(spans) = constraint.spans()
+            && called.contains(&spans.version)
+        {
+            constraint.access = Access::EditableIfNeeded(spans.clone());
+        }
+    }
 
-    let best = dependency.releases_in_goal().next();
-    if best.is_none() || best == dependency.keepable(&constraints) {
+    if !dependency.may_move() {
         return constraints;
     }
 

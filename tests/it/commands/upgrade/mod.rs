@@ -206,16 +206,47 @@ fn denied_and_young_releases_are_skipped() {
 #[test]
 fn shared_file_gets_a_version_that_all_root_modules_accept() {
     let fixture = Fixture::with_providers([net()]);
-    fixture.root_in("shared", [("acme/net", "~> 1.0")]);
+    fixture.root_in("shared", [("acme/net", "~> 1.0.0")]);
     let root = |constraint| module([("acme/net", constraint)]) + &call("shared", "../shared");
     fixture.cx.write("a/main.tf", root("1.0.0"));
     fixture.cx.write("b/main.tf", root("< 1.2"));
 
     upgrade(&fixture, &["--recursive"]).expect_code(0);
 
-    assert_eq!(fixture.cx.read("shared/main.tf"), module([("acme/net", "~> 1.1")]));
-    assert_eq!(fixture.cx.read("a/main.tf"), root("1.2.0"));
-    assert!(is_locked(&fixture, "a", "1.2.0") && is_locked(&fixture, "b", "1.1.0"));
+    assert_eq!(fixture.cx.read("shared/main.tf"), module([("acme/net", "~> 1.1.0")]));
+    assert_eq!(fixture.cx.read("a/main.tf"), root("1.1.0"));
+    assert!(is_locked(&fixture, "a", "1.1.0") && is_locked(&fixture, "b", "1.1.0"));
+}
+
+#[test]
+fn called_module_keeps_a_provider_constraint_that_allows_the_release() {
+    // An example without a backend is not a root module, but it is a caller.
+    for (has_backend, options, upgraded) in [
+        (true, &["--recursive"][..], "example"),
+        (true, &["-C", "example"], "example"),
+        (true, &[], "."),
+        (false, &["--recursive"], "."),
+    ] {
+        let fixture = Fixture::with_providers([net()]);
+        fixture.cx.write(".git/HEAD", "");
+        fixture.root([("acme/net", "1.0.0")]);
+        fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+
+        let versions = module([("acme/net", "~> 1.0")]);
+        let main = versions.clone() + &call("inner", "./.inner");
+        fixture.cx.write("main.tf", &main);
+        fixture.cx.write(".inner/main.tf", &versions);
+        fixture.cx.write("example/main.tf", call("this", "../"));
+        if has_backend {
+            fixture.backend_in("example");
+            fixture.cx.write(&format!("example/{LOCK}"), fixture.cx.read(LOCK));
+        }
+
+        assert_eq!(upgrade_as_announced(&fixture, options), "acme/net 1.0.0 1.2.0");
+        assert!(is_locked(&fixture, upgraded, "1.2.0"), "{options:?}");
+        assert_eq!(fixture.cx.read("main.tf"), main, "{options:?}");
+        assert_eq!(fixture.cx.read(".inner/main.tf"), versions, "{options:?}");
+    }
 }
 
 #[test]
