@@ -18,7 +18,7 @@ use provender_packages::provider::{AcceptedLayouts, FilesystemMirrorSource, Prov
 use provender_packages::report::compared_revisions;
 
 use crate::roots::{
-    SearchMode, add_named_roots, locate_lock_files, read_locks, search_directories,
+    SearchMode, add_named_roots, list_directories, locate_lock_files, read_locks,
     select_root_modules,
 };
 
@@ -77,7 +77,7 @@ impl ListedDirectory {
 /// Fails if the search for root modules fails. Other failures are in the report.
 pub async fn list(context: &RunContext<'_>) -> Result<ListReport, Diagnostic> {
     let (roots, directories) = if context.settings.is_recursive {
-        let found = search_directories(context, SearchMode::Lenient).await?;
+        let found = list_directories(context).await?;
         (add_named_roots(context, found.roots)?, found.directories)
     } else {
         (select_root_modules(context, SearchMode::Lenient).await?, Vec::new())

@@ -45,6 +45,13 @@ pub(super) struct Candidate {
     pub(super) is_empty_unit: bool,
 }
 
+impl Candidate {
+    /// Whether it has a lock file, and everything that it needs to run where it is.
+    pub(super) fn runs_in_place(&self) -> bool {
+        self.has_lock_file && !self.unit.is_incomplete
+    }
+}
+
 /// The directories that a Terragrunt unit refers to. Empty for anything else.
 #[derive(Default)]
 pub(super) struct UnitReferences {
@@ -54,6 +61,8 @@ pub(super) struct UnitReferences {
     pub(super) parents: Vec<PathBuf>,
     /// The files that it reads or links to, as canonical paths.
     pub(super) snippets: Vec<PathBuf>,
+    /// Whether a part of it cannot be computed, or its local source does not exist.
+    is_incomplete: bool,
 }
 
 impl UnitReferences {
@@ -64,7 +73,10 @@ impl UnitReferences {
         };
 
         let parents = unit.includes.iter().filter_map(parent).collect();
-        Self { source: unit.source.local_dir(), parents, snippets: unit_snippets(unit) }
+        let source = unit.source.local_dir();
+        let is_incomplete =
+            !unit.unknown.is_empty() || source.as_ref().is_some_and(|dir| !dir.is_dir());
+        Self { source, parents, snippets: unit_snippets(unit), is_incomplete }
     }
 }
 

@@ -19,6 +19,8 @@ pub enum DirectoryRole {
     EmptyUnit,
     /// A Terragrunt unit names it as its source.
     UnitSource(String),
+    /// A Terragrunt stack generates a unit from it.
+    Template(String),
     /// A Terraform Stack has it as a component, or embeds it.
     Component(String),
     /// A unit includes its `terragrunt.hcl`.
@@ -60,7 +62,7 @@ impl DirectoryRole {
             Self::Root(RootReason::Unit) | Self::EmptyUnit => "unit",
             Self::Root(RootReason::Stack) => "stack",
             Self::Root(_) => "root",
-            Self::UnitSource(_) => "source",
+            Self::UnitSource(_) | Self::Template(_) => "source",
             Self::Component(_) => "component",
             Self::Included(_) => "included",
             Self::Snippets(_) => "snippets",
@@ -83,6 +85,7 @@ impl fmt::Display for DirectoryRole {
             Self::Root(RootReason::Uncalled) => f.write_str("not called from outside"),
             Self::EmptyUnit => f.write_str("skipped; has no configuration"),
             Self::UnitSource(unit) => write!(f, "source of `{unit}`"),
+            Self::Template(stack) => write!(f, "template of `{stack}`"),
             Self::Component(stack) => write!(f, "component of `{stack}`"),
             Self::Included(unit) => write!(f, "included by `{unit}`"),
             Self::Snippets(unit) => write!(f, "read by `{unit}`"),

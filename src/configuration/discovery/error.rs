@@ -64,6 +64,9 @@ pub enum RootSearchError {
         /// What the search has found instead.
         rest: Box<DiscoveredRootModules>,
     },
+    /// There is no root module until a Terragrunt stack is generated.
+    #[error("{error}")]
+    NotGenerated { error: Diagnostic, rest: Box<DiscoveredRootModules> },
     #[error(transparent)]
     Other(#[from] Diagnostic),
 }
@@ -73,7 +76,7 @@ impl Classify for RootSearchError {
         match self {
             Self::NotFound { .. } => ExitCode::Local
                 .hint("choose a directory that contains `*.tf` files or a lock file, at any depth, with `--chdir DIR`"),
-            Self::Other(error) => error.classify(),
+            Self::NotGenerated { error, .. } | Self::Other(error) => error.classify(),
         }
     }
 }

@@ -5,7 +5,7 @@
 //! calls it; calls from its own examples do not count. If any directory is marked, an unmarked one
 //! also needs a `provider` block or a data directory, or else it is a library. The sources of
 //! units, the components of stacks and directories of snippets are root modules only if they have a
-//! lock file.
+//! lock file. So are the templates of Terragrunt stacks, which must also be readable in place.
 //!
 //! The tree may be untrusted. Attacks and their defences:
 //! - *A link that leads out of the tree or in a cycle*: root modules behind links are ignored, and
@@ -23,6 +23,8 @@ mod candidate;
 mod classification;
 mod error;
 mod snippets;
+mod stacks;
+mod templates;
 #[cfg(test)]
 mod tests;
 
@@ -52,13 +54,11 @@ use crate::discovery::error::{
     GENERATE_HINT, SkippedDirectory, TEMPLATE_HINT, UngeneratedStack, describe_ungenerated,
     ungenerated_error,
 };
+use crate::discovery::templates::Templates;
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use crate::root_module::RootModule;
 use crate::scan::{LocalCalls, is_stack_file};
-use crate::terragrunt::{
-    GENERATED_UNITS_DIR, Generation, STACK_FILE, STACK_LOCKS_DIR, Unit, UnitEnvironment,
-    find_generation, unit_file, unused_lock_dirs,
-};
+use crate::terragrunt::{GENERATED_UNITS_DIR, STACK_FILE, Unit, UnitEnvironment, unit_file};
 use crate::tool_choice::{ChosenBy, ToolChoice};
 
 /// The maximum depth of directories.
@@ -92,7 +92,7 @@ pub struct DiscoveredRootModules {
     /// The root modules, ordered by path.
     pub roots: Vec<DiscoveredRootModule>,
     /// Directories that are not among `roots`, although the tools may use a lock file in them: the
-    /// root modules that only a link leads to, empty units, and generated sources of units.
+    /// root modules that only a link leads to, empty units, templates, and generated sources.
     pub indirect: Vec<DiscoveredRootModule>,
     /// The role of each directory, ordered by path.
     pub directories: Vec<ClassifiedDirectory>,
@@ -104,7 +104,7 @@ pub struct DiscoveredRootModules {
     pub skipped: Vec<SkippedDirectory>,
     /// The Terragrunt stacks whose units are missing, ordered by path.
     pub ungenerated: Vec<UngeneratedStack>,
-    /// The Terragrunt stacks whose files are newer than their units.
+    /// The Terragrunt stacks whose files or templates have changed since they were generated.
     pub stale_stacks: Vec<String>,
     /// The patterns for excluded directories that match none.
     pub unmatched: Vec<DirPattern>,
@@ -175,7 +175,7 @@ fn find_with_limit(
     let discovered = walk.finish();
     if discovered.roots.is_empty() {
         return Err(match ungenerated_error(&discovered.ungenerated) {
-            Some(error) => error.into(),
+            Some(error) => RootSearchError::NotGenerated { error, rest: Box::new(discovered) },
             None => {
                 RootSearchError::NotFound { top: search.top.clone(), rest: Box::new(discovered) }
             }
@@ -210,6 +210,10 @@ struct Walk<'s> {
     /// The directories whose files have to be read, each with its path and its entries.
     to_read: Vec<(QueuedDir, PathBuf, DirEntries)>,
     skipped: Vec<SkippedDirectory>,
+    /// The directories with a Terragrunt stack, relative to the top.
+    stack_dirs: Vec<PathBuf>,
+    /// The directories that a pattern has matched, relative to the top.
+    excluded_dirs: Vec<PathBuf>,
     ungenerated: Vec<UngeneratedStack>,
     stale_stacks: Vec<String>,
     /// For each pattern, whether it has matched a directory.
@@ -233,6 +237,8 @@ impl<'s> Walk<'s> {
             data_dirs: BTreeSet::new(),
             to_read: Vec::new(),
             skipped: Vec::new(),
+            stack_dirs: Vec::new(),
+            excluded_dirs: Vec::new(),
             ungenerated: Vec::new(),
             stale_stacks: Vec::new(),
             matched: vec![false; search.excluded.len()],
@@ -291,7 +297,13 @@ impl<'s> Walk<'s> {
     fn visit_entries(&mut self, queued: QueuedDir, dir: PathBuf, mut entries: DirEntries) {
         self.data_dirs.extend(self.visible_data_dir(&dir, &entries));
         entries.dirs.retain(|name| !self.data_dirs.contains(&dir.join(name)));
-        entries.dirs.retain(|name| !self.excludes(&queued.relative.join(name)));
+        let excluded =
+            entries.dirs.extract_if(.., |name| self.excludes(&queued.relative.join(name)));
+        let excluded: Vec<_> = excluded.map(|name| queued.relative.join(name)).collect();
+        if queued.link.is_none() {
+            self.excluded_dirs.extend(excluded);
+        }
+
         entries.links.retain(|name| !self.excludes(&queued.relative.join(name)));
         // Sort in reverse, because the last directory on the stack is visited first.
         entries.dirs.sort_by(|a, b| b.cmp(a));
@@ -322,33 +334,11 @@ impl<'s> Walk<'s> {
             Some(_) | None => {}
         }
 
-        if entries.has_stack_file
-            && queued.link.is_none()
-            && !self.excludes(&queued.relative.join(GENERATED_UNITS_DIR))
-        {
-            self.check_stack(&queued.relative, &dir);
+        if entries.has_stack_file && queued.link.is_none() {
+            self.stack_dirs.push(queued.relative.clone());
         }
         if entries.has_lock_file || entries.has_config_files || entries.marker.is_some() {
             self.to_read.push((queued, dir, entries));
-        }
-    }
-
-    /// Records a Terragrunt stack that is not generated, or else its lock files without a unit.
-    fn check_stack(&mut self, relative: &Path, dir: &Path) {
-        let repository = self.repository_of(dir, self.search.tool);
-        let name = display_name(relative);
-
-        match find_generation(dir, &repository, &self.search.unit_environment) {
-            Generation::Missing => {
-                let has_lock_files = dir.join(STACK_LOCKS_DIR).symlink_metadata().is_ok();
-                self.ungenerated.push(UngeneratedStack { name, has_lock_files });
-            }
-            Generation::MayBeStale => self.stale_stacks.push(name),
-            Generation::Current => {
-                let unused = unused_lock_dirs(dir).into_iter();
-                let names = unused.map(|unused| display_name(&relative.join(unused)));
-                self.skipped.extend(names.map(SkippedDirectory::UnusedLocks));
-            }
         }
     }
 
@@ -454,6 +444,7 @@ impl<'s> Walk<'s> {
     }
 
     fn finish(mut self) -> DiscoveredRootModules {
+        let templates = self.check_stacks();
         let candidates = self.read_candidates();
         let graph = CallGraph::new(&Vec::from_iter(&candidates));
         let roles = graph.roles();
@@ -465,19 +456,19 @@ impl<'s> Walk<'s> {
         let mut links = BTreeMap::new();
         let mut directories = Vec::new();
         for (candidate, role) in candidates.into_iter().zip(roles) {
-            let Candidate { root, link, is_empty_unit, .. } = candidate;
+            let role = role.map(|role| terragrunt_role(&candidate, role, &templates));
+            let Candidate { root, link, .. } = candidate;
             let Some(role) = role else {
                 links.extend(link.map(|link| (link.relative, link.target)));
                 indirect.push(root);
                 continue;
             };
 
-            let is_skipped = is_empty_unit && matches!(role, DirectoryRole::Root(_));
-            let role = if is_skipped { DirectoryRole::EmptyUnit } else { role };
             directories.push(ClassifiedDirectory { name: root.name.clone(), role: role.clone() });
             match role {
                 DirectoryRole::Root(_) => roots.push(root),
                 DirectoryRole::EmptyUnit
+                | DirectoryRole::Template(_)
                 | DirectoryRole::UnitSource(_)
                 | DirectoryRole::Component(_) => indirect.push(root),
                 DirectoryRole::Included(_)
@@ -511,6 +502,24 @@ impl<'s> Walk<'s> {
             project_dirs,
             links: visited_links,
         }
+    }
+}
+
+/// The role of a directory in which Terragrunt would not run the tool, or else `role`. The call graph
+/// takes these for root modules, so that the modules which they use are not.
+fn terragrunt_role(
+    candidate: &Candidate,
+    role: DirectoryRole,
+    templates: &Templates,
+) -> DirectoryRole {
+    if !matches!(role, DirectoryRole::Root(_)) {
+        return role;
+    }
+
+    match templates.stack_of(&candidate.real) {
+        Some(stack) if !candidate.runs_in_place() => DirectoryRole::Template(stack.clone()),
+        Some(_) | None if candidate.is_empty_unit => DirectoryRole::EmptyUnit,
+        Some(_) | None => role,
     }
 }
 

@@ -160,7 +160,7 @@ const fn hook(kind: &'static str) -> BlockSchema {
 }
 
 const STACK_MEMBER: BodySchema =
-    deferred(&[], Names::Only(&["path", "no_dot_terragrunt_stack", "enabled"]));
+    deferred(&[], Names::Only(&["source", "path", "no_dot_terragrunt_stack", "enabled"]));
 
 /// A file of Terragrunt. Arguments outside of blocks are `inputs`, `generate` and a stack's values.
 pub(super) static TERRAGRUNT: BodySchema = BodySchema {

@@ -11,6 +11,13 @@ pub(super) const AUTOINCLUDE_FILE: &str = "terragrunt.autoinclude.hcl";
 /// The file from which `terragrunt stack generate` makes units and further stacks.
 pub(crate) const STACK_FILE: &str = "terragrunt.stack.hcl";
 
+/// The file that `terragrunt stack generate` writes beside a unit's file.
+pub(super) const VALUES_FILE: &str = "terragrunt.values.hcl";
+
+/// The file that `terragrunt stack generate` writes into each directory that it copies from this
+/// machine.
+pub const STACK_MANIFEST_FILE: &str = ".terragrunt-stack-manifest";
+
 /// The directory beside a stack file that Terragrunt deletes and generates again.
 pub const GENERATED_UNITS_DIR: &str = ".terragrunt-stack";
 

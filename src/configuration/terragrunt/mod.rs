@@ -3,7 +3,7 @@
 //! `unit` merges a unit's file with those that it includes. `source` and `generate` decode the two
 //! parts that decide packages. `scope` resolves references, and `functions` has Terragrunt's own
 //! functions. `download` has what `exec` needs to check a downloaded source, and
-//! `stack` the little that is needed of stacks.
+//! `stack` the little that is needed of stacks. `template` compares their units with the originals.
 //! The rules are those of Terragrunt 1.1.
 //!
 //! Only the expressions that these parts need are evaluated, so a file can use `run_cmd` or
@@ -21,16 +21,17 @@ mod generate;
 mod scope;
 mod source;
 mod stack;
+mod template;
 #[cfg(test)]
 mod tests;
 mod unit;
 
 pub use download::{GenerateEffect, UnitDownload};
 pub use environment::UnitEnvironment;
-pub use file_names::GENERATED_UNITS_DIR;
+pub use file_names::{GENERATED_UNITS_DIR, STACK_MANIFEST_FILE};
 pub(crate) use file_names::{STACK_FILE, unit_file};
 pub(crate) use generate::IfExists;
 pub use source::UnitSource;
-pub(crate) use stack::{Generation, find_generation, unused_lock_dirs};
+pub(crate) use stack::{Generation, Stack, unused_lock_dirs};
 pub use stack::{STACK_LOCKS_DIR, has_stack_file, stack_lock_dir};
 pub use unit::{Unit, UnknownPart};

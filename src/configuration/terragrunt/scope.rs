@@ -18,10 +18,8 @@ use crate::eval::{
 };
 use crate::scan::{Expressions, TerragruntFile};
 use crate::terragrunt::environment::UnitEnvironment;
+use crate::terragrunt::file_names::VALUES_FILE;
 use crate::terragrunt::functions;
-
-/// The file that `terragrunt stack generate` writes beside a unit's file.
-const VALUES_FILE: &str = "terragrunt.values.hcl";
 
 /// The block name used for top-level arguments. Users see it in errors about a stack's values.
 pub(super) const ARGUMENTS: &str = "values";

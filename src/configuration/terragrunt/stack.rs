@@ -6,6 +6,7 @@
 
 use std::path::{Path, PathBuf};
 
+use provender_foundation::address::Tool;
 use provender_foundation::fs::{self, ReadRoot, RootedPath, WalkLimits};
 use provender_foundation::task::with_large_stack;
 
@@ -15,6 +16,8 @@ use crate::scan::{Expressions, TerragruntFile};
 use crate::terragrunt::environment::UnitEnvironment;
 use crate::terragrunt::file_names::{GENERATED_UNITS_DIR, STACK_FILE, unit_file};
 use crate::terragrunt::scope::{Scope, UnitContext};
+use crate::terragrunt::source::UnitSource;
+use crate::terragrunt::template::GeneratedCopy;
 
 /// The directory beside a stack file with the lock files of its generated units.
 pub const STACK_LOCKS_DIR: &str = ".provender-locks";
@@ -34,54 +37,134 @@ pub fn has_stack_file(dir: &Path) -> bool {
     dir.join(STACK_FILE).is_file()
 }
 
-/// How far the units of a stack match its file.
+/// How far the units of a stack match its file and its templates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Generation {
     Missing,
-    /// The file is newer than a unit. A restored cache can cause that, too.
+    /// The file is newer than a unit, or a template differs from it. A restored cache or a hook can
+    /// cause that, too.
     MayBeStale,
     Current,
 }
 
-/// Looks for all units and stacks that the stack in `dir` names. The directory of generated units
-/// stands in for those that cannot be computed. Blocks.
-pub(crate) fn find_generation(
-    dir: &Path,
-    repository: &ReadRoot,
-    environment: &UnitEnvironment,
-) -> Generation {
-    let read = || {
-        let dir = fs::real_path(dir).ok()?;
-        let file = TerragruntFile::read(&dir.join(STACK_FILE), repository).ok()?;
-        let context = UnitContext::new(&dir, repository, environment);
-        let scope = Scope::new(&context, file.into());
+/// The units and stacks that a stack file names.
+pub(crate) struct Stack {
+    /// The directory of the file, with links resolved.
+    dir: PathBuf,
+    /// The directory in which Terragrunt reads the file: `dir`, or the copy of a template.
+    run_dir: PathBuf,
+    repository: ReadRoot,
+    members: Vec<Member>,
+}
 
-        let members = scope.file.members.iter();
-        let mut dirs: Vec<_> =
-            members.map(|(name, block)| member_dir(&scope, name, block)).collect();
-        if !scope.file.includes.is_empty() {
-            dirs.push(Err(EvalError::Unsupported("an included stack file")));
+/// A `unit` or `stack` block.
+struct Member {
+    /// See [`member_dir`].
+    dir: Result<Option<PathBuf>, EvalError>,
+    source: UnitSource,
+}
+
+/// A directory on this machine from which a stack generates a unit or a stack.
+pub(crate) struct Template {
+    /// With links resolved.
+    pub(crate) dir: PathBuf,
+    /// Where Terragrunt copies it to.
+    pub(crate) copy: PathBuf,
+}
+
+impl Stack {
+    /// Reads the stack in `dir`, with sources that are relative to `run_dir`. Both paths must be
+    /// absolute. Blocks.
+    pub(crate) fn read(
+        dir: &Path,
+        run_dir: &Path,
+        repository: ReadRoot,
+        environment: &UnitEnvironment,
+    ) -> Self {
+        let read = || {
+            let file = TerragruntFile::read(&dir.join(STACK_FILE), &repository).ok()?;
+            let context = UnitContext::new(run_dir, &repository, environment);
+            Some(read_members(&Scope::new(&context, file.into())))
+        };
+
+        let members = with_large_stack(read).ok().flatten().unwrap_or_else(|| {
+            vec![Member::unknown(EvalError::invalid("the stack file cannot be read"))]
+        });
+        Self { dir: dir.to_owned(), run_dir: run_dir.to_owned(), repository, members }
+    }
+
+    /// The templates that exist, also those of disabled blocks. Blocks.
+    pub(crate) fn templates(&self) -> impl Iterator<Item = Template> {
+        self.members.iter().filter_map(|member| {
+            let mut source = member.source.local_dir()?;
+            if let Ok(inside) = source.strip_prefix(&self.run_dir) {
+                source = self.dir.join(inside);
+            }
+
+            let dir = fs::canonicalize(&source).ok().filter(|dir| !self.dir.starts_with(dir))?;
+            let copy = match &member.dir {
+                Ok(Some(path)) => fs::normalize_path(&self.run_dir.join(path)),
+                Ok(None) | Err(_) => dir.clone(),
+            };
+            Some(Template { dir, copy })
+        })
+    }
+
+    /// Looks for all generated units and stacks. The directory of generated units stands in for
+    /// those that cannot be computed. Blocks.
+    pub(crate) fn generation(&self) -> Generation {
+        let states = self.members.iter().map(|member| match &member.dir {
+            Ok(Some(path)) => self.member_generation(path, &member.source),
+            Err(_) if !self.dir.join(GENERATED_UNITS_DIR).is_dir() => Generation::Missing,
+            Ok(None) | Err(_) => Generation::Current,
+        });
+        states.min().unwrap_or(Generation::Current)
+    }
+
+    fn member_generation(&self, path: &Path, source: &UnitSource) -> Generation {
+        let Some(copy) = GeneratedCopy::open(self.dir.join(path), &self.repository) else {
+            return Generation::Missing;
+        };
+
+        let has_changed = match source {
+            UnitSource::Local { package, subdir } => copy.differs_from(&package.join(subdir)),
+            UnitSource::None | UnitSource::Package { .. } | UnitSource::Unknown => false,
+        };
+        if has_changed || copy.is_older_than(&self.dir.join(STACK_FILE)) {
+            return Generation::MayBeStale;
         }
-        Some(dirs)
+        Generation::Current
+    }
+}
+
+impl Member {
+    fn read(scope: &Scope<'_>, name: &str, block: &Expressions) -> Self {
+        // Only local sources matter, and these are the same for both tools.
+        let source = scope.text(name, block, "source", 0).and_then(|text| {
+            UnitSource::parse(text.as_deref().unwrap_or_default(), scope.context, Tool::Tofu)
+        });
+        Self { dir: member_dir(scope, name, block), source: source.unwrap_or(UnitSource::Unknown) }
+    }
+
+    fn unknown(reason: EvalError) -> Self {
+        Self { dir: Err(reason), source: UnitSource::Unknown }
+    }
+}
+
+/// The blocks of a stack file and of the files that it includes.
+fn read_members(scope: &Scope<'_>) -> Vec<Member> {
+    let own = |scope: &Scope<'_>| -> Vec<Member> {
+        scope.file.members.iter().map(|(name, block)| Member::read(scope, name, block)).collect()
     };
 
-    let modified = |path: PathBuf| path.metadata().and_then(|metadata| metadata.modified()).ok();
-    let edited = modified(dir.join(STACK_FILE));
-
-    let has_units_dir = dir.join(GENERATED_UNITS_DIR).is_dir();
-    let of_unknown = if has_units_dir { Generation::Current } else { Generation::Missing };
-    let Ok(Some(members)) = with_large_stack(read) else { return of_unknown };
-
-    let states = members.into_iter().map(|member| match member {
-        Ok(Some(path)) => match modified(dir.join(path)) {
-            None => Generation::Missing,
-            generated if generated < edited => Generation::MayBeStale,
-            Some(_) => Generation::Current,
-        },
-        Ok(None) => Generation::Current,
-        Err(_) => of_unknown,
-    });
-    states.min().unwrap_or(Generation::Current)
+    let mut members = own(scope);
+    for (label, block) in &scope.file.includes {
+        match scope.include_path(label, block, 0).and_then(|path| scope.included(&path)) {
+            Ok(included) => members.extend(own(&included)),
+            Err(error) => members.push(Member::unknown(error)),
+        }
+    }
+    members
 }
 
 /// Where a `unit` or `stack` block is generated, relative to the stack; `None` if it is disabled.

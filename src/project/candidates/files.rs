@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 use serde::de::IgnoredAny;
 
-use provender_configuration::RootModule;
+use provender_configuration::{GENERATED_UNITS_DIR, RootModule, STACK_MANIFEST_FILE};
 use provender_foundation::diagnostic::Location;
 use provender_foundation::fs;
 use provender_foundation::hcl::{Arguments, MAX_CONFIG_BYTES, leading_comments};
@@ -99,7 +99,8 @@ impl ConfigFiles {
 
         let is_json = file.extension().is_some_and(|extension| extension == "json");
         let is_generated = has_generated_marker(&text, is_json)
-            || path.iter().any(|name| name == ".terragrunt-stack");
+            || path.iter().any(|name| name == GENERATED_UNITS_DIR)
+            || path.with_file_name(STACK_MANIFEST_FILE).exists();
         let arguments = (!is_json).then(|| Arguments::scan(&text));
 
         let file = Rc::new(ConfigFile { path: path.clone(), text, arguments, is_generated });

@@ -34,7 +34,9 @@ pub(crate) fn find_other_roots(context: &RunContext<'_>, roots: &[RootContext<'_
     };
     let found = match find_root_modules(&search) {
         Ok(found) => found,
-        Err(RootSearchError::NotFound { rest, .. }) => *rest,
+        Err(
+            RootSearchError::NotFound { rest, .. } | RootSearchError::NotGenerated { rest, .. },
+        ) => *rest,
         Err(error) => {
             tracing::warn!(
                 "cannot find out whether other root modules use the same files: {error}"

@@ -70,7 +70,9 @@ fn allow_empty(
     match result {
         Ok(discovered) => Ok(discovered),
         Err(RootSearchError::NotFound { rest, .. }) => Ok(*rest),
-        Err(RootSearchError::Other(error)) => Err(error),
+        Err(RootSearchError::NotGenerated { error, .. } | RootSearchError::Other(error)) => {
+            Err(error)
+        }
     }
 }
 
@@ -116,6 +118,7 @@ async fn follow_links(
             .extend(libraries.filter(|name| known.insert(resolve(Path::new(name)))));
         all.skipped.extend(found.skipped);
         all.ungenerated.extend(found.ungenerated);
+        all.stale_stacks.extend(found.stale_stacks.iter().map(full_name));
         all.project_dirs.extend(found.project_dirs);
         all.project_dirs.extend(target.join(PROJECT_FILE_NAME).exists().then_some(target));
     }

@@ -220,7 +220,13 @@ async fn search_root_modules(
     context: &RunContext<'_>,
     mode: SearchMode,
 ) -> Result<Vec<DiscoveredRootModule>, RootSearchError> {
-    let discovered = search_directories(context, mode).await?;
+    let mut discovered = discover_directories(context).await?;
+    if mode == SearchMode::Strict {
+        discovered = discovered.require_complete()?;
+        note_uncertain_libraries(context, &discovered);
+    }
+
+    finish_search(context, &discovered)?;
     note_libraries(context, &discovered);
 
     Ok(discovered.roots)
@@ -269,16 +275,15 @@ fn is_named_root(context: &RunContext<'_>, name: &str) -> bool {
     context.settings.roots.iter().any(|root| fs::normalize_path(root) == dir)
 }
 
-/// Decides the role of each directory in `--chdir` and below, except the excluded ones.
-pub(crate) async fn search_directories(
+/// Decides the role of each directory in `--chdir` and below, except the excluded ones. Templates
+/// have a role even before their stacks are generated.
+pub(crate) async fn list_directories(
     context: &RunContext<'_>,
-    mode: SearchMode,
 ) -> Result<DiscoveredRootModules, RootSearchError> {
-    let mut discovered = discover_directories(context).await?;
-    if mode == SearchMode::Strict {
-        discovered = discovered.require_complete()?;
-        note_uncertain_libraries(context, &discovered);
-    }
+    let discovered = match discover_directories(context).await {
+        Err(RootSearchError::NotGenerated { rest, .. }) => *rest,
+        result => result?,
+    };
 
     finish_search(context, &discovered)?;
     Ok(discovered)

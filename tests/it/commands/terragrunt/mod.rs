@@ -4,6 +4,7 @@ mod moving_sources;
 mod remote_locks;
 mod shared_locks;
 mod stacks;
+mod templates;
 mod units;
 
 use crate::commands::fixture::{Fixture, LINUX};

@@ -1,0 +1,85 @@
+//! The step of the search that reads Terragrunt stacks.
+
+use std::path::{Path, PathBuf};
+
+use provender_foundation::task::parallel_map;
+
+use crate::discovery::classification::RootReason;
+use crate::discovery::error::{SkippedDirectory, UngeneratedStack};
+use crate::discovery::templates::{FoundStack, Templates};
+use crate::discovery::{Walk, display_name, list_dir};
+use crate::terragrunt::{GENERATED_UNITS_DIR, Generation, Stack, unused_lock_dirs};
+
+impl Walk<'_> {
+    /// Finds the templates, and records the state of each stack that is not one.
+    pub(super) fn check_stacks(&mut self) -> Templates {
+        let stacks = self.read_stacks(&self.stack_dirs);
+        let excluded = self.read_stacks(&self.find_excluded_stacks());
+        let all: Vec<_> = stacks.iter().chain(&excluded).collect();
+        let templates = Templates::find(&all, |dir, copy| self.read_stack(dir, copy));
+
+        for (relative, found) in std::mem::take(&mut self.stack_dirs).iter().zip(stacks) {
+            if !self.excludes(&relative.join(GENERATED_UNITS_DIR))
+                && templates.stack_of(&found.real).is_none()
+            {
+                self.check_stack(relative, found);
+            }
+        }
+
+        templates
+    }
+
+    /// Records a stack that is not generated, or else its lock files without a unit.
+    fn check_stack(&mut self, relative: &Path, found: FoundStack) {
+        match found.stack.generation() {
+            Generation::Missing => {
+                let has_lock_files = found.has_lock_files();
+                self.ungenerated.push(UngeneratedStack { name: found.name, has_lock_files });
+            }
+            Generation::MayBeStale => self.stale_stacks.push(found.name),
+            Generation::Current => {
+                let unused = unused_lock_dirs(&found.real).into_iter();
+                let names = unused.map(|unused| display_name(&relative.join(unused)));
+                self.skipped.extend(names.map(SkippedDirectory::UnusedLocks));
+            }
+        }
+    }
+
+    /// The stacks in excluded directories, relative to the top. Excluding a stack must not turn its
+    /// templates into units.
+    fn find_excluded_stacks(&self) -> Vec<PathBuf> {
+        let has_units =
+            self.to_read.iter().any(|(.., entries)| entries.marker == Some(RootReason::Unit));
+        if !has_units && self.stack_dirs.is_empty() {
+            return Vec::new();
+        }
+
+        let mut stacks = Vec::new();
+        let mut pending = self.excluded_dirs.clone();
+        for _ in 0..self.limit {
+            let Some(relative) = pending.pop() else { break };
+
+            // A directory may be excluded because it cannot be read.
+            let Ok(entries) = list_dir(&self.real_top.join(&relative)) else { continue };
+            pending.extend(entries.dirs.iter().map(|name| relative.join(name)));
+            stacks.extend(entries.has_stack_file.then_some(relative));
+        }
+
+        stacks.sort();
+        stacks
+    }
+
+    fn read_stacks(&self, dirs: &[PathBuf]) -> Vec<FoundStack> {
+        parallel_map(dirs, |relative| {
+            let real: PathBuf = self.real_top.iter().chain(relative).collect();
+            FoundStack { name: display_name(relative), stack: self.read_stack(&real, &real), real }
+        })
+    }
+
+    fn read_stack(&self, dir: &Path, run_dir: &Path) -> Stack {
+        // A template may be anywhere, but only the searched repository is read (promise 5).
+        let owner = if dir.starts_with(&self.real_top) { dir } else { &self.real_top };
+        let repository = self.repository_of(owner, self.search.tool);
+        Stack::read(dir, run_dir, repository, &self.search.unit_environment)
+    }
+}

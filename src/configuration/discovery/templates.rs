@@ -1,0 +1,72 @@
+//! The directories from which Terragrunt stacks generate their units and nested stacks.
+//!
+//! A template looks like a unit or a stack, but Terragrunt runs only in its copies.
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::path::{Path, PathBuf};
+
+use crate::terragrunt::{STACK_LOCKS_DIR, Stack, has_stack_file};
+
+/// The real path of each template, with the name of the first stack that leads to it.
+#[derive(Default)]
+pub(super) struct Templates(BTreeMap<PathBuf, String>);
+
+/// A directory with a stack file.
+pub(super) struct FoundStack {
+    /// Its path from the top, for reports.
+    pub(super) name: String,
+    /// With links resolved.
+    pub(super) real: PathBuf,
+    pub(super) stack: Stack,
+}
+
+impl FoundStack {
+    pub(super) fn has_lock_files(&self) -> bool {
+        has_lock_files(&self.real)
+    }
+}
+
+impl Templates {
+    /// Follows the sources of `stacks`, whether they are generated or not. `read` reads the stack in
+    /// a template, given the place of its copy. Blocks.
+    pub(super) fn find(stacks: &[&FoundStack], read: impl Fn(&Path, &Path) -> Stack) -> Self {
+        let mut named = Self::default();
+        for found in stacks {
+            named
+                .0
+                .extend(found.stack.templates().map(|template| (template.dir, found.name.clone())));
+        }
+
+        // Start at the stacks that no other names, so that a cycle cannot hide its members.
+        let mut templates = Self::default();
+        for found in stacks.iter().filter(|found| named.stack_of(&found.real).is_none()) {
+            let mut pending: Vec<_> = found.stack.templates().collect();
+
+            while let Some(template) = pending.pop() {
+                let Entry::Vacant(entry) = templates.0.entry(template.dir.clone()) else {
+                    continue;
+                };
+                entry.insert(found.name.clone());
+
+                if has_stack_file(&template.dir) {
+                    pending.extend(read(&template.dir, &template.copy).templates());
+                }
+            }
+        }
+
+        templates
+    }
+
+    /// The stack that copies the directory `real`, alone or as a part of a template. A stack with
+    /// lock files is in use itself, and so are its units. Blocks.
+    pub(super) fn stack_of(&self, real: &Path) -> Option<&String> {
+        let (template, stack) = real.ancestors().find_map(|dir| self.0.get_key_value(dir))?;
+        let mut parents = real.ancestors().take_while(|dir| dir.starts_with(template));
+        (!parents.any(has_lock_files)).then_some(stack)
+    }
+}
+
+fn has_lock_files(stack: &Path) -> bool {
+    stack.join(STACK_LOCKS_DIR).symlink_metadata().is_ok()
+}

@@ -1,0 +1,124 @@
+//! The local templates of Terragrunt stacks.
+
+use std::fs;
+use std::time::SystemTime;
+
+use super::{LOCK, init_repository, run, versions};
+use crate::commands::fixture::{Fixture, module};
+
+const UNIT: &str = "live/.terragrunt-stack/app";
+const STALE: &str = "`live` has changed since it was generated";
+
+fn member(kind: &str, source: &str) -> String {
+    format!("{kind} \"app\" {{\n  source = \"{source}\"\n  path = \"app\"\n}}\n")
+}
+
+/// Writes a unit that can be read only below `live`.
+fn write_unit(fixture: &Fixture, dir: &str) {
+    let include = "include {\n  path = find_in_parent_folders(\"env.hcl\")\n}\n";
+    fixture.cx.write(&format!("{dir}/terragrunt.hcl"), include);
+    fixture.cx.write(&format!("{dir}/files/policy.json"), "{}");
+    fixture.root_in(dir, [("acme/net", "1.0.0")]);
+}
+
+/// The stack `live` with this text, and the template `units/app`.
+fn repository(stack: &str) -> Fixture {
+    let mut fixture = Fixture::standard();
+    init_repository(&mut fixture, ".terragrunt-stack\n");
+    fixture.cx.write("live/terragrunt.stack.hcl", stack);
+    fixture.cx.write("live/env.hcl", "");
+    write_unit(&fixture, "units/app");
+    fixture
+}
+
+#[test]
+fn template_is_a_source_before_and_after_generation() {
+    for source in ["../units/app", "../units//app", "${get_repo_root()}/units/app"] {
+        let fixture = repository(&member("unit", source));
+        let outcome = run(&fixture, "list -r").expect_code(0);
+        assert!(outcome.stdout.contains("units/app  source  template of `live`"), "{outcome}");
+        assert!(run(&fixture, "lock -r").expect_code(1).stderr.contains("stack generate"));
+
+        write_unit(&fixture, UNIT);
+        for command in
+            ["lock", "lock --check", "verify --registry", "outdated", "upgrade", "mirror --to m"]
+        {
+            run(&fixture, &format!("{command} -r")).expect_code(0);
+        }
+        assert_eq!(versions(&fixture, "units/app"), None);
+    }
+}
+
+#[test]
+fn templates_of_nested_and_excluded_stacks_are_skipped() {
+    let fixture = repository(&member("stack", "../stacks/app"));
+    fixture.cx.write("stacks/app/terragrunt.stack.hcl", member("unit", "../../../units/app"));
+    fixture.root_in("plain", [("acme/net", "")]);
+    fixture.backend_in("plain");
+
+    let outcome = run(&fixture, "lock -r").expect_code(0);
+    assert!(outcome.stderr.contains("stack in `live` is not generated"), "{outcome}");
+    run(&fixture, "lock --check -r --exclude live").expect_code(0);
+}
+
+#[test]
+fn stacks_that_name_each_other_are_not_skipped() {
+    let fixture = repository(&member("stack", "../other"));
+    fixture.cx.write("other/terragrunt.stack.hcl", member("stack", "../live"));
+
+    let outcome = run(&fixture, "lock --check -r").expect_code(1);
+    assert!(outcome.stderr.contains("`live`, `other` are not generated"), "{outcome}");
+}
+
+#[test]
+fn lock_file_of_a_template_is_verified_and_marks_a_readable_unit() {
+    let fixture = repository(&member("unit", "../units/app"));
+    write_unit(&fixture, UNIT);
+    run(&fixture, "lock -r").expect_code(0);
+    let honest = fixture.cx.read(&format!("{UNIT}/{LOCK}"));
+    let hash = |version| fixture.registry.h1("acme/net", version, "linux_amd64");
+    let path = format!("units/app/{LOCK}");
+
+    fixture.cx.write(&path, &honest);
+    run(&fixture, "verify --registry -r").expect_code(0);
+    fixture.cx.write(&path, honest.replace(&hash("1.0.0"), &hash("2.0.0")));
+    run(&fixture, "verify --registry -r").expect_code(10);
+
+    fixture.cx.write(&path, "");
+    run(&fixture, "lock --check -r").expect_code(0);
+    fixture.cx.write("units/env.hcl", "");
+    run(&fixture, "lock --check -r").expect_code(11);
+}
+
+#[test]
+fn change_of_a_template_causes_a_warning() {
+    let newer = module([("acme/net", "1.1.0")]);
+
+    for (name, text) in [
+        ("main.tf", Some(newer.as_str())),
+        ("terragrunt.hcl", Some("")),
+        ("new/more.tf", Some("")),
+        ("files/policy.json", Some("[]")),
+        ("files/policy.json", None),
+    ] {
+        let fixture = repository(&member("unit", "../units/app"));
+        write_unit(&fixture, UNIT);
+        let manifest = format!("{UNIT}/.terragrunt-stack-manifest");
+        fixture.cx.write(&manifest, "");
+        for path in [manifest.as_str(), "live/terragrunt.stack.hcl"] {
+            let file = fs::File::open(fixture.cx.work_dir().join(path)).unwrap();
+            file.set_modified(SystemTime::UNIX_EPOCH).unwrap();
+        }
+
+        let is_stale = || run(&fixture, "lock -r").expect_code(0).stderr.contains(STALE);
+        assert!(!is_stale());
+
+        let path = format!("units/app/{name}");
+        if let Some(text) = text {
+            fixture.cx.write(&path, text);
+        } else {
+            fs::remove_file(fixture.cx.work_dir().join(path)).unwrap();
+        }
+        assert!(is_stale(), "{name}");
+    }
+}
