@@ -12,7 +12,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint};
 use provender_foundation::secret::sanitize_server_text;
 use provender_packages::context::RunContext;
 use provender_packages::report::format_bytes;
-use provender_protocols::credentials::token_variable_name;
+use provender_protocols::credentials::{CredentialsSource, token_variable_name};
 use provender_protocols::http::{
     Client, DocumentRequest, Method, RequestBody, Response, RetryPolicy,
 };
@@ -65,7 +65,7 @@ pub(super) async fn upload(
 
     let limits =
         http.get(&DocumentRequest { retry: RetryPolicy::new(2), ..request.clone() }).await?;
-    let UploadLimits { max_size } = parse_response(&limits, id.host())?;
+    let UploadLimits { max_size } = parse_response(&limits, id.host(), discovery)?;
 
     let sent = Arc::new(AtomicU64::new(0));
     let body = request_body(release, Arc::clone(&sent));
@@ -85,7 +85,7 @@ pub(super) async fn upload(
     };
     let response = response.map_err(|error| error.hint_first(RETRY_HINT))?;
 
-    parse_response(&response, id.host()).map(|UploadResult { action }| action)
+    parse_response(&response, id.host(), discovery).map(|UploadResult { action }| action)
 }
 
 fn upload_url(services: &Services, id: &ReleaseId) -> Result<Url, Diagnostic> {
@@ -144,6 +144,7 @@ async fn report_until_stalled(context: &RunContext<'_>, sent: &AtomicU64, size: 
 fn parse_response<T: DeserializeOwned>(
     response: &Response,
     host: &Hostname,
+    discovery: &DiscoveryClient,
 ) -> Result<T, Diagnostic> {
     if response.is_success()
         && let Ok(document) = serde_json::from_slice(&response.body)
@@ -165,7 +166,7 @@ fn parse_response<T: DeserializeOwned>(
     };
 
     Err(match status {
-        401 => ExitCode::Authentication.error(message).hint(token_hint(host)),
+        401 => ExitCode::Authentication.error(message).hint(token_hint(host, discovery)),
         403 if response.reject_web_page().is_err() => {
             ExitCode::Authentication.error(message).hint(response.evidence.web_page_hint())
         }
@@ -181,11 +182,15 @@ fn parse_response<T: DeserializeOwned>(
 }
 
 /// A plain `login` may sign in with a browser, and that token only reads.
-fn token_hint(host: &Hostname) -> Hint {
-    let hint = hint!("store a token that may publish with ", ["login", host, "--token-stdin"]);
+fn token_hint(host: &Hostname, discovery: &DiscoveryClient) -> Hint {
+    let store = hint!("store a token that may publish with ", ["login", host, "--token-stdin"]);
 
-    match token_variable_name(host) {
-        Some(variable) => hint.or(format!("set `{variable}`")),
-        None => hint,
+    match (discovery.token_source(host), token_variable_name(host)) {
+        (Some(CredentialsSource::Variable(name)), _) => {
+            hint!("the token in `{name}` was refused; set it to one that may publish")
+        }
+        (Some(source), _) => hint!("the token from {source} was refused").and(store),
+        (None, Some(variable)) => store.or(format!("set `{variable}`")),
+        (None, None) => store,
     }
 }

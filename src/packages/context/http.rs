@@ -28,6 +28,8 @@ impl RunContext<'_> {
         access: AccessRules,
     ) -> Result<Client, Diagnostic> {
         let variable = |name| self.environment.non_empty(name);
+        let default_netrc = if cfg!(windows) { "_netrc" } else { ".netrc" };
+
         let client = Client::new(ClientOptions {
             trust_store: TrustStore::new(
                 variable(environment::SSL_CERT_FILE),
@@ -36,6 +38,7 @@ impl RunContext<'_> {
             ca_files: self.settings.ca_files.clone(),
             client_identity: self.settings.client_identity.clone(),
             netrc_credentials: logins,
+            netrc_name: variable(environment::NETRC).unwrap_or(default_netrc).to_owned(),
             access: Arc::new(access),
             request_timeout: Some(self.settings.retry.registry_timeout),
             stall_timeout: self.settings.retry.stall_timeout,
@@ -52,11 +55,12 @@ impl RunContext<'_> {
     /// As in Go, the upper-case variable has precedence, and an invalid value means no proxy.
     fn proxies(&self) -> Proxies {
         let variable = |name: &str| {
-            let value = self.environment.non_empty(name);
-            value.or_else(|| self.environment.non_empty(&name.to_lowercase()))
+            let mut names = [name.to_owned(), name.to_lowercase()].into_iter();
+            names.find_map(|name| self.environment.non_empty(&name).map(|value| (name, value)))
         };
         let proxy = |name| {
-            let url = ProxyUrl::parse(variable(name)?);
+            let (name, value) = variable(name)?;
+            let url = ProxyUrl::parse(&name, value);
             if url.is_none() {
                 // The value may contain a password.
                 tracing::warn!(
@@ -69,7 +73,9 @@ impl RunContext<'_> {
         Proxies {
             https: proxy(environment::HTTPS_PROXY),
             http: proxy(environment::HTTP_PROXY),
-            no_proxy: NoProxy::parse(variable(environment::NO_PROXY).unwrap_or_default()),
+            no_proxy: NoProxy::parse(
+                variable(environment::NO_PROXY).map_or("", |(_, value)| value),
+            ),
         }
     }
 

@@ -33,7 +33,7 @@ use provender_foundation::task::Waiting;
 use crate::bucket::object_listing::{has_valid_continuation_token, remove_directory_markers};
 use crate::http::{
     AttemptError, Client, HttpError, MIN_UPLOAD_BYTES_PER_SEC, SpecifiedBy, TransportErrorKind,
-    is_https_or_loopback, receive_with_timeout,
+    is_https_or_loopback, name_proxy, receive_with_timeout,
 };
 
 /// A metadata endpoint exists only inside a cloud, where it responds quickly.
@@ -149,7 +149,7 @@ impl Service {
                     );
                     return Err(HttpError::NoBucketCredentials.into());
                 }
-                response => response?,
+                response => name_proxy(response, client, &url).await?,
             };
 
         let status = response.status();

@@ -175,12 +175,26 @@ impl Credentials {
         })
     }
 
+    /// Where the usable token for `host` comes from. A helper counts only after it was asked.
+    pub(crate) fn token_source(&self, host: &Hostname) -> Option<CredentialsSource> {
+        if let Some(configured) = self.configured_token(host) {
+            return Some(configured.source);
+        }
+
+        let helper = CredentialsSource::Helper(self.helper.as_ref()?.name().to_owned());
+        self.cache.keys_where(Option::is_some).contains(host).then_some(helper)
+    }
+
     /// What to do if `host` refuses a request, by where its token comes from.
     pub fn refusal_hint(&self, host: &Hostname) -> Hint {
         let log_in = hint!("log in with ", ["login", host]);
 
-        match self.entries.get(host).map(|entry| &entry.source) {
+        let usable = self.token_source(host);
+        match usable.as_ref().or_else(|| self.source_without_usable_token(host)) {
             Some(CredentialsSource::Variable(name)) => self.variable_hint(host, name),
+            Some(source) if usable.is_none() => {
+                hint!("the block in {source} has no usable token; set its `token`")
+            }
             Some(source @ CredentialsSource::File(location)) => CliConfig::renewal_hint(
                 &location.file,
             )
@@ -191,7 +205,11 @@ impl Credentials {
                 },
                 Hint::from,
             ),
-            Some(CredentialsSource::Helper(_)) | None => match token_variable_name(host) {
+            Some(source @ CredentialsSource::Helper(_)) => {
+                hint!("the token from {source} may have expired or lack access to this address")
+                    .and(log_in)
+            }
+            None => match token_variable_name(host) {
                 Some(name) => log_in.or(format!("set `{name}` to a token")),
                 None => log_in
                     .or(format!("add a `credentials \"{host}\"` block to the CLI configuration")),

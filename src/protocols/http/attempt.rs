@@ -17,9 +17,8 @@ use crate::http::basic_auth::url_secrets;
 use crate::http::client::{Client, Pool};
 use crate::http::encoding::GzipDecoder;
 use crate::http::error::HttpError;
-use crate::http::evidence::{Evidence, starts_like_web_page};
+use crate::http::evidence::{Evidence, Sent, starts_like_web_page};
 use crate::http::origin;
-use crate::http::proxy::ProxyUrl;
 use crate::http::request_body::RequestBody;
 use crate::http::response::header_str;
 use crate::http::retry::policy::{is_transient_status, parse_retry_after};
@@ -65,7 +64,6 @@ pub(crate) struct ResponseStream {
     pub(crate) url: Url,
     /// All requested URLs, the final one last.
     pub(crate) redirect_chain: Vec<RedactedUrl>,
-    pub(crate) token_sent: bool,
     /// Who chose the final URL.
     pub(crate) specified_by: SpecifiedBy,
     pub(crate) evidence: Evidence,
@@ -86,7 +84,6 @@ impl ResponseStream {
             evidence: Evidence::new(response.status().as_u16(), response.headers(), &url),
             response,
             url,
-            token_sent: false,
             specified_by,
             decoder,
             peeked: None,
@@ -255,17 +252,20 @@ pub(crate) async fn send_following_redirects(
     loop {
         let http_client = client.client_for(pool, &url, specified_by).await?;
         let timeout = client.timeouts().response_head + request.upload_timeout();
-        let proxy = client.proxy_for(&url);
-        let response = match (send(request, &http_client, &url, bearer, timeout).await, proxy) {
-            (Err(error), Some(proxy)) => return Err(name_proxy(error, proxy, &url).await),
-            (response, _) => response?,
-        };
+        let response = send(request, &http_client, &url, bearer, timeout).await;
+        let response = name_proxy(response, client, &url).await?;
 
         let Some(target) = redirect_location(&response, &url, &request.method)? else {
             let mut stream = ResponseStream::new(response, url, specified_by);
             stream.evidence.is_redirected = !origin::is_same_origin(request.url, &stream.url);
-            stream.evidence.proxy = proxy.map(ProxyUrl::address);
-            return Ok(ResponseStream { redirect_chain, token_sent: bearer.is_some(), ..stream });
+            stream.evidence.proxy = client.proxy_for(&stream.url).cloned();
+            stream.evidence.sent =
+                if bearer.is_some() { Sent::Token } else { client.sent_login(&stream.url) };
+            if !stream.evidence.is_redirected {
+                stream.evidence.netrc = client.netrc_name().map(str::to_owned);
+            }
+
+            return Ok(ResponseStream { redirect_chain, ..stream });
         };
 
         redirect_chain.push(RedactedUrl::new(&target));
@@ -292,16 +292,22 @@ pub(crate) fn waiting_for(url: &Url) -> Waiting {
     Waiting::new(format!("waiting for {}", host_and_port(url).unwrap_or_default()))
 }
 
-/// Adds to a network error that the request went through `proxy`, and why that has refused it.
-async fn name_proxy(error: AttemptError, proxy: &ProxyUrl, target: &Url) -> AttemptError {
+/// Adds to a network error which proxy the request went through, and why that has refused it.
+pub(crate) async fn name_proxy<T>(
+    result: Result<T, AttemptError>,
+    client: &Client,
+    target: &Url,
+) -> Result<T, AttemptError> {
     const TIMEOUT: Duration = Duration::from_secs(5);
-    let AttemptError::Transport { url, source } = error else { return error };
+    let Some(proxy) = client.proxy_for(target) else { return result };
+    let Err(AttemptError::Transport { url, source }) = result else { return result };
 
-    let mut status = None;
-    if source.kind() == TransportErrorKind::Proxy {
-        status = tokio::time::timeout(TIMEOUT, proxy.tunnel_status(target)).await.ok().flatten();
+    let mut response = None;
+    if matches!(source.kind(), TransportErrorKind::Proxy | TransportErrorKind::ProxyRefused(_)) {
+        let probe = Box::pin(proxy.probe_tunnel(target));
+        response = tokio::time::timeout(TIMEOUT, probe).await.ok().flatten();
     }
-    AttemptError::Transport { url, source: source.through_proxy(proxy.address(), status) }
+    Err(AttemptError::Transport { url, source: source.through_proxy(proxy, response) })
 }
 
 /// The target of a redirect. `None` for other responses, for a redirect without `Location`, and for

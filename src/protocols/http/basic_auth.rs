@@ -9,6 +9,7 @@ use provender_foundation::secret::Secret;
 
 use crate::http::access::{AccessLevel, host_and_port};
 use crate::http::client::Client;
+use crate::http::evidence::Sent;
 use crate::http::options::BasicCredentials;
 
 pub(crate) fn has_userinfo(url: &Url) -> bool {
@@ -70,6 +71,22 @@ impl Client {
     /// Whether the login for the host must not be sent to `url`.
     pub fn denies_credentials(&self, url: &Url) -> bool {
         self.access_rules().access(self.specified_by(), url) < AccessLevel::HostCredentials
+    }
+
+    /// Where the login in `url` comes from.
+    pub(super) fn sent_login(&self, url: &Url) -> Sent {
+        if !has_userinfo(url) {
+            return Sent::Nothing;
+        }
+
+        let mut anonymous = url.clone();
+        set_userinfo(&mut anonymous, "", &Secret::new(""));
+        let from_netrc = with_credentials(&anonymous, self.netrc_credentials(), AccessLevel::Full);
+
+        Sent::Login(match self.netrc_name() {
+            Some(file) if from_netrc == *url => format!("`{file}`"),
+            Some(_) | None => "the address".to_owned(),
+        })
     }
 
     /// Adds the login for its host to `url`, for requests that are part of a download.

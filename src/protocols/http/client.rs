@@ -305,6 +305,11 @@ impl Client {
         if self.uses_netrc { &self.inner.options.netrc_credentials } else { &[] }
     }
 
+    /// The name of the `.netrc` file, if downloads use it.
+    pub(crate) fn netrc_name(&self) -> Option<&str> {
+        self.uses_netrc.then_some(self.inner.options.netrc_name.as_str())
+    }
+
     /// The timeouts of one attempt. The head of a response gets the connect timeout plus the stall
     /// timeout.
     pub fn timeouts(&self) -> AttemptTimeouts {

@@ -13,7 +13,7 @@ use provender_foundation::fs::DiskError;
 use provender_foundation::secret::RedactedUrl;
 
 use crate::http::download::renewal::may_be_expired;
-use crate::http::evidence::{Evidence, Resource, proxy_login_hint};
+use crate::http::evidence::{Evidence, Resource};
 use crate::http::retry::policy::is_permanent_status;
 use crate::http::transport_error::{TransportError, TransportErrorKind};
 
@@ -200,19 +200,19 @@ fn transport_hint(error: &TransportError) -> Option<String> {
 
     match (error.kind(), error.proxy()) {
         // The proxy looks up the host and connects to it, so these are about the proxy itself.
-        (Dns | ConnectionRefused | Unreachable, Some(proxy)) => {
-            Some(format!("the proxy `{proxy}` cannot be reached; check `HTTPS_PROXY`"))
+        (Dns | ConnectionRefused | Unreachable, Some((proxy, _))) => {
+            Some(format!("the proxy `{proxy}` cannot be reached; check `{}`", proxy.variable))
         }
-        (ConnectTimeout | ProxyRefused(500..), Some(proxy)) => Some(format!(
+        (ConnectTimeout | ProxyRefused(500..), Some((proxy, _))) => Some(format!(
             "the proxy `{proxy}` does not reach the host; check the host name, or add it to `NO_PROXY`"
         )),
+        (ProxyRefused(407), Some((proxy, challenges))) => Some(proxy.login_hint(challenges)),
         (kind, _) => direct_hint(kind).map(str::to_owned),
     }
 }
 
 fn direct_hint(kind: TransportErrorKind) -> Option<&'static str> {
     match kind {
-        TransportErrorKind::ProxyRefused(407) => Some(proxy_login_hint()),
         TransportErrorKind::ProxyRefused(_) => {
             Some("ask the operator of the proxy to allow this host, or add the host to `NO_PROXY`")
         }

@@ -4,12 +4,14 @@
 //! On a company's network, a proxy or a firewall answers as often as the server does. So the
 //! status alone does not say what to do.
 
-use reqwest::header::{CONTENT_TYPE, HeaderMap, WWW_AUTHENTICATE};
+use reqwest::header::{CONTENT_TYPE, HeaderMap, PROXY_AUTHENTICATE, WWW_AUTHENTICATE};
 use url::Url;
 
 use provender_foundation::diagnostic::{Hint, hint};
 
 use crate::http::access::host_and_port;
+use crate::http::challenge::{Challenges, Scheme};
+use crate::http::proxy::ProxyUrl;
 use crate::http::response::header_str;
 
 /// The facts about a response and its request.
@@ -18,25 +20,27 @@ pub struct Evidence {
     pub(crate) status: u16,
     /// Whether the content type is that of a web page.
     pub(crate) is_html: bool,
-    /// What `WWW-Authenticate` asks for.
-    pub(crate) challenge: Option<Challenge>,
+    /// What the server offers, or with status 407 the proxy.
+    pub(crate) challenges: Challenges,
     /// The host that has responded, with its port.
     pub(crate) host: String,
     /// Whether a redirect has led there from another host.
     pub(crate) is_redirected: bool,
-    /// The proxy that the request went through, with its port.
-    pub(crate) proxy: Option<String>,
-    /// Whether the request had a user name and a password.
-    pub(crate) has_password: bool,
+    /// The proxy that the request went through.
+    pub(crate) proxy: Option<ProxyUrl>,
+    pub(crate) sent: Sent,
+    /// The name of the `.netrc` file, if a login from there can reach this URL.
+    pub(crate) netrc: Option<String>,
 }
 
-/// A scheme of HTTP authentication (RFC 9110, 11.1).
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Challenge {
-    Basic,
-    Bearer,
-    /// Such as `Negotiate` or `NTLM`.
-    Other,
+/// The credentials that a request had for the server.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) enum Sent {
+    #[default]
+    Nothing,
+    Token,
+    /// The text completes "the login from".
+    Login(String),
 }
 
 /// What was requested. It decides which credentials the user can give.
@@ -56,17 +60,20 @@ impl Evidence {
         let media_type = header_str(headers, CONTENT_TYPE.as_str()).unwrap_or_default();
         let media_type = media_type.split(';').next().unwrap_or_default().trim();
 
-        let challenges = headers.get_all(WWW_AUTHENTICATE).iter();
-        let challenges = challenges.filter_map(|value| Challenge::parse(value.to_str().ok()?));
+        let header = if status == 407 { PROXY_AUTHENTICATE } else { WWW_AUTHENTICATE };
 
         Self {
             status,
             is_html: media_type.eq_ignore_ascii_case("text/html"),
-            challenge: challenges.min_by_key(|challenge| *challenge as u8),
+            challenges: Challenges::parse(headers.get_all(header)),
             host: host_and_port(url).unwrap_or_default(),
-            has_password: !url.username().is_empty(),
             ..Self::default()
         }
+    }
+
+    /// Whether the request for the final URL had a token or a login.
+    pub(crate) fn had_credentials(&self) -> bool {
+        self.sent != Sent::Nothing
     }
 
     /// What the user can do about the status, the most likely cause first.
@@ -75,7 +82,12 @@ impl Evidence {
 
         let hint = match (self.status, resource) {
             (401 | 403, resource) => return self.refusal_hints(resource),
-            (407, _) => proxy_login_hint().into(),
+            (407, _) => match &self.proxy {
+                Some(proxy) => proxy.login_hint(&self.challenges).into(),
+                None => hint!(
+                    "a proxy before `{host}` needs a login; ask the operator of your network for its URL, and set `HTTPS_PROXY`"
+                ),
+            },
             (451 | 511, _) => self.web_page_hint(),
             (429, _) => hint!("`{host}` limits requests; try again later, or use fewer `--jobs`"),
             (408 | 500.., _) => match &self.proxy {
@@ -121,13 +133,14 @@ impl Evidence {
     /// For 401 and 403. Only a 401 or a challenge asks for credentials.
     fn refusal_hints(&self, resource: Resource) -> Vec<Hint> {
         let host = &self.host;
-        let asks_for_login = self.status == 401 || self.challenge.is_some();
+        let asks_for_login = self.status == 401 || !self.challenges.is_empty();
         let blocked = (self.is_html && !asks_for_login).then(|| self.web_page_hint());
 
-        let hint = match (resource, self.challenge) {
-            (_, Some(Challenge::Other)) => hint!(
-                "`{host}` asks for a kind of login that `terraform` and `tofu` cannot give either; contact its operator"
-            ),
+        let hint = match (resource, &self.sent) {
+            _ if self.challenges.are_unsupported() => self.unsupported_login_hint(),
+            (Resource::Api(token), Sent::Login(source)) => {
+                return vec![self.refused_login_hint(source), token];
+            }
             (Resource::Api(_), _) if self.is_redirected => hint!(
                 "the request was redirected to `{host}`, which gets no token; contact the operator of the registry"
             ),
@@ -139,37 +152,49 @@ impl Evidence {
             (Resource::Package | Resource::Document, _) if blocked.is_some() => {
                 return Vec::from_iter(blocked);
             }
-            (Resource::Package, _) if self.has_password => {
-                hint!(
-                    "`{host}` refuses the user name and password from `.netrc` or from the address"
-                )
+            (_, Sent::Login(source)) if self.challenges.allow(Scheme::Basic) => {
+                self.refused_login_hint(source)
             }
-            (Resource::Package, None | Some(Challenge::Basic)) if asks_for_login => hint!(
-                "the server requires a user name and password: add `machine {host} login NAME password WORD` to `.netrc`"
+            (_, Sent::Token) => hint!(
+                "`{host}` refuses the token for this file; run ",
+                ["auth", "status"],
+                " to see where it comes from"
             ),
-            (Resource::Package | Resource::Document, _) if asks_for_login => hint!(
-                "no token is sent for such a file, as in `terraform` and `tofu`; ask the operator of the source for signed download addresses"
-            ),
+            (resource, _) if asks_for_login => self.missing_login_hint(&resource),
             (Resource::Package | Resource::Document, _) => hint!(
                 "the address may have expired, or `{host}` may refuse your network; if it keeps failing, contact its operator"
             ),
         };
         vec![hint]
     }
-}
 
-impl Challenge {
-    fn parse(value: &str) -> Option<Self> {
-        Some(match value.split_whitespace().next()?.to_ascii_lowercase().as_str() {
-            "basic" => Self::Basic,
-            "bearer" => Self::Bearer,
-            _ => Self::Other,
-        })
+    pub(crate) fn unsupported_login_hint(&self) -> Hint {
+        let host = &self.host;
+        hint!(
+            "`{host}` asks for a kind of login that `terraform` and `tofu` cannot give either; contact its operator"
+        )
     }
-}
 
-pub(crate) fn proxy_login_hint() -> &'static str {
-    "the proxy needs a user name and password: add them to its URL in `HTTPS_PROXY`"
+    fn refused_login_hint(&self, source: &str) -> Hint {
+        let host = &self.host;
+        hint!("`{host}` refuses the user name and password from {source}; correct them there")
+    }
+
+    fn missing_login_hint(&self, resource: &Resource) -> Hint {
+        let host = &self.host;
+        let takes_password = self.challenges.allow(Scheme::Basic);
+
+        if let (Resource::Package, Some(file), true) = (resource, &self.netrc, takes_password) {
+            return hint!(
+                "the server requires a user name and password: add `machine {host} login NAME password WORD` to `{file}`"
+            );
+        }
+
+        let missing = if self.challenges.allow(Scheme::Bearer) { "token" } else { "password" };
+        hint!(
+            "no {missing} is sent for such a file; ask the operator of the source for signed download addresses"
+        )
+    }
 }
 
 /// Whether a body starts with a tag. No archive, checksum file, signature or JSON document does.
@@ -183,23 +208,36 @@ mod tests {
 
     #[test]
     fn hint_follows_the_evidence() {
-        let status = |status| Evidence { status, host: "h".to_owned(), ..Evidence::default() };
+        let status = |status| Evidence {
+            status,
+            host: "h".to_owned(),
+            netrc: Some(".netrc".to_owned()),
+            ..Evidence::default()
+        };
         let page = |code| Evidence { is_html: true, ..status(code) };
-        let asks = |challenge| Evidence { challenge: Some(challenge), ..page(403) };
-        let via_proxy = |evidence| Evidence { proxy: Some("p:3128".to_owned()), ..evidence };
+        let asks = |header: &str| Evidence { challenges: Challenges::parse([header]), ..page(403) };
+        let via_proxy =
+            |evidence| Evidence { proxy: ProxyUrl::parse("HTTPS_PROXY", "p:3128"), ..evidence };
         let api = || Resource::Api("about the token".into());
 
         for (evidence, resource, expected) in [
             (status(401), Resource::Package, "`machine h login"),
-            (asks(Challenge::Basic), Resource::Package, "`machine h login"),
+            (asks("Bearer, Basic"), Resource::Package, "`machine h login"),
             (
-                Evidence { has_password: true, ..status(401) },
+                Evidence { sent: Sent::Login("the address".to_owned()), ..status(401) },
                 Resource::Package,
                 "refuses the user name",
             ),
-            (asks(Challenge::Bearer), Resource::Package, "no token is sent"),
+            (asks("Bearer"), Resource::Package, "no token is sent"),
             (status(401), Resource::Document, "no token is sent"),
-            (asks(Challenge::Other), api(), "a kind of login"),
+            (asks("NTLM"), api(), "a kind of login"),
+            (asks("Negotiate, Bearer"), api(), "about the token"),
+            (
+                Evidence { sent: Sent::Token, ..asks("Bearer") },
+                Resource::Package,
+                "refuses the token",
+            ),
+            (Evidence { netrc: None, ..asks("Basic") }, Resource::Package, "no password is sent"),
             (status(403), Resource::Package, "may have expired"),
             (page(403), Resource::Package, "a proxy or a firewall"),
             (via_proxy(page(403)), Resource::Document, "the proxy `p:3128` may block"),

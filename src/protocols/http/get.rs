@@ -238,7 +238,6 @@ fn response_without_body(stream: &ResponseStream) -> Response {
         content_length: stream.content_length(),
         headers: header_pairs(headers),
         body: Vec::new(),
-        token_sent: stream.token_sent,
         evidence: stream.evidence.clone(),
     }
 }

@@ -29,6 +29,7 @@
 mod access;
 mod attempt;
 mod basic_auth;
+mod challenge;
 mod client;
 mod download;
 mod encoding;
@@ -55,8 +56,11 @@ pub use access::{
     AccessLevel, AccessRules, AllowedHost, AllowedHosts, DownloadPurpose, SpecifiedBy,
     host_and_port,
 };
-pub(crate) use attempt::{AttemptError, MIN_UPLOAD_BYTES_PER_SEC, receive_with_timeout};
+pub(crate) use attempt::{
+    AttemptError, MIN_UPLOAD_BYTES_PER_SEC, name_proxy, receive_with_timeout,
+};
 pub(crate) use basic_auth::set_userinfo;
+pub(crate) use challenge::{Challenge, Scheme};
 pub use client::Client;
 pub use download::hashing_writer::MAX_BUFFERED_BYTES;
 pub use download::ranges::RangeSource;
@@ -65,6 +69,7 @@ pub use download::request::{DownloadProgress, DownloadRequest, DownloadedFile, N
 pub(crate) use download::speed_monitor::SpeedMonitor;
 pub use error::HttpError;
 pub(crate) use error::allow_host_hint;
+pub(crate) use evidence::Sent;
 pub use evidence::{Evidence, Resource};
 pub use get::{DocumentRequest, OverflowPolicy};
 pub use loopback::{is_https_or_loopback, is_loopback};

@@ -40,6 +40,8 @@ pub struct ClientOptions {
     /// User names and passwords, only for package downloads. The first match is used; entries
     /// without a host only if no other matches.
     pub netrc_credentials: Vec<BasicCredentials>,
+    /// The name of their file, for messages.
+    pub netrc_name: String,
     /// The timeout for connecting, including TLS.
     pub connect_timeout: Duration,
     /// How long a server may send nothing.
@@ -68,6 +70,7 @@ impl Default for ClientOptions {
             ca_files: Vec::new(),
             client_identity: None,
             netrc_credentials: Vec::new(),
+            netrc_name: ".netrc".to_owned(),
             connect_timeout: Duration::from_secs(10),
             stall_timeout: Duration::from_secs(30),
             parallel_threshold: Duration::from_secs(2),

@@ -7,7 +7,7 @@ use url::{Url, form_urlencoded};
 
 use provender_foundation::secret::{RedactedUrl, Secret};
 
-use crate::http::attempt::{ResponseStream, receive_with_timeout};
+use crate::http::attempt::{ResponseStream, name_proxy, receive_with_timeout};
 use crate::http::client::Client;
 use crate::http::error::HttpError;
 use crate::http::get::{OverflowPolicy, read_response, with_timeout};
@@ -71,7 +71,8 @@ impl Client {
                 TransportErrorKind::Stalled,
                 timeouts.response_head,
             )
-            .await?;
+            .await;
+            let response = name_proxy(response, self, &url).await?;
 
             let stream = ResponseStream::new(response, url, self.specified_by());
             read_response(stream, request.max_size, OverflowPolicy::Fail, timeouts).await

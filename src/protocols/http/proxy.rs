@@ -1,5 +1,7 @@
 //! Chooses the proxy for a request as Go does, from `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`.
 
+use std::fmt;
+
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
@@ -9,10 +11,14 @@ use provender_foundation::address::{escape_component, unescape};
 use provender_foundation::secret::Secret;
 
 use crate::http::access::host_and_port;
+use crate::http::basic_auth::has_userinfo;
+use crate::http::challenge::{Challenges, Scheme};
 use crate::http::loopback::is_loopback;
 use crate::http::no_proxy::NoProxy;
 
-const MAX_STATUS_LINE: u64 = 1024;
+/// Limits for a proxy's response to `CONNECT`.
+const MAX_HEAD_SIZE: u64 = 32 << 10;
+const MAX_HEADERS: usize = 100;
 
 /// The proxies by the scheme of a request. The default is none.
 #[derive(Debug, Clone, Default)]
@@ -32,14 +38,19 @@ impl Proxies {
     }
 }
 
-/// The URL of a proxy with its login, in the form that the HTTP library reads.
+/// The URL of a proxy with its login, in the form that the HTTP library reads. Displays as its
+/// host and port.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ProxyUrl(Secret);
+pub struct ProxyUrl {
+    url: Secret,
+    /// The name of the environment variable that has it.
+    pub(crate) variable: String,
+}
 
 impl ProxyUrl {
     /// Parses `[SCHEME://][USER[:PASSWORD]@]HOST[:PORT]`. The login ends at the last `@`, so its
-    /// characters need no escapes.
-    pub fn parse(text: &str) -> Option<Self> {
+    /// characters need no escapes. `text` is the value of `variable`.
+    pub fn parse(variable: &str, text: &str) -> Option<Self> {
         let text = text.trim();
         let split = text.split_once("://").filter(|(scheme, _)| !scheme.contains([':', '@']));
         let (scheme, rest) = split.unwrap_or(("http", text));
@@ -61,24 +72,37 @@ impl ProxyUrl {
         };
 
         let url = Url::parse(&format!("{scheme}://{userinfo}{server}")).ok()?;
-        url.has_host().then(|| Self(Secret::new(url)))
+        url.has_host().then(|| Self { url: Secret::new(url), variable: variable.to_owned() })
     }
 
-    /// The host and the port, for messages.
-    pub(crate) fn address(&self) -> String {
-        self.url().as_ref().and_then(host_and_port).unwrap_or_default()
+    /// What to do about status 407 with these challenges.
+    pub(crate) fn login_hint(&self, challenges: &Challenges) -> String {
+        let variable = &self.variable;
+
+        if !challenges.allow(Scheme::Basic) {
+            format!(
+                "the proxy `{self}` asks for a kind of login that `terraform` and `tofu` cannot give either; set `{variable}` to a local proxy that logs in for you"
+            )
+        } else if self.url().as_ref().is_some_and(has_userinfo) {
+            format!(
+                "the proxy `{self}` refuses the user name and password from `{variable}`; correct them there"
+            )
+        } else {
+            format!("the proxy needs a user name and password: add them to its URL in `{variable}`")
+        }
     }
 
-    /// Asks the proxy for a tunnel to the host of `target`, and returns its status. The HTTP library
-    /// only says that a tunnel has failed. `None` for other proxies than plain http ones.
-    pub(crate) async fn tunnel_status(&self, target: &Url) -> Option<u16> {
+    /// Asks the proxy for a tunnel to the host of `target`, and returns its status and challenges.
+    /// The HTTP library only says that a tunnel has failed. `None` for other proxies than plain http
+    /// ones.
+    pub(crate) async fn probe_tunnel(&self, target: &Url) -> Option<(u16, Challenges)> {
         let proxy = self.url().filter(|url| url.scheme() == "http")?;
         let authority =
             |url: &Url| Some(format!("{}:{}", url.host_str()?, url.port_or_known_default()?));
 
         let host = authority(target)?;
         let mut lines = vec![format!("CONNECT {host} HTTP/1.1"), format!("Host: {host}")];
-        if !proxy.username().is_empty() {
+        if has_userinfo(&proxy) {
             let login = unescape(&format!(
                 "{}:{}",
                 proxy.username(),
@@ -90,20 +114,36 @@ impl ProxyUrl {
         let mut stream = TcpStream::connect(authority(&proxy)?).await.ok()?;
         stream.write_all((lines.join("\r\n") + "\r\n\r\n").as_bytes()).await.ok()?;
 
-        let mut line = Vec::new();
-        BufReader::new(stream.take(MAX_STATUS_LINE)).read_until(b'\n', &mut line).await.ok()?;
-        let mut response = httparse::Response::new(&mut []);
-        response.parse(&line).ok()?;
-        response.code
+        read_head(stream).await
     }
 
     fn url(&self) -> Option<Url> {
-        Url::parse(self.0.expose()).ok()
+        Url::parse(self.url.expose()).ok()
     }
 
     pub(crate) fn to_proxy(&self) -> reqwest::Result<reqwest::Proxy> {
-        reqwest::Proxy::all(self.0.expose())
+        reqwest::Proxy::all(self.url.expose())
     }
+}
+
+impl fmt::Display for ProxyUrl {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.url().as_ref().and_then(host_and_port).unwrap_or_default())
+    }
+}
+
+async fn read_head(stream: TcpStream) -> Option<(u16, Challenges)> {
+    let mut reader = BufReader::new(stream.take(MAX_HEAD_SIZE));
+    let mut head = Vec::new();
+    while reader.read_until(b'\n', &mut head).await.ok()? > "\r\n".len() {}
+
+    let mut headers = [httparse::EMPTY_HEADER; MAX_HEADERS];
+    let mut response = httparse::Response::new(&mut headers);
+    response.parse(&head).ok()?;
+
+    let headers = response.headers.iter();
+    let offers = headers.filter(|header| header.name.eq_ignore_ascii_case("proxy-authenticate"));
+    Some((response.code?, Challenges::parse(offers.map(|header| header.value))))
 }
 
 /// Escapes all special characters, and keeps the escapes that `text` already has.
@@ -129,14 +169,14 @@ mod tests {
             ("http://[bad", None),
             ("socks5://", None),
         ] {
-            let parsed = ProxyUrl::parse(text);
-            assert_eq!(parsed.as_ref().map(|proxy| proxy.0.expose()), expected, "{text}");
+            let parsed = ProxyUrl::parse("HTTPS_PROXY", text);
+            assert_eq!(parsed.as_ref().map(|proxy| proxy.url.expose()), expected, "{text}");
         }
     }
 
     #[test]
     fn proxy_is_chosen_by_scheme_and_never_for_loopback() {
-        let https = ProxyUrl::parse("proxy.corp");
+        let https = ProxyUrl::parse("HTTPS_PROXY", "proxy.corp");
         let no_proxy = NoProxy::parse(".inner.corp");
         let proxies = Proxies { https, http: None, no_proxy };
 

@@ -25,8 +25,6 @@ pub struct Response {
     pub(crate) headers: Vec<(String, String)>,
     /// For statuses other than 2xx, it may be cut short.
     pub body: Vec<u8>,
-    /// Whether the token was sent to the final URL.
-    pub(crate) token_sent: bool,
     /// For the hints of an error about this response.
     pub evidence: Evidence,
 }

@@ -4,6 +4,9 @@ use std::error::Error;
 use std::time::Duration;
 use std::{fmt, io};
 
+use crate::http::challenge::Challenges;
+use crate::http::proxy::ProxyUrl;
+
 /// Kinds of network errors.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum TransportErrorKind {
@@ -82,8 +85,8 @@ pub struct TransportError {
     kind: TransportErrorKind,
     detail: Option<Detail>,
     is_unexpected_eof: bool,
-    /// The proxy that the request went through, with its port.
-    proxy: Option<String>,
+    /// The proxy that the request went through, and the logins that it offers.
+    proxy: Option<Box<(ProxyUrl, Challenges)>>,
 }
 
 /// The innermost message of the libraries.
@@ -95,7 +98,7 @@ impl TransportError {
         self.kind
     }
 
-    pub(crate) fn proxy(&self) -> Option<&str> {
+    pub(crate) fn proxy(&self) -> Option<&(ProxyUrl, Challenges)> {
         self.proxy.as_deref()
     }
 
@@ -103,13 +106,18 @@ impl TransportError {
         Self { kind, detail: Some(Detail(detail)), is_unexpected_eof: false, proxy: None }
     }
 
-    /// The same error of a request through `proxy`, which may have refused the tunnel with `status`.
-    pub(crate) fn through_proxy(self, proxy: String, status: Option<u16>) -> Self {
+    /// The same error of a request through `proxy`, which gave `response` when asked for a tunnel.
+    pub(crate) fn through_proxy(
+        self,
+        proxy: &ProxyUrl,
+        response: Option<(u16, Challenges)>,
+    ) -> Self {
+        let (status, challenges) = response.unzip();
         let error = status.filter(|status| *status != 200).map_or(self, |status| {
             let detail = format!("`{proxy}` responded with status {status}");
             Self::with_detail(TransportErrorKind::ProxyRefused(status), detail)
         });
-        Self { proxy: Some(proxy), ..error }
+        Self { proxy: Some(Box::new((proxy.clone(), challenges.unwrap_or_default()))), ..error }
     }
 
     /// Converts an error of the HTTP library.
@@ -221,6 +229,7 @@ fn classify(error: &reqwest::Error) -> TransportErrorKind {
     match io {
         Some(io) => classify_io(io.kind()),
         // Errors while connecting are I/O errors, except those from talking to a proxy.
+        None if needs_proxy_login(&causes) => TransportErrorKind::ProxyRefused(407),
         None if error.is_connect() => TransportErrorKind::Proxy,
         None if error.is_builder() => TransportErrorKind::InvalidRequest,
         // The remaining errors are violations of HTTP, and connections that ended early.
@@ -229,6 +238,11 @@ fn classify(error: &reqwest::Error) -> TransportErrorKind {
         }
         None => TransportErrorKind::Other,
     }
+}
+
+/// The library does not export the type of this error, and a proxy with TLS is not probed.
+fn needs_proxy_login(causes: &[&(dyn Error + 'static)]) -> bool {
+    causes.last().is_some_and(|cause| cause.to_string().ends_with("proxy authorization required"))
 }
 
 fn is_unexpected_eof(error: &reqwest::Error) -> bool {

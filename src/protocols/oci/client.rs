@@ -16,10 +16,9 @@ use provender_foundation::json;
 use provender_foundation::secret::{RedactedUrl, Secret};
 
 use crate::http::{
-    Client, DocumentRequest, Method, PostRequest, RequestBody, Response, RetryPolicy, SpecifiedBy,
-    allow_host_hint, is_same_origin, set_userinfo,
+    Challenge, Client, DocumentRequest, Method, PostRequest, RequestBody, Response, RetryPolicy,
+    Scheme, SpecifiedBy, allow_host_hint, is_same_origin, set_userinfo,
 };
-use crate::oci::challenge::Challenge;
 use crate::oci::credentials::{OciCredential, OciCredentialStore};
 use crate::oci::error::OciError;
 use crate::oci::manifest::{ArtifactType, MAX_MANIFEST_BYTES, OciManifest};
@@ -368,14 +367,11 @@ impl OciClient {
             return Ok(cached.clone());
         }
 
-        let challenges = response.headers.iter().filter(|(name, _)| name == "www-authenticate");
-        let mut challenges = challenges.filter_map(|(_, value)| Challenge::parse(value));
-        let auth = match (challenges.next(), self.find_credential(repository).await?) {
-            (
-                Some(Challenge::Bearer { .. }),
-                Some(OciCredential::Token { access: Some(token), .. }),
-            ) => Some(Authorization::Token(token)),
-            (Some(challenge @ Challenge::Bearer { .. }), credential) => {
+        let auth = match (token_challenge(response), self.find_credential(repository).await?) {
+            (Some(_), Some(OciCredential::Token { access: Some(token), .. })) => {
+                Some(Authorization::Token(token))
+            }
+            (Some(challenge), credential) => {
                 self.fetch_token(repository, challenge, credential).await?.map(Authorization::Token)
             }
             (_, Some(OciCredential::Password { username, password })) => {
@@ -425,13 +421,11 @@ impl OciClient {
     async fn fetch_token(
         &self,
         repository: &OciRepository,
-        challenge: Challenge,
+        challenge: &Challenge,
         credential: Option<OciCredential>,
     ) -> Result<Option<Secret>, OciError> {
-        let Challenge::Bearer { realm, service, scope } = challenge else {
-            return Ok(None);
-        };
-        let Some(mut url) = Url::parse(&realm).ok().filter(|url| url.scheme() == "https") else {
+        let realm = challenge.parameter("realm").unwrap_or_default();
+        let Some(mut url) = Url::parse(realm).ok().filter(|url| url.scheme() == "https") else {
             let url = RedactedUrl::new(&repository_url(repository, ""));
             let message = format!("the token server of `{url}` does not have an https address");
             let hint = "logins are only sent over TLS; ask the operator of the registry to change its `realm`";
@@ -439,17 +433,18 @@ impl OciClient {
         };
 
         let http = self.http.on_behalf_of(repository_url(repository, ""));
-        let scope = scope.unwrap_or_else(|| format!("repository:{}:pull", repository.name()));
-        let service = service.unwrap_or_default();
+        let pull = format!("repository:{}:pull", repository.name());
+        let scope = challenge.parameter("scope").unwrap_or(&pull);
+        let service = challenge.parameter("service").unwrap_or_default();
 
         let response = if let Some(OciCredential::Token { refresh: Some(refresh), .. }) =
             &credential
         {
             let fields = [
                 ("grant_type", "refresh_token"),
-                ("service", &service),
+                ("service", service),
                 ("client_id", CLIENT_ID),
-                ("scope", &scope),
+                ("scope", scope),
                 ("refresh_token", refresh.expose()),
             ];
             let response = http
@@ -466,7 +461,7 @@ impl OciClient {
                 Response { body: refresh.redact_bytes(response.body), ..response }
             }
         } else {
-            url.query_pairs_mut().append_pair("service", &service).append_pair("scope", &scope);
+            url.query_pairs_mut().append_pair("service", service).append_pair("scope", scope);
             if let Some(OciCredential::Password { username, password }) = credential {
                 (url, _) = apply_auth(url, Some(&Authorization::Password { username, password }));
             }
@@ -490,6 +485,12 @@ impl OciClient {
             _ => Err(OciError::from_response("to issue a token", &response)),
         }
     }
+}
+
+/// The challenge that names a token server. It also works without a password, unlike `Basic`.
+fn token_challenge(response: &Response) -> Option<&Challenge> {
+    let mut challenges = response.evidence.challenges.iter();
+    challenges.find(|offer| offer.scheme == Scheme::Bearer && offer.parameter("realm").is_some())
 }
 
 pub(super) fn apply_auth(mut url: Url, auth: Option<&Authorization>) -> (Url, Option<&Secret>) {

@@ -13,7 +13,6 @@
 //! - *An endless list of tags*: their number is limited.
 
 mod blobs;
-mod challenge;
 mod client;
 mod credentials;
 mod error;

@@ -204,7 +204,7 @@ impl ApiResponse {
             );
         }
 
-        let problem = match (self.response.status, self.response.token_sent) {
+        let problem = match (self.response.status, self.response.evidence.had_credentials()) {
             (_, true) => format!("rejected its credentials ({response})"),
             (401, false) => format!("requires credentials ({response}), but none were sent"),
             (_, false) => format!("refused a request without credentials ({response})"),

@@ -36,6 +36,7 @@ use crate::http::attempt::{
 use crate::http::client::Client;
 use crate::http::download::resume::{ContentRange, Validator};
 use crate::http::download::speed_monitor::SpeedMonitor;
+use crate::http::evidence::Sent;
 use crate::http::retry::rate_limiter::RateLimiter;
 use crate::http::transport_error::TransportError;
 
@@ -73,7 +74,7 @@ impl RangeSource {
         Self {
             client: client.with_specified_by(stream.specified_by),
             url: stream.url.clone(),
-            bearer: if stream.token_sent { bearer.cloned() } else { None },
+            bearer: if stream.evidence.sent == Sent::Token { bearer.cloned() } else { None },
             validator: validator.clone(),
             total,
         }

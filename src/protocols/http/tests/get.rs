@@ -39,7 +39,10 @@ async fn response_has_status_headers_and_body() {
     assert_eq!(response.content_type.as_deref(), Some("text/plain"));
     assert_eq!(response.content_length, Some(4));
     assert_eq!(response.header("x-terraform-get"), Some("./a"));
-    assert_eq!((response.body.as_slice(), response.token_sent), (&b"none"[..], false));
+    assert_eq!(
+        (response.body.as_slice(), response.evidence.had_credentials()),
+        (&b"none"[..], false)
+    );
 
     let sent = &server.requests()[0];
     for line in [
@@ -275,7 +278,7 @@ async fn password_in_an_error_body_is_redacted() {
 async fn proxy_gets_the_request_and_its_login_as_written() {
     let proxy = Server::start(|_, _| ScriptedResponse::complete(200, &[], "ok")).await;
     let address = format!("jo:p@ss/w%41@127.0.0.1:{}", proxy.url("").port().unwrap());
-    let proxies = Proxies { http: ProxyUrl::parse(&address), ..Proxies::default() };
+    let proxies = Proxies { http: ProxyUrl::parse("HTTP_PROXY", &address), ..Proxies::default() };
     let client = Client::new(ClientOptions { proxies, ..options() }).unwrap();
 
     client

@@ -16,8 +16,10 @@ use provender_foundation::secret::{RedactedUrl, Secret, register_path_tokens};
 use provender_foundation::task::SingleFlightCache;
 use provender_settings::{HostServices, ServiceValue};
 
-use crate::credentials::Credentials;
-use crate::http::{Client, DocumentRequest, Resource, Response, RetryPolicy, SpecifiedBy};
+use crate::credentials::{Credentials, CredentialsSource};
+use crate::http::{
+    Client, DocumentRequest, Resource, Response, RetryPolicy, SpecifiedBy, allow_host_hint,
+};
 use crate::registry::blocked::{blocked_error, reject_firewall_response};
 use crate::registry::discovery::host_block_json::service_to_json;
 use crate::registry::discovery::media_type::parse_media_type;
@@ -136,6 +138,11 @@ impl DiscoveryClient {
         credentials.map(|credentials| credentials.token)
     }
 
+    /// Where the token from [`Self::token`] came from.
+    pub fn token_source(&self, host: &Hostname) -> Option<CredentialsSource> {
+        self.credentials.token_source(host)
+    }
+
     async fn discover(&self, host: &Hostname) -> Result<Services, Diagnostic> {
         let url = host.url(DOCUMENT_PATH);
         if let Some(services) = self.overrides.get(host) {
@@ -198,7 +205,15 @@ fn parse_response(
             let message = format!(
                 "`{host}` responded with status {status} to the service discovery request `{url}`"
             );
-            let hints = response.evidence.hints(Resource::Api(credentials.refusal_hint(host)));
+            let is_token_denied =
+                credentials.token_source(host).is_some() && !response.evidence.had_credentials();
+            let token = if is_token_denied {
+                allow_host_hint(&response.evidence.host).into()
+            } else {
+                credentials.refusal_hint(host)
+            };
+
+            let hints = response.evidence.hints(Resource::Api(token));
             return Err(match status {
                 401 | 403 | 407 => ExitCode::Authentication.error(message).with_hints(hints),
                 408 | 429 | 451 | 500.. => ExitCode::Remote.error(message).with_hints(hints),
@@ -249,7 +264,6 @@ mod tests {
             content_length: None,
             headers: Vec::new(),
             body: body.as_bytes().to_vec(),
-            token_sent: false,
             evidence: crate::http::Evidence { status, ..Default::default() },
         }
     }

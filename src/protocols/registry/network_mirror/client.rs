@@ -253,7 +253,7 @@ pub fn require_mirror_success(
     credentials: &Credentials,
 ) -> Result<(), Diagnostic> {
     let url = RedactedUrl::new(&response.final_url);
-    let error = match (response.status, response.token_sent) {
+    let error = match (response.status, response.evidence.had_credentials()) {
         (200, _) => return Ok(response.reject_web_page()?),
         (status @ (401 | 403), true) => ExitCode::Authentication
             .error(format!("the network mirror rejected the credentials ({status} from `{url}`)")),

@@ -5,6 +5,9 @@ use std::net::TcpListener;
 use std::thread;
 
 use crate::commands::fixture::{Fixture, HOST, LINUX};
+#[cfg(unix)]
+use crate::commands::module_fixture::ModuleFixture;
+use crate::support::module::call;
 use crate::support::registry::paths;
 use crate::support::{ProviderSpec, Reply, TestRegistry};
 
@@ -66,6 +69,47 @@ fn status_of_a_proxy_is_shown() {
         fixture.cx.env("HTTPS_PROXY", refusing_proxy(status));
 
         let outcome = fixture.run(["versions", "behind.example.test/acme/net"]);
+        assert!(outcome.stderr.contains(expected), "{outcome}");
+    }
+}
+
+#[test]
+fn proxy_hint_follows_what_was_sent_and_offered() {
+    const BASIC: &str =
+        "407 No\r\nProxy-Authenticate: NTLM\r\nProxy-Authenticate: Negotiate, Basic";
+    const DIGEST: &str = "407 No\r\nProxy-Authenticate: Digest realm=\"a, Basic b\"";
+
+    for (variable, source) in [
+        ("HTTPS_PROXY", "https://behind.example.test/a.zip"),
+        ("HTTP_PROXY", "http://behind.example.test/a.zip"),
+    ] {
+        for (login, response, expected) in [
+            ("", BASIC, "add them to its URL in"),
+            ("ci:outdated@", BASIC, "refuses the user name and password from"),
+            ("ci:outdated@", DIGEST, "cannot give either; set"),
+        ] {
+            let mut fixture = Fixture::standard();
+            fixture.cx.env(variable, refusing_proxy(response).replace("http://", login));
+            fixture.cx.write("main.tf", call("a", source));
+
+            let outcome = fixture.install([]);
+            assert!(outcome.stderr.contains(&format!("{expected} `{variable}`")), "{outcome}");
+        }
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn refused_login_of_an_archive_is_named() {
+    let mut fixture = ModuleFixture::new();
+    fixture.server.route("/a.zip", Reply::status(401));
+    let netrc = fixture.fixture.cx.write("logins", "default login ci password outdated\n");
+    fixture.fixture.cx.env("NETRC", netrc);
+
+    for (login, expected) in [("", "logins`; correct"), ("ci:mistyped@", "from the address")] {
+        fixture.root("a", [("x", &format!("http://{login}{}/a.zip", fixture.server.host()))]);
+
+        let outcome = fixture.install("a", []).expect_code(4);
         assert!(outcome.stderr.contains(expected), "{outcome}");
     }
 }
