@@ -1,6 +1,7 @@
 //! One API call to a provider or module registry. Finds the registry by service discovery and sends
 //! the token of its host.
 
+use std::fmt::Display;
 use std::sync::Arc;
 
 use futures_util::FutureExt;
@@ -8,7 +9,7 @@ use futures_util::future::BoxFuture;
 use url::Url;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt, Scope};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, ResultExt, Scope, hint};
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::{RedactedUrl, sanitize_server_text};
 
@@ -210,6 +211,16 @@ impl ApiResponse {
             (_, false) => format!("refused a request without credentials ({response})"),
         };
         error(problem).with_hints(self.response.evidence.hints(self.resource()))
+    }
+
+    /// What to do about a 404 or an empty list of versions. Registries use both to hide a package.
+    pub(crate) fn not_found_hint(&self, addr: &impl Display) -> Hint {
+        let problem = if self.response.evidence.had_credentials() {
+            self.credentials.refusal_hint(&self.host)
+        } else {
+            hint!("a private registry may hide `{addr}` from requests without a token")
+        };
+        hint!("check the address").and(problem)
     }
 
     fn resource(&self) -> Resource {

@@ -554,10 +554,7 @@ pub(crate) fn no_matching_module_version(
     let (message, hint) = match available.iter().find(|version| !version.is_prerelease()) {
         None => (
             format!("the {source} has no versions of module `{addr}`"),
-            hint!(
-                "check the address, because some registries list no versions for an unknown module"
-            )
-            .and(hint!("run ", ["versions", addr], " to list prereleases")),
+            hint!("run ", ["versions", addr], " to list prereleases"),
         ),
         Some(newest) => (
             format!(

@@ -116,8 +116,8 @@ impl ModuleRegistryClient {
 
     /// All versions of `addr` in the listed order. Requested once per process.
     ///
-    /// Fails if discovery or the request fails, the module does not exist, or the response is
-    /// malformed.
+    /// Fails if discovery or the request fails, the module does not exist or has no versions, or
+    /// the response is malformed.
     pub async fn available_versions(
         &self,
         addr: &ModuleAddr,
@@ -194,24 +194,27 @@ impl ModuleRegistryClient {
             let url = response.url();
             let message =
                 format!("the registry of `{host}` has no module `{addr}` (404 from `{url}`)");
-            return Err(ExitCode::NotFound.error(message).hint(format!(
-                "check the address; a private registry may hide `{addr}` from requests without a token"
-            )));
+            return Err(ExitCode::NotFound.error(message).hint(response.not_found_hint(addr)));
         }
         response.expect_status(&[200])?;
 
         let parsed = AvailableModuleVersions::parse(&response.response.body);
         let parsed = parsed.map_err(|source| response.malformed_error(&source))?;
-        if let Some(versions) = &parsed {
-            versions.report_warnings(addr);
-            warn_unparsable_versions(addr, versions);
+        let Some(versions) = parsed else {
+            let message = format!("the registry's response for module `{addr}` contains no module");
+            let error = ExitCode::Remote.error(message).with_permanence(true);
+            return Err(error.hint(response.not_found_hint(addr)));
+        };
+
+        // A list with warnings or invalid versions explains itself.
+        if versions == AvailableModuleVersions::default() {
+            let message = format!("the registry has no versions of module `{addr}`");
+            return Err(ExitCode::NotFound.error(message).hint(response.not_found_hint(addr)));
         }
 
-        parsed.ok_or_else(|| {
-            protocol_violation(format!(
-                "the registry's response for module `{addr}` contains no module"
-            ))
-        })
+        versions.report_warnings(addr);
+        warn_unparsable_versions(addr, &versions);
+        Ok(versions)
     }
 
     async fn fetch_published_at(

@@ -95,8 +95,8 @@ impl ProviderRegistryClient {
 
     /// All versions of `addr`. Requested once per process (facts/providers 2.13).
     ///
-    /// Fails with `NotFound` if the provider does not exist. Also fails if discovery or the request
-    /// fails, or the response is malformed.
+    /// Fails with `NotFound` if the provider does not exist or has no versions. Also fails if
+    /// discovery or the request fails, or the response is malformed.
     pub async fn available_versions(
         &self,
         addr: &ProviderAddr,
@@ -198,7 +198,13 @@ impl ProviderRegistryClient {
         response.expect_status(&[200])?;
 
         let versions = AvailableVersions::parse(&response.response.body);
-        Ok(versions.map_err(|source| response.malformed_error(&source))?)
+        let versions = versions.map_err(|source| response.malformed_error(&source))?;
+
+        // A list with warnings or invalid versions explains itself.
+        if versions == AvailableVersions::default() {
+            return Err(no_such_provider(addr, &response));
+        }
+        Ok(versions)
     }
 
     async fn get(
@@ -275,16 +281,15 @@ impl ProviderRegistryClient {
 fn no_such_provider(addr: &ProviderAddr, response: &ApiResponse) -> ProviderRegistryError {
     let host = addr.hostname();
     let url = response.url();
-    let message = format!("the registry of `{host}` has no provider `{addr}` (404 from `{url}`)");
+    let message = if response.is_not_found() {
+        format!("the registry of `{host}` has no provider `{addr}` (404 from `{url}`)")
+    } else {
+        format!("the registry has no versions of provider `{addr}`")
+    };
 
     // The public registries hide nothing.
-    let hint = if addr.is_implied() {
-        "check the address".to_owned()
-    } else {
-        format!(
-            "check the address; a private registry may hide `{addr}` from requests without a token"
-        )
-    };
+    let hint =
+        if addr.is_implied() { hint!("check the address") } else { response.not_found_hint(addr) };
 
     ProviderRegistryError::NotFound(ExitCode::NotFound.error(message).hint(hint))
 }

@@ -148,3 +148,19 @@ fn unreachable_registry_names_the_option_for_the_network_mirror() {
     let outcome = fixture.mirror(["--root", "."]).expect_code(13);
     assert!(outcome.stderr.contains(&format!("pass `--from {url}`")), "{outcome}");
 }
+
+#[test]
+fn empty_list_of_versions_names_the_token_that_was_sent() {
+    let mut fixture = Fixture::standard();
+    fixture.root([("acme/net", "")]);
+    let empty = Reply::json(&serde_json::json!({ "versions": [] }));
+    fixture.registry.route(&paths::versions("acme/net"), empty);
+    fixture.cx.env("TF_TOKEN_registry_example_test", "limited");
+
+    for command in
+        ["install", "lock", "tree", "mirror --to m", &format!("versions {HOST}/acme/net")]
+    {
+        let outcome = fixture.cx.run(command.split(' '));
+        assert!(outcome.stderr.contains("the token in `TF_TOKEN_"), "{command}: {outcome}");
+    }
+}

@@ -117,7 +117,7 @@ fn root_modules_are_distinguished_and_a_provider_is_requested_once() {
 }
 
 #[test]
-fn provider_without_available_versions_is_not_outdated() {
+fn provider_without_available_versions_cannot_be_checked() {
     let fixture = fixture();
     fixture.root([("acme/net", "")]);
     locked(&fixture, ".", "1.0.0");
@@ -125,5 +125,6 @@ fn provider_without_available_versions_is_not_outdated() {
     let none = crate::support::Reply::json(&json!({ "versions": [] }));
     fixture.registry.route(&path, none);
 
-    fixture.run(["outdated", "--check"]).expect_code(0);
+    let outcome = fixture.run(["outdated", "--check"]);
+    assert!(outcome.code != 0 && outcome.stderr.contains("without a token"), "{outcome}");
 }

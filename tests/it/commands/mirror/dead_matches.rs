@@ -76,7 +76,7 @@ fn dead_matches_are_skipped_and_counted() {
                 "bad/any denied",
                 "beta no_release",
                 "beta/any no_release",
-                "empty/any no_release",
+                "empty/any unknown",
                 "gone unknown",
                 "gone/any unknown",
                 "mac unpublished",
