@@ -283,6 +283,10 @@ const ENVIRONMENT: &[(&str, &str)] = &[
          The lower-case names count if these are not set.",
     ),
     (
+        "DOCKER_CONFIG, REGISTRY_AUTH_FILE",
+        "The directory of Docker and the file of Podman with logins for OCI registries. They are tried before the default files.",
+    ),
+    (
         "NETRC",
         "The file with user names and passwords for package downloads, instead of `~/.netrc` (`_netrc` on \
          Windows). With `--tool tofu`, `install` uses it for modules only, as `tofu` does.",

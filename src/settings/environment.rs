@@ -31,6 +31,12 @@ pub const APPDATA: &str = "APPDATA";
 /// The file with user names and passwords for downloads, instead of `~/.netrc`. Ignored if empty.
 pub const NETRC: &str = "NETRC";
 
+/// The directory with Docker's `config.json`. Ignored if empty.
+pub const DOCKER_CONFIG: &str = "DOCKER_CONFIG";
+
+/// The file with Podman's logins. Ignored if empty.
+pub const REGISTRY_AUTH_FILE: &str = "REGISTRY_AUTH_FILE";
+
 /// The tools' plugin cache directory, used as it is. Ignored if empty.
 pub(crate) const TF_PLUGIN_CACHE_DIR: &str = "TF_PLUGIN_CACHE_DIR";
 

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use futures_util::FutureExt as _;
 use parking_lot::Mutex as SyncMutex;
 use serde::Deserialize;
 use tokio::sync::Mutex;
@@ -17,9 +18,9 @@ use provender_foundation::secret::{RedactedUrl, Secret};
 
 use crate::http::{
     Challenge, Client, DocumentRequest, Method, PostRequest, RequestBody, Response, RetryPolicy,
-    Scheme, SpecifiedBy, allow_host_hint, is_same_origin, set_userinfo,
+    Scheme, Sent, SpecifiedBy, allow_host_hint, is_same_origin, set_userinfo,
 };
-use crate::oci::credentials::{OciCredential, OciCredentialStore};
+use crate::oci::credentials::{OciCredential, OciCredentialStore, OciLogin};
 use crate::oci::error::OciError;
 use crate::oci::manifest::{ArtifactType, MAX_MANIFEST_BYTES, OciManifest};
 
@@ -43,8 +44,9 @@ pub struct OciClient {
     auth_cache: Arc<SyncMutex<BTreeMap<OciRepository, AuthSlot>>>,
 }
 
-/// The cached authorization for one repository. It is locked during authentication.
-type AuthSlot = Arc<Mutex<Option<Authorization>>>;
+/// The cached authorization for one repository. It is locked during authentication. The number
+/// counts the logins that were tried for it.
+type AuthSlot = Arc<Mutex<Option<(usize, Authorization)>>>;
 
 /// The content of an `Authorization` header.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -286,20 +288,27 @@ impl OciClient {
         &self,
         oci_request: OciRequest<'_>,
     ) -> Result<Response, OciError> {
-        let auth = self.cached_auth(oci_request.repository).await;
-        let response = self.send(&oci_request, auth.as_ref()).await?;
+        let repository = oci_request.repository;
+        let mut auth = self.cached_auth(repository).await;
+        let mut response = self.send(&oci_request, auth.as_ref()).await?;
 
         // Servers that the registry redirects to get no credentials.
-        let is_registry_origin =
-            is_same_origin(&repository_url(oci_request.repository, ""), &response.final_url);
-        if response.status != 401 || !is_registry_origin {
-            return Ok(response);
-        }
+        let registry_url = repository_url(repository, "");
+        let mut attempts = 0;
+        while response.status == 401 && is_same_origin(&registry_url, &response.final_url) {
+            attempts += 1;
+            let logins = self.find_logins(repository, attempts).await?;
 
-        let auth = self.authenticate(oci_request.repository, &response, auth).await?;
-        let response = self.send(&oci_request, Some(&auth)).await?;
-        if response.status == 401 {
-            return Err(self.unauthorized_error(oci_request.repository).await);
+            // Without a login, there is one attempt to get an anonymous token.
+            if attempts > logins.len().max(1) {
+                return Err(self.unauthorized_error(repository, &response, &logins));
+            }
+
+            let renewed = self.authenticate(repository, &response, auth.as_ref(), &logins).await?;
+            if renewed.is_some() {
+                auth = renewed;
+                response = self.send(&oci_request, auth.as_ref()).await?;
+            }
         }
 
         Ok(response)
@@ -330,22 +339,36 @@ impl OciClient {
             http.send(oci_request.method.clone(), oci_request.content.clone(), &request).await?;
 
         if auth.is_some() && !response.is_success() {
-            // The error may repeat the secret that was sent to the token server.
-            if let Some(
-                OciCredential::Password { password: secret, .. }
-                | OciCredential::Token { refresh: Some(secret), .. },
-            ) = self.find_credential(oci_request.repository).await?
-            {
-                response.body = secret.redact_bytes(response.body);
-            }
+            self.record_logins(oci_request.repository, &mut response).await?;
         }
 
         Ok(response)
     }
 
+    /// Names the login behind the authorization in the evidence, and masks it in the body. An error
+    /// may repeat the secret that was sent to the token server.
+    async fn record_logins(
+        &self,
+        repository: &OciRepository,
+        response: &mut Response,
+    ) -> Result<(), OciError> {
+        let count = self.auth_slot(repository).lock().await.as_ref().map_or(0, |(count, _)| *count);
+
+        response.evidence.sent = Sent::Nothing;
+        for OciLogin { credential, source } in self.find_logins(repository, count).await? {
+            response.evidence.sent = Sent::Login(source);
+            if let OciCredential::Password { password: secret, .. }
+            | OciCredential::Token { refresh: Some(secret), .. } = credential
+            {
+                response.body = secret.redact_bytes(std::mem::take(&mut response.body));
+            }
+        }
+        Ok(())
+    }
+
     /// The authorization from earlier requests to this repository, if any.
     pub(super) async fn cached_auth(&self, repository: &OciRepository) -> Option<Authorization> {
-        self.auth_slot(repository).lock().await.clone()
+        self.auth_slot(repository).lock().await.clone().map(|(_, auth)| auth)
     }
 
     fn auth_slot(&self, repository: &OciRepository) -> AuthSlot {
@@ -353,21 +376,27 @@ impl OciClient {
         Arc::clone(slots.entry(repository.clone()).or_default())
     }
 
-    /// Gets a new authorization for the challenge in `response`, which rejected `old`.
+    /// Gets a new authorization for the challenge in `response`, which rejected `old`, with the last
+    /// of `logins`. `None` if that gives none.
     async fn authenticate(
         &self,
         repository: &OciRepository,
         response: &Response,
-        old: Option<Authorization>,
-    ) -> Result<Authorization, OciError> {
+        old: Option<&Authorization>,
+        logins: &[OciLogin],
+    ) -> Result<Option<Authorization>, OciError> {
         // Concurrent requests wait for the lock and reuse the result.
         let slot = self.auth_slot(repository);
         let mut cached = slot.lock().await;
-        if let Some(cached) = cached.as_ref().filter(|cached| Some(*cached) != old.as_ref()) {
-            return Ok(cached.clone());
+        if let Some((count, auth)) = &*cached
+            && *count >= logins.len()
+            && Some(auth) != old
+        {
+            return Ok(Some(auth.clone()));
         }
 
-        let auth = match (token_challenge(response), self.find_credential(repository).await?) {
+        let credential = logins.last().map(|login| login.credential.clone());
+        let auth = match (token_challenge(response), credential) {
             (Some(_), Some(OciCredential::Token { access: Some(token), .. })) => {
                 Some(Authorization::Token(token))
             }
@@ -379,42 +408,52 @@ impl OciClient {
             }
             (_, _) => None,
         };
-        let Some(auth) = auth.filter(|auth| old.as_ref() != Some(auth)) else {
-            return Err(self.unauthorized_error(repository).await);
-        };
 
-        *cached = Some(auth.clone());
+        let auth = auth.filter(|auth| old != Some(auth));
+        if let Some(auth) = &auth {
+            *cached = Some((logins.len(), auth.clone()));
+        }
         Ok(auth)
     }
 
-    /// The user's credentials, unless the access rules deny them to this registry (promise 6).
-    async fn find_credential(
+    /// The user's first `count` logins, unless the access rules deny them to this registry (promise
+    /// 6).
+    async fn find_logins(
         &self,
         repository: &OciRepository,
-    ) -> Result<Option<OciCredential>, OciError> {
+        count: usize,
+    ) -> Result<Vec<OciLogin>, OciError> {
         if self.http.denies_credentials(&repository_url(repository, "")) {
-            return Ok(None);
+            return Ok(Vec::new());
         }
-        Ok(self.credentials.find(repository.registry(), repository.name()).await?)
+        Ok(self.credentials.find(repository.registry(), repository.name(), count).boxed().await?)
     }
 
-    /// The error for a registry that rejects the credentials, or requires missing ones.
-    async fn unauthorized_error(&self, repository: &OciRepository) -> OciError {
+    /// The error for a registry that rejects all `logins`, or requires a missing one.
+    fn unauthorized_error(
+        &self,
+        repository: &OciRepository,
+        response: &Response,
+        logins: &[OciLogin],
+    ) -> OciError {
         let registry = repository.registry();
-        let log_in = format!("log in with `docker login {registry}` or `podman login {registry}`");
-        let (problem, hint) = if self.http.denies_credentials(&repository_url(repository, "")) {
-            (
-                "requires a login, which is sent only to registries that you specified",
-                allow_host_hint(registry),
-            )
-        } else if matches!(self.find_credential(repository).await, Ok(Some(_))) {
-            ("does not accept the login", log_in)
-        } else {
-            ("requires a login", log_in)
-        };
+        let error = |problem| ExitCode::Authentication.error(format!("`{registry}` {problem}"));
+        let log_in = self.credentials.login_hint(registry, repository.name());
 
-        let error = ExitCode::Authentication.error(format!("`{registry}` {problem}"));
-        OciError::Unauthorized(error.hint(hint))
+        OciError::Unauthorized(if self.http.denies_credentials(&repository_url(repository, "")) {
+            error("requires a login, which is sent only to registries that you specified")
+                .hint(allow_host_hint(registry))
+        } else if response.evidence.challenges.are_unsupported() {
+            error("accepts neither passwords nor tokens")
+                .hint(response.evidence.unsupported_login_hint())
+        } else if logins.is_empty() {
+            error("requires a login").hint(log_in)
+        } else {
+            let sources: Vec<_> = logins.iter().map(|login| login.source.as_str()).collect();
+            let sources = sources.join(" and ");
+            error("does not accept the login")
+                .hint(format!("the login from {sources} may have expired or lack access; {log_in}"))
+        })
     }
 
     /// A token from the server that the registry names; `None` if the server refuses.

@@ -4,11 +4,13 @@ use serde::Deserialize;
 use url::Url;
 
 use provender_foundation::address::{OciNameError, OciRepository};
-use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{
+    Classification, Classify, Diagnostic, ExitCode, Hint, hint,
+};
 use provender_foundation::json;
 use provender_foundation::secret::RedactedUrl;
 
-use crate::http::{HttpError, Response};
+use crate::http::{Evidence, HttpError, Resource, Response, Sent};
 
 /// Why a request to an OCI registry failed.
 #[derive(Debug, thiserror::Error)]
@@ -27,6 +29,7 @@ pub enum OciError {
         /// The code of the registry's first error, such as `DENIED`.
         code: String,
         status: u16,
+        evidence: Box<Evidence>,
     },
     #[error(transparent)]
     Other(#[from] Diagnostic),
@@ -60,7 +63,13 @@ impl OciError {
             (code, message) => format!("{message} ({code})"),
         };
 
-        Self::Rejected { action, reason: sanitize(&reason), code, status }
+        Self::Rejected {
+            action,
+            reason: sanitize(&reason),
+            code,
+            status,
+            evidence: Box::new(response.evidence.clone()),
+        }
     }
 
     /// The error for content from `url` that does not have the requested digest.
@@ -93,13 +102,30 @@ fn sanitize(text: &str) -> String {
     provender_foundation::secret::excerpt(text, 200).replace(char::is_control, "")
 }
 
+fn refusal_hints(evidence: &Evidence) -> Vec<Hint> {
+    if evidence.is_redirected {
+        return Evidence { sent: Sent::Nothing, ..evidence.clone() }.hints(Resource::Document);
+    }
+
+    let host = &evidence.host;
+    vec![match &evidence.sent {
+        Sent::Login(source) => hint!(
+            "the login from {source} needs permission to read the repository, and to write and delete for a mirror"
+        ),
+        Sent::Nothing | Sent::Token => hint!(
+            "no login was sent; check the repository's name, and that you have run `docker login {host}`"
+        ),
+    }]
+}
+
 impl Classify for OciError {
     fn classify(&self) -> Classification {
         match self {
             Self::Http(error) => error.classify(),
             Self::Unauthorized(error) | Self::Other(error) => error.classify(),
-            Self::Rejected { status: 401 | 403, .. } => ExitCode::Authentication
-                .hint("the login needs permission to read the repository, and to write and delete for a mirror"),
+            Self::Rejected { status: 401 | 403, evidence, .. } => {
+                ExitCode::Authentication.hints(refusal_hints(evidence))
+            }
             Self::Rejected { code, .. } if code == "NAME_UNKNOWN" => {
                 ExitCode::NotFound.hint("create the repository first, if the registry does not do that itself")
             }

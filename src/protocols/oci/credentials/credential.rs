@@ -15,3 +15,24 @@ pub(crate) enum OciCredential {
         refresh: Option<Secret>,
     },
 }
+
+/// The user name if the secret is an identity token.
+pub(super) const IDENTITY_TOKEN_USERNAME: &str = "<token>";
+
+impl OciCredential {
+    /// Converts a login as Docker stores it.
+    pub(super) fn from_docker(username: String, secret: Secret) -> Self {
+        if username == IDENTITY_TOKEN_USERNAME {
+            return Self::Token { access: None, refresh: Some(secret) };
+        }
+        Self::Password { username, password: secret }
+    }
+}
+
+/// A credential and where it was found.
+#[derive(Debug, Clone)]
+pub(crate) struct OciLogin {
+    pub(crate) credential: OciCredential,
+    /// Completes "the login from".
+    pub(crate) source: String,
+}

@@ -14,6 +14,8 @@ use provender_foundation::json;
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::Secret;
 
+use crate::oci::credentials::credential::IDENTITY_TOKEN_USERNAME;
+
 /// `config.json` of Docker or `auth.json` of Podman.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct DockerConfig {
@@ -35,10 +37,12 @@ struct RawDockerConfig {
     creds_store: Option<String>,
 }
 
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
 struct AuthEntry {
     /// `USER:PASSWORD` in base64.
     auth: Option<String>,
+    /// Replaces an empty password.
+    identitytoken: Option<String>,
 }
 
 impl DockerConfig {
@@ -49,11 +53,20 @@ impl DockerConfig {
 
         let mut logins = BTreeMap::new();
         for (name, entry) in auths {
-            let decoded = STANDARD.decode(entry.and_then(|entry| entry.auth).unwrap_or_default());
+            let entry = entry.unwrap_or_default();
+            let decoded = STANDARD.decode(entry.auth.unwrap_or_default());
             let decoded = decoded.map_err(|_| {
                 JsonError::invalid(&format!("auths.{name}.auth"), &"expected base64")
             })?;
-            if let Some((user, password)) = String::from_utf8_lossy(&decoded).split_once(':') {
+            let decoded = String::from_utf8_lossy(&decoded);
+
+            let login = match (decoded.split_once(':'), entry.identitytoken.as_deref()) {
+                (None | Some((_, "")), Some(token)) if !token.is_empty() => {
+                    Some((IDENTITY_TOKEN_USERNAME, token))
+                }
+                (login, _) => login,
+            };
+            if let Some((user, password)) = login {
                 logins.insert(name, (user.to_owned(), Secret::new(password)));
             }
         }
@@ -74,7 +87,7 @@ mod tests {
     fn entries_without_a_login_are_skipped() {
         for (entry, expected) in [
             (r#"{"auth": "dTpwOnc="}"#, Some(("u", "p:w"))),
-            (r#"{"AUTH": "dTo=", "identitytoken": "x"}"#, Some(("u", ""))),
+            (r#"{"AUTH": "dTo=", "identitytoken": "x"}"#, Some(("<token>", "x"))),
             (r#"{"auth": "dQ=="}"#, None),
             (r#"{"auth": ""}"#, None),
             (r#"{"auth": null}"#, None),

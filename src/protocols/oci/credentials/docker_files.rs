@@ -3,12 +3,12 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use provender_foundation::diagnostic::with_causes;
+use provender_foundation::diagnostic::{UserDisplay, with_causes};
 use provender_foundation::fs;
 use provender_foundation::fs::DiskError;
 use provender_settings::{Environment, environment, home_dir};
 
-use crate::oci::credentials::credential::OciCredential;
+use crate::oci::credentials::credential::{OciCredential, OciLogin};
 use crate::oci::credentials::docker_config::DockerConfig;
 use crate::oci::credentials::docker_helper::DockerCredentialHelper;
 use crate::oci::credentials::entry::{CredentialEntry, EntrySource};
@@ -31,6 +31,41 @@ pub(super) fn read_default_entries(environment: &Environment) -> Vec<CredentialE
         Vec::new()
     });
     entries.concat()
+}
+
+/// The entries of the file that `REGISTRY_AUTH_FILE` or `DOCKER_CONFIG` names. A broken file is only
+/// a warning, since `tofu` works without it.
+pub(super) fn read_variable_entries(
+    environment: &Environment,
+    variable: &str,
+) -> Vec<CredentialEntry> {
+    let Some(mut file) = environment.non_empty(variable).map(PathBuf::from) else {
+        return Vec::new();
+    };
+    if variable == environment::DOCKER_CONFIG {
+        file.push("config.json");
+    }
+
+    let mut entries = read_entries(&file).unwrap_or_else(|error| {
+        if error.source.kind() != io::ErrorKind::NotFound {
+            tracing::warn!("not using the logins of `{variable}`: {}", with_causes(&error));
+        }
+        Vec::new()
+    });
+
+    // Docker prefers the helper of a registry to a stored password.
+    entries.sort_by_key(|entry| matches!(entry.source, EntrySource::Static(_)));
+
+    let by_url: Vec<_> = entries.iter().filter_map(entry_for_url).collect();
+    entries.extend(by_url);
+    entries
+}
+
+/// Docker also accepts a URL as the name of a registry, and CI systems write such names.
+fn entry_for_url(entry: &CredentialEntry) -> Option<CredentialEntry> {
+    let (_, rest) = entry.prefix.as_ref()?.split_once("://")?;
+    let registry = rest.split('/').next()?;
+    Some(CredentialEntry { prefix: Some(registry.to_owned()), source: entry.source.clone() })
 }
 
 /// The entries of files that the user has listed, which must be valid.
@@ -71,7 +106,10 @@ fn read_entries(file: &Path) -> Result<Vec<CredentialEntry>, DiskError> {
     let helper = |name| EntrySource::Helper(DockerCredentialHelper { name, file: file.to_owned() });
     let logins = config.logins.into_iter().map(|(prefix, (username, password))| CredentialEntry {
         prefix: Some(prefix),
-        source: EntrySource::Static(OciCredential::Password { username, password }),
+        source: EntrySource::Static(OciLogin {
+            credential: OciCredential::from_docker(username, password),
+            source: format!("`{}`", file.user_display()),
+        }),
     });
 
     let helpers = config.helpers.into_iter();

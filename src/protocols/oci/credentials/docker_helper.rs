@@ -23,8 +23,6 @@ use crate::oci::credentials::credential::OciCredential;
 
 /// All helpers print this if they have no login for a registry.
 const NOT_FOUND_MESSAGE: &str = "credentials not found in native keychain";
-/// The user name if the secret is an identity token.
-const IDENTITY_TOKEN_USERNAME: &str = "<token>";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct DockerCredentialHelper {
@@ -34,11 +32,13 @@ pub(super) struct DockerCredentialHelper {
 }
 
 impl DockerCredentialHelper {
+    /// The login that is stored for `server`, a registry with or without `https://`.
     pub(super) async fn get(
         &self,
-        registry: &str,
+        server: &str,
         environment: &Environment,
     ) -> Result<Option<OciCredential>, Diagnostic> {
+        let registry = server.trim_start_matches("https://");
         let program = format!("docker-credential-{}", self.name);
         let path =
             if is_safe_helper_name(&self.name) { environment.find_program(&program) } else { None };
@@ -50,7 +50,7 @@ impl DockerCredentialHelper {
         };
 
         tracing::info!("asking `{program}` for the login for `{registry}`");
-        let output = run_helper(&path, ["get"], Some(&format!("https://{registry}"))).await;
+        let output = run_helper(&path, ["get"], Some(server)).await;
         let output = output.map_err(|cause| {
             ExitCode::Local.error(format!("cannot run `{program}`")).caused_by(&cause)
         })?;
@@ -81,13 +81,8 @@ struct HelperResponse {
 
 fn parse_credential(output: &[u8]) -> Result<Option<OciCredential>, JsonError> {
     let HelperResponse { username, secret } = json::from_slice(output)?;
-    let secret = Secret::new(secret);
-    if username == IDENTITY_TOKEN_USERNAME {
-        return Ok(Some(OciCredential::Token { access: None, refresh: Some(secret) }));
-    }
-
-    let is_empty = username.is_empty() && secret.expose().is_empty();
-    Ok((!is_empty).then_some(OciCredential::Password { username, password: secret }))
+    let is_empty = username.is_empty() && secret.is_empty();
+    Ok((!is_empty).then(|| OciCredential::from_docker(username, Secret::new(secret))))
 }
 
 /// Helpers print errors to standard output. It is shown unless it may be JSON with a password.

@@ -1,6 +1,6 @@
 //! An entry of the CLI configuration or a Docker file: which repositories use which credentials.
 
-use crate::oci::credentials::credential::OciCredential;
+use crate::oci::credentials::credential::OciLogin;
 use crate::oci::credentials::docker_helper::DockerCredentialHelper;
 
 /// A login, and the repositories that it is for.
@@ -13,6 +13,6 @@ pub(super) struct CredentialEntry {
 
 #[derive(Debug, Clone)]
 pub(super) enum EntrySource {
-    Static(OciCredential),
+    Static(OciLogin),
     Helper(DockerCredentialHelper),
 }

@@ -5,22 +5,28 @@ use std::fmt;
 
 use tokio::sync::OnceCell;
 
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
 use provender_foundation::task::{SingleFlightCache, run_blocking};
-use provender_settings::{Environment, OciAuthMethod, OciSettings, SettingLocation};
+use provender_settings::{Environment, OciAuthMethod, OciSettings, SettingLocation, environment};
 
 use crate::credentials::usable_token;
-use crate::oci::credentials::credential::OciCredential;
-use crate::oci::credentials::docker_files::{read_configured_entries, read_default_entries};
+use crate::oci::credentials::credential::{OciCredential, OciLogin};
+use crate::oci::credentials::docker_files::{
+    read_configured_entries, read_default_entries, read_variable_entries,
+};
 use crate::oci::credentials::docker_helper::DockerCredentialHelper;
 use crate::oci::credentials::entry::{CredentialEntry, EntrySource};
 
+/// The variables that name files with logins. `tofu` ignores them.
+const VARIABLES: [&str; 2] = [environment::REGISTRY_AUTH_FILE, environment::DOCKER_CONFIG];
+
 /// Finds logins as `tofu` does: `oci_credentials` and `oci_default_credentials` blocks, then the
-/// files of Podman and Docker, with their helpers.
+/// files of Podman and Docker, with their helpers. The files that variables name come before those.
 pub struct OciCredentialStore {
     settings: OciSettings,
     environment: Environment,
     entries: OnceCell<Result<Vec<CredentialEntry>, Diagnostic>>,
+    variable_entries: SingleFlightCache<&'static str, Vec<CredentialEntry>>,
     /// By the name of the helper and the registry.
     helper_cache: SingleFlightCache<(String, String), Result<Option<OciCredential>, Diagnostic>>,
 }
@@ -33,30 +39,113 @@ impl OciCredentialStore {
             settings,
             environment,
             entries: OnceCell::new(),
+            variable_entries: SingleFlightCache::default(),
             helper_cache: SingleFlightCache::default(),
         }
     }
 
-    /// The most specific login for a repository, such as `corp/mirror/hashicorp/aws` on
-    /// `registry.example.com:5000`.
+    /// The first `count` logins to try for a repository, such as `corp/mirror/hashicorp/aws` on
+    /// `registry.example.com:5000`. The last of all is the one that `tofu` would send.
     ///
     /// May run a helper that asks the user to unlock a keyring, so call this only if the registry
-    /// requires a login. Each result is cached, even if it is an error.
+    /// requires a login. Each result is cached. An error counts only if there is no login.
     pub(crate) async fn find(
         &self,
         registry: &str,
         repository: &str,
-    ) -> Result<Option<OciCredential>, Diagnostic> {
-        let entries = self.entries.get_or_init(|| self.load_entries()).await.as_ref();
-        match find_most_specific(entries.map_err(Clone::clone)?, registry, repository) {
-            None => Ok(None),
-            Some(EntrySource::Static(login)) => Ok(Some(login.clone())),
-            Some(EntrySource::Helper(helper)) => {
-                let key = (helper.name.clone(), registry.to_owned());
-                let fetch = || helper.get(registry, &self.environment);
-                self.helper_cache.get_or_init(key, fetch).await.as_ref().clone()
+        count: usize,
+    ) -> Result<Vec<OciLogin>, Diagnostic> {
+        let has_variables = !self.is_configured(registry, repository);
+        let variables = if has_variables { VARIABLES.as_slice() } else { &[] };
+
+        let mut logins = Vec::new();
+        let mut first_error = None;
+        for variable in variables.iter().copied().map(Some).chain([None]) {
+            let found = match variable {
+                _ if logins.len() == count => break,
+                Some(name) => self.find_by_variable(name, registry, repository).await,
+                None => self.find_like_tofu(registry, repository).await,
+            };
+            match found {
+                Ok(login) => logins.extend(login),
+                Err(error) => first_error = first_error.or(Some(error)),
             }
         }
+
+        match first_error {
+            Some(error) if logins.is_empty() => Err(error),
+            Some(_) | None => Ok(logins),
+        }
+    }
+
+    /// How to store a login that [`Self::find`] returns.
+    pub(crate) fn login_hint(&self, registry: &str, repository: &str) -> String {
+        if self.is_configured(registry, repository) {
+            return format!(
+                "put a valid login into an `oci_credentials \"{registry}\"` block; the CLI configuration overrides `docker login` and `DOCKER_CONFIG`"
+            );
+        }
+        format!("log in with `docker login {registry}` or `podman login {registry}`")
+    }
+
+    /// Whether the CLI configuration has a block for the repository, or its own list of files.
+    fn is_configured(&self, registry: &str, repository: &str) -> bool {
+        let mut prefixes =
+            cli_config_entries(&self.settings).into_iter().filter_map(|entry| entry.prefix);
+        prefixes.any(|prefix| matching_segments(&prefix, registry, repository).is_some())
+            || self.settings.defaults.as_ref().is_some_and(|defaults| defaults.files.is_some())
+    }
+
+    async fn find_like_tofu(
+        &self,
+        registry: &str,
+        repository: &str,
+    ) -> Result<Option<OciLogin>, Diagnostic> {
+        let entries = self.entries.get_or_init(|| self.load_entries()).await.as_ref();
+        let source = find_most_specific(entries.map_err(Clone::clone)?, registry, repository);
+        self.read_login(source, &format!("https://{registry}")).await
+    }
+
+    async fn find_by_variable(
+        &self,
+        variable: &'static str,
+        registry: &str,
+        repository: &str,
+    ) -> Result<Option<OciLogin>, Diagnostic> {
+        let read = || {
+            let environment = self.environment.clone();
+            run_blocking(move || read_variable_entries(&environment, variable))
+        };
+        let entries = self.variable_entries.get_or_init(variable, read).await;
+        let source = find_most_specific(&entries, registry, repository);
+
+        // Docker gives a helper the plain name, and `tofu` a URL. Some helpers tell them apart.
+        let login = match self.read_login(source, registry).await? {
+            None => self.read_login(source, &format!("https://{registry}")).await?,
+            login => login,
+        };
+        Ok(login
+            .map(|login| OciLogin { source: format!("{} (`{variable}`)", login.source), ..login }))
+    }
+
+    async fn read_login(
+        &self,
+        source: Option<&EntrySource>,
+        server: &str,
+    ) -> Result<Option<OciLogin>, Diagnostic> {
+        let helper = match source {
+            None => return Ok(None),
+            Some(EntrySource::Static(login)) => return Ok(Some(login.clone())),
+            Some(EntrySource::Helper(helper)) => helper,
+        };
+
+        let key = (helper.name.clone(), server.to_owned());
+        let fetch = || helper.get(server, &self.environment);
+        let credential = self.helper_cache.get_or_init(key, fetch).await.as_ref().clone()?;
+
+        let source =
+            format!("`docker-credential-{}` in `{}`", helper.name, helper.file.user_display());
+        Ok(credential.map(|credential| OciLogin { credential, source }))
     }
 
     /// All entries, the preferred ones first.
@@ -94,19 +183,18 @@ fn cli_config_entries(settings: &OciSettings) -> Vec<CredentialEntry> {
     };
 
     let blocks = settings.credentials.iter().map(|(label, block)| {
+        let login = |credential| {
+            EntrySource::Static(OciLogin { credential, source: format!("`{}`", block.location) })
+        };
         let source = match &block.auth {
-            OciAuthMethod::Password { username, password } => {
-                EntrySource::Static(OciCredential::Password {
-                    username: username.clone(),
-                    password: password.clone(),
-                })
-            }
-            OciAuthMethod::Tokens { access, refresh } => {
-                EntrySource::Static(OciCredential::Token {
-                    access: usable_token(access),
-                    refresh: usable_token(refresh),
-                })
-            }
+            OciAuthMethod::Password { username, password } => login(OciCredential::Password {
+                username: username.clone(),
+                password: password.clone(),
+            }),
+            OciAuthMethod::Tokens { access, refresh } => login(OciCredential::Token {
+                access: usable_token(access),
+                refresh: usable_token(refresh),
+            }),
             OciAuthMethod::Helper(name) => helper(name, &block.location),
         };
         CredentialEntry { prefix: Some(label.clone()), source }
@@ -207,7 +295,8 @@ mod lookup_tests {
     fn credential_store(home: &Path) -> OciCredentialStore {
         let home = home.display().to_string();
         let path = format!("{home}/bin");
-        let environment = [("HOME".to_owned(), home.clone()), ("PATH".to_owned(), path)];
+        let docker = ("DOCKER_CONFIG".to_owned(), format!("{home}/ci"));
+        let environment = [docker, ("HOME".to_owned(), home.clone()), ("PATH".to_owned(), path)];
         let environment = environment.into_iter().collect();
 
         let config = CliConfig::load(Tool::Terraform, &environment, None, Path::new(&home));
@@ -221,7 +310,8 @@ mod lookup_tests {
         registry: &str,
         repository: &str,
     ) -> String {
-        match credential_store.find(registry, repository).await {
+        let logins = credential_store.find(registry, repository, 1).await;
+        match logins.map(|mut logins| logins.pop().map(|login| login.credential)) {
             Ok(Some(OciCredential::Password { username, .. })) => username,
             Ok(other) => format!("{other:?}"),
             Err(error) => format!(
@@ -288,6 +378,24 @@ mod lookup_tests {
     }
 
     #[tokio::test]
+    async fn helper_of_docker_config_comes_before_the_default_files() {
+        let script = r#"#!/bin/sh
+            read -r server
+            [ "$server" = x.example ] && echo '{"Username": "helper", "Secret": "p"}'
+        "#;
+        let default = auths(&[("x.example", "default"), ("y.example", "default")]);
+        let home = home(&[
+            (DOCKER, &default),
+            ("ci/config.json", r#"{"credsStore": "fake"}"#),
+            ("bin/docker-credential-fake", script),
+        ]);
+        let store = credential_store(home.path());
+
+        assert_eq!(find_username(&store, "x.example", "a").await, "helper");
+        assert_eq!(find_username(&store, "y.example", "a").await, "default");
+    }
+
+    #[tokio::test]
     async fn helpers_run_once_for_each_registry() {
         let script = r#"#!/bin/sh
             read -r url
@@ -307,8 +415,8 @@ mod lookup_tests {
         let credential_store = credential_store(home.path());
 
         let token = OciCredential::Token { access: None, refresh: Some(Secret::new("t")) };
-        let actual = credential_store.find("b.example", "a").await.unwrap();
-        assert_eq!(actual, Some(token));
+        let actual = credential_store.find("b.example", "a", 1).await.unwrap();
+        assert_eq!(actual[0].credential, token);
 
         let cases = [
             ("a.example:5000", "u"),

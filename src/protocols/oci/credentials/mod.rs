@@ -10,5 +10,5 @@ mod docker_helper;
 mod entry;
 mod lookup;
 
-pub(crate) use credential::OciCredential;
+pub(crate) use credential::{OciCredential, OciLogin};
 pub use lookup::OciCredentialStore;

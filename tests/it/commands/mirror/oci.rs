@@ -263,6 +263,36 @@ fn logins_come_from_docker_and_go_to_the_registry() {
     }
 }
 
+#[test]
+fn logins_of_variables_are_tried_before_the_default_files() {
+    for (auth, variable, value) in [
+        (OciAuth::Basic("robot:secret".into()), "DOCKER_CONFIG", "ci"),
+        (OciAuth::Token("robot:secret".into()), "REGISTRY_AUTH_FILE", "ci/config.json"),
+    ] {
+        let mut fixture = Fixture::with_providers([net().version("1.0.0")]);
+        fixture.cx.env(variable, value);
+        let oci = TestOciRegistry::start(auth);
+        let url = oci.url("m");
+        let store = |login| {
+            let config = json!({ "auths": { oci.server.url("/v1/"): { "auth": login } } });
+            fixture.cx.write("ci/config.json", config.to_string());
+        };
+
+        store("cm9ib3Q6c2VjcmV0");
+        mirror(&fixture, &url, &[]).expect_code(0);
+
+        store("cm9ib3Q6b3V0ZGF0ZWQ=");
+        let refused = mirror(&fixture, &url, &[]).expect_code(4);
+        assert!(refused.stderr.contains(variable), "{refused}");
+
+        // What works with `tofu` still works.
+        log_in(&fixture, &oci);
+        mirror(&fixture, &oci.url("other"), &[]).expect_code(0);
+        fixture.cx.write("ci/config.json", "{");
+        fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
+    }
+}
+
 /// Makes the registry send clients to the token server `realm`, and then echo the password in an
 /// error.
 fn use_token_server(oci: &TestOciRegistry, realm: &str) {
