@@ -9,9 +9,9 @@ use tokio::sync::oneshot;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::fs::cancel_lock_waits;
-use provender_foundation::process::{defer_interruption, has_foreground_command, kill_all};
-
-use crate::output::restore_terminal;
+use provender_foundation::process::{
+    defer_interruption, has_foreground_command, kill_all, restore_terminal,
+};
 
 /// How long blocking work may continue after an interruption to remove its temporary files. Any
 /// leftovers are harmless.

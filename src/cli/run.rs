@@ -8,6 +8,7 @@ use std::process;
 use clap::{CommandFactory as _, Parser};
 
 use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::process::run_if_detaching;
 use provender_project::ToolProgram;
 use provender_settings::Environment;
 
@@ -30,6 +31,10 @@ pub fn run(
     environment: &Environment,
 ) -> process::ExitCode {
     let args: Vec<OsString> = args.into_iter().collect();
+    if let Err(error) = run_if_detaching(&args) {
+        return finish(&plain_printer(Format::Text), "", Err(error));
+    }
+
     if is_helper_call(&args) {
         let printer = plain_printer(Format::Text);
         install_logger(&printer);

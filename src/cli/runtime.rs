@@ -8,7 +8,9 @@ use std::time::Duration;
 use tokio::runtime::{Builder, Runtime};
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::process::{kill_all, raise_open_file_limit, share_terminal};
+use provender_foundation::process::{
+    is_in_foreground, kill_all, raise_open_file_limit, share_terminal,
+};
 use provender_settings::{Environment, environment, find_invalid_duration_variable};
 
 use crate::args::{ColorChoice, GlobalArgs};
@@ -88,7 +90,7 @@ pub(super) fn with_session<T>(
     raise_open_file_limit();
     // A server must not wait for a password while its clients wait for it.
     let is_server = matches!(cli.command, Command::Serve(_));
-    if is_interactive() && !is_server {
+    if (is_interactive() || is_in_foreground()) && !is_server {
         let printer = printer.clone();
         share_terminal(move |show| printer.show_bars(show));
     }

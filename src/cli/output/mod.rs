@@ -34,7 +34,6 @@ pub(crate) use lines::{Lines, is_safe_line};
 pub(crate) use logger::install_logger;
 pub(crate) use printer::{Colour, Format, Printer, PrinterOptions, Verbosity};
 pub(crate) use progress::ProgressReporter;
-pub(crate) use prompt::restore_terminal;
 pub(crate) use report::{AnyReport, Report, stdout_error};
 pub(crate) use spinner::Spinner;
 pub(crate) use table::Table;

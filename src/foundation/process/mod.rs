@@ -3,6 +3,7 @@
 //!
 //! The callers choose the program, its arguments and its environment.
 
+mod detach;
 mod foreground;
 #[cfg(unix)]
 mod signals;
@@ -15,8 +16,12 @@ use std::io;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::process::{Child, Command};
 
+pub use detach::{run_if_detaching, without_terminal};
 pub use foreground::{has_foreground_command, run_and_exit};
-pub use terminal::{TerminalGuard, acquire_terminal, has_controlling_terminal, share_terminal};
+pub use terminal::{
+    SavedTerminal, TerminalGuard, acquire_terminal, has_controlling_terminal, is_in_foreground,
+    is_terminal_shared, restore_terminal, save_terminal, share_terminal, write_to_terminal,
+};
 
 use crate::diagnostic::{Diagnostic, ExitCode};
 
@@ -38,6 +43,7 @@ pub async fn defer_interruption() -> tokio::sync::MutexGuard<'static, ()> {
 /// when threads may still wait for some of them.
 pub fn kill_all() {
     running().take().into_iter().flatten().for_each(kill_group);
+    restore_terminal();
 }
 
 /// A command for [`replace_with`] or [`run_and_exit`].
@@ -138,6 +144,30 @@ impl Drop for ProcessTree {
     }
 }
 
+/// Whether the child process `id` or a descendant has opened the terminal, as a prompt does. `None`
+/// if the system does not show that.
+pub fn has_terminal_open(id: u32) -> Option<bool> {
+    if !children(std::process::id()).contains(&id) {
+        return None;
+    }
+
+    let mut pending = vec![id];
+    while let Some(id) = pending.pop() {
+        // A program that protects its memory also hides its files.
+        let files = match std::fs::read_dir(format!("/proc/{id}/fd")) {
+            Err(error) if error.kind() == io::ErrorKind::PermissionDenied => return None,
+            files => files.into_iter().flatten().flatten(),
+        };
+
+        let mut paths = files.flat_map(|file| std::fs::read_link(file.path()));
+        if paths.any(|path| path.starts_with("/dev/tty")) {
+            return Some(true);
+        }
+        pending.extend(children(id));
+    }
+    Some(false)
+}
+
 #[cfg(unix)]
 fn own_group(command: &mut Command) {
     command.process_group(0);
@@ -171,7 +201,6 @@ fn kill_group(id: u32) {
 
 /// The ids of a process's children, which only Linux lists. The `/proc` of another namespace has
 /// other processes under the same ids.
-#[cfg(unix)]
 fn children(id: u32) -> Vec<u32> {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let ids = status.lines().find_map(|line| line.strip_prefix("NSpid:"));

@@ -3,16 +3,28 @@
 //! Many of them may run at once, so one at a time gets the terminal, and no progress bar is drawn
 //! meanwhile.
 
+use std::io::Write as _;
 use std::sync::OnceLock;
 
+use parking_lot::Mutex as SyncMutex;
 use tokio::sync::{Mutex, MutexGuard};
 
 type ShowProgress = Box<dyn Fn(bool) + Send + Sync>;
+type Restore = Box<dyn Fn() + Send>;
 
 static TERMINAL: OnceLock<Mutex<ShowProgress>> = OnceLock::new();
+/// Set while a prompt may be open.
+static RESTORE: SyncMutex<Option<Restore>> = SyncMutex::new(None);
 
 /// Exclusive use of the terminal. Progress bars are hidden until it is dropped.
-pub struct TerminalGuard(MutexGuard<'static, ShowProgress>);
+pub struct TerminalGuard {
+    _settings: SavedTerminal,
+    show_progress: MutexGuard<'static, ShowProgress>,
+}
+
+/// Restores the settings of the terminal when it is dropped. A prompt that is killed leaves the echo
+/// off.
+pub struct SavedTerminal(());
 
 /// Declares that a user sees the terminal of this process. `show_progress` hides the progress bars
 /// with `false`, and shows them again with `true`.
@@ -20,11 +32,16 @@ pub fn share_terminal(show_progress: impl Fn(bool) + Send + Sync + 'static) {
     TERMINAL.get_or_init(|| Mutex::new(Box::new(show_progress)));
 }
 
+/// Whether a user can answer prompts; see [`share_terminal`].
+pub fn is_terminal_shared() -> bool {
+    TERMINAL.get().is_some()
+}
+
 /// Waits until no other child process uses the terminal; `None` if no user sees one.
 pub async fn acquire_terminal() -> Option<TerminalGuard> {
     let show_progress = TERMINAL.get()?.lock().await;
     show_progress(false);
-    Some(TerminalGuard(show_progress))
+    Some(TerminalGuard { _settings: save_terminal(), show_progress })
 }
 
 /// Whether a child process can open the terminal, even if all streams are redirected.
@@ -32,8 +49,76 @@ pub fn has_controlling_terminal() -> bool {
     cfg!(unix) && std::fs::File::open("/dev/tty").is_ok()
 }
 
+/// Whether this process may read from its terminal, even if all streams are redirected.
+#[cfg(unix)]
+pub fn is_in_foreground() -> bool {
+    let Ok(terminal) = std::fs::File::open("/dev/tty") else { return false };
+    rustix::termios::tcgetpgrp(terminal) == Ok(rustix::process::getpgrp())
+}
+
+/// Always `false`, since this system has no process groups.
+#[cfg(not(unix))]
+pub fn is_in_foreground() -> bool {
+    false
+}
+
+/// Remembers the settings of the terminal before a prompt.
+pub fn save_terminal() -> SavedTerminal {
+    *RESTORE.lock() = read_settings();
+    SavedTerminal(())
+}
+
+/// Undoes what an open prompt has changed in the terminal's settings.
+pub fn restore_terminal() {
+    if let Some(restore) = &*RESTORE.lock() {
+        restore();
+    }
+}
+
+/// In the background, the settings belong to another program.
+#[cfg(unix)]
+fn read_settings() -> Option<Restore> {
+    use rustix::termios::{OptionalActions, tcgetattr, tcsetattr};
+
+    if !is_in_foreground() {
+        return None;
+    }
+
+    let terminal = std::fs::File::open("/dev/tty").ok()?;
+    let settings = tcgetattr(&terminal).ok()?;
+    Some(Box::new(move || {
+        if is_in_foreground() {
+            // The terminal may be gone, and then nothing can be printed either.
+            let _restored = tcsetattr(&terminal, OptionalActions::Now, &settings);
+        }
+    }))
+}
+
+/// Shells on this system set the console up again themselves.
+#[cfg(not(unix))]
+fn read_settings() -> Option<Restore> {
+    None
+}
+
+/// Shows what a child process has written for the user. The caller has a [`TerminalGuard`].
+pub fn write_to_terminal(text: &str) {
+    let device = if cfg!(windows) { "CONOUT$" } else { "/dev/tty" };
+    let terminal = std::fs::File::options().write(true).open(device);
+
+    if let Err(error) = terminal.and_then(|mut terminal| terminal.write_all(text.as_bytes())) {
+        tracing::debug!("cannot write to the terminal: {error}");
+    }
+}
+
 impl Drop for TerminalGuard {
     fn drop(&mut self) {
-        self.0(true);
+        (self.show_progress)(true);
+    }
+}
+
+impl Drop for SavedTerminal {
+    fn drop(&mut self) {
+        restore_terminal();
+        *RESTORE.lock() = None;
     }
 }

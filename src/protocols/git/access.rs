@@ -9,7 +9,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use url::Url;
 
 use provender_foundation::diagnostic::ExitCode;
-use provender_foundation::process::{TerminalGuard, acquire_terminal};
+use provender_foundation::process::is_terminal_shared;
 use provender_foundation::secret::{RedactedUrl, Secret};
 
 use crate::git::client::{GitClient, UrlRewrites};
@@ -31,7 +31,6 @@ pub(crate) struct FetchAttempts<'g> {
     git: &'g GitClient,
     remote: GitRemote,
     redirects: usize,
-    prompt: Option<TerminalGuard>,
 }
 
 impl FetchAttempts<'_> {
@@ -48,8 +47,7 @@ impl FetchAttempts<'_> {
 
         match self.remote.credentials {
             // Many clones run at once, so each first runs without the terminal.
-            GitCredentials::User if error.may_need_prompt() => {
-                self.prompt = Some(acquire_terminal().await.ok_or(error)?);
+            GitCredentials::User if error.may_need_prompt() && is_terminal_shared() => {
                 self.remote.credentials = GitCredentials::Interactive;
                 Ok(())
             }
@@ -71,7 +69,6 @@ impl FetchAttempts<'_> {
         let target = self.git.redirect_target(&self.remote).await?.ok_or(error)?;
         self.remote = self.git.prepare_remote(&self.remote.source.redirected_to(&target)?).await?;
         self.redirects += 1;
-        self.prompt.take();
         Ok(())
     }
 }
@@ -82,12 +79,7 @@ impl GitClient {
         &self,
         source: &GitSource,
     ) -> Result<FetchAttempts<'_>, GitError> {
-        Ok(FetchAttempts {
-            git: self,
-            remote: self.prepare_remote(source).await?,
-            redirects: 0,
-            prompt: None,
-        })
+        Ok(FetchAttempts { git: self, remote: self.prepare_remote(source).await?, redirects: 0 })
     }
 
     /// The HTTP client with the access rules, if the files will be published.
@@ -257,12 +249,14 @@ impl GitClient {
         let _ = url.set_password(None);
 
         let workspace = self.create_workspace(Some(remote)).await?;
-        let trace = workspace.trace(&["ls-remote", "--", workspace.address(), "HEAD"]).await?;
+        let arguments = ["ls-remote", "--", workspace.address(), "HEAD"];
+        if let Err(error) = workspace.git(CommandKind::Remote, &arguments, GitInput::Nothing).await
+        {
+            tracing::debug!("{error}");
+        }
 
-        let headers = trace.lines().filter_map(|line| line.split_once("Recv header: "));
-        let mut fields = headers.filter_map(|(_, header)| header.split_once(':'));
-        let location = fields.rfind(|(name, _)| name.eq_ignore_ascii_case("location"));
-        let next = location.and_then(|(_, location)| url.join(location.trim()).ok());
+        let location = workspace.trace().last_exchange().location;
+        let next = location.and_then(|location| url.join(&location).ok());
         let Some(mut next) = next.filter(|next| next.path().ends_with(INFO_REFS_PATH)) else {
             return Ok(None);
         };

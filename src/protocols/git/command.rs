@@ -9,7 +9,7 @@
 use std::ffi::OsString;
 use std::fs::File;
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
+use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -17,17 +17,22 @@ use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::process::{ChildStdin, Command};
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
+use url::Url;
 
 use provender_foundation::address::short_repository;
 use provender_foundation::diagnostic::ExitCode;
 use provender_foundation::fs::{DiskError, Durability, RootedPath, TempDir, WalkLimits, walk};
-use provender_foundation::process::ProcessTree;
+use provender_foundation::process::{
+    ProcessTree, acquire_terminal, is_terminal_shared, without_terminal,
+};
 use provender_foundation::secret::{Secret, redact_url};
 use provender_foundation::task::{Waiting, run_blocking};
 
 use crate::git::error::GitError;
+use crate::git::prompt::{PROMPT_TIMEOUT, PromptMonitor};
 use crate::git::remote::{FOREIGN_URL_MARKER, GitCredentials};
 use crate::git::stderr::Stderr;
+use crate::git::trace::{LoginFacts, Trace};
 
 /// Settings for every call. Nothing is synced to disk, since lost data can be fetched again.
 const BASE_CONFIG: [&str; 16] = [
@@ -95,8 +100,6 @@ const MAX_OUTPUT_LEN: usize = 64 << 20;
 static CONNECTIONS: Semaphore = Semaphore::const_new(8);
 /// How often to check the progress.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// Enough for the headers of a few responses.
-const MAX_TRACE_LEN: u64 = 4 << 20;
 
 const STALL_HINT: &str = "try again later, or raise the limit with `PROVENDER_STALL_TIMEOUT=5m`";
 
@@ -230,21 +233,9 @@ impl GitWorkspace {
         self.run(&mut command, CommandKind::Local, GitInput::Nothing, sink).await
     }
 
-    /// Runs git and returns the headers of its HTTP requests and responses, even if git fails.
-    pub(crate) async fn trace(&self, arguments: &[&str]) -> Result<String, GitError> {
-        let file = self.dir.path().join("trace");
-        let mut command = self.command(arguments);
-        command.env("GIT_TRACE_CURL", file.unchecked());
-        command.env("GIT_TRACE_CURL_NO_DATA", "1");
-
-        let sink: OutputSink<'_> = &mut |_| Ok(());
-        let run = self.run(&mut command, CommandKind::Remote, GitInput::Nothing, sink);
-        if let Err(error) = run.await {
-            tracing::debug!("{error}");
-        }
-
-        let trace = provender_foundation::fs::read_capped(file.unchecked(), MAX_TRACE_LEN)?;
-        Ok(String::from_utf8_lossy(&trace).into_owned())
+    /// The traces of the last command that has talked to a server.
+    pub(super) fn trace(&self) -> Trace {
+        Trace::new(self.dir.path())
     }
 
     /// Writes the files of `commit` to the directory `work_tree`.
@@ -268,6 +259,10 @@ impl GitWorkspace {
 
     /// Returns an error once neither `work_tree` nor the downloads of git-lfs grow (promise 8).
     async fn wait_for_lfs_stall(&self, work_tree: &Path) -> GitError {
+        if self.may_prompt() {
+            tokio::time::sleep(PROMPT_TIMEOUT).await;
+        }
+
         let mut last = None;
         loop {
             tokio::time::sleep(self.stall_timeout).await;
@@ -283,6 +278,15 @@ impl GitWorkspace {
     fn stall_error(&self, subcommand_name: &str) -> GitError {
         let seconds = self.stall_timeout.as_secs();
         let unit = if seconds == 1 { "second" } else { "seconds" };
+
+        if self.trace().helpers().is_running() {
+            let error = format!(
+                "stopped `git {subcommand_name}`: its credential helper gave no login for {seconds} {unit}"
+            );
+            let hint = "run the command in a terminal, or raise the limit with `PROVENDER_STALL_TIMEOUT=5m`";
+            return ExitCode::Authentication.error(error).hint(hint).into();
+        }
+
         let error = format!(
             "stopped `git {subcommand_name}`: the server sent nothing for {seconds} {unit}"
         );
@@ -302,9 +306,12 @@ impl GitWorkspace {
         }
 
         if !self.may_prompt() {
-            // In its own process group, a program would wait for the terminal forever.
             command.env("GIT_TERMINAL_PROMPT", "0").env("GCM_INTERACTIVE", "never");
             command.env("SSH_ASKPASS_REQUIRE", "force");
+            if is_terminal_shared() {
+                // The agent of gpg would open the terminal by this name.
+                command.env_remove("GPG_TTY");
+            }
         }
 
         for setting in BASE_CONFIG {
@@ -351,53 +358,91 @@ impl GitWorkspace {
         sink: OutputSink<'_>,
     ) -> Result<(), GitError> {
         let subcommand_name = subcommand(command);
+        let is_remote = kind == CommandKind::Remote;
+        let may_log_in = is_remote || !self.lfs_config.is_empty();
+        if is_remote {
+            command.current_dir(&self.working_dir);
+            self.trace().start(command)?;
+        }
+
+        // Declared before git, so that git has ended when the terminal's settings are restored.
+        let mut terminal =
+            if may_log_in && self.may_prompt() { acquire_terminal().await } else { None };
+        // The semaphore is never closed.
+        let _connection = if is_remote { CONNECTIONS.acquire().await.ok() } else { None };
+        let _waiting = Waiting::new(self.activity(kind));
+
         let (stdin, text) = match input {
             GitInput::Nothing => (Stdio::null(), None),
             GitInput::Bytes(bytes) => (Stdio::piped(), Some(bytes)),
             GitInput::File(file) => (file.into(), None),
         };
-        command.stdin(stdin);
-        command.stdout(Stdio::piped()).stderr(Stdio::piped());
-
         let no_git = |source| GitError::no_git(&source);
-        let _connection = match kind {
-            CommandKind::Local => None,
-            CommandKind::Remote => {
-                command.current_dir(&self.working_dir);
-                // The semaphore is never closed.
-                CONNECTIONS.acquire().await.ok()
-            }
+        let git = if may_log_in {
+            self.spawn_for_login(command, stdin)
+        } else {
+            ProcessTree::spawn(with_streams(command, stdin))
         };
-
-        let _waiting = Waiting::new(self.activity(kind));
-        let start =
-            if self.may_prompt() { ProcessTree::spawn_in_foreground } else { ProcessTree::spawn };
-        let mut git = start(command).map_err(no_git)?;
-        let stdin = git.child.stdin.take();
-        let stdout = git.child.stdout.take();
-        let stderr = git.child.stderr.take();
+        let mut git = git.map_err(no_git)?;
 
         let last_activity = LastActivity::now();
-        let mut stderr_tail = Stderr::default();
+        let stderr = Mutex::new(Stderr::default());
+        let prompts = PromptMonitor {
+            workspace: self,
+            process: git.child.id(),
+            terminal: &mut terminal,
+            stderr: &stderr,
+            last_activity: &last_activity,
+        };
         let work = async {
-            let mut collect_stderr = |chunk: &[u8]| stderr_tail.push(chunk);
+            let mut collect_stderr = |chunk: &[u8]| stderr.lock().push(chunk);
             tokio::try_join!(
-                write_stdin(stdin, text),
-                read_stream(stdout, &last_activity, sink),
-                read_stream(stderr, &last_activity, &mut collect_stderr),
+                write_stdin(git.child.stdin.take(), text),
+                read_stream(git.child.stdout.take(), &last_activity, sink),
+                read_stream(git.child.stderr.take(), &last_activity, &mut collect_stderr),
             )?;
             git.child.wait().await.map_err(no_git)
         };
 
         let status = tokio::select! {
             status = work => status?,
-            error = self.wait_for_limit(&last_activity, &subcommand_name), if kind == CommandKind::Remote => return Err(error),
+            error = self.wait_for_limit(&last_activity, &subcommand_name), if is_remote => return Err(error),
+            error = Box::pin(prompts.run(&subcommand_name)), if is_remote => return Err(error),
         };
         if status.success() {
             return Ok(());
         }
 
-        let mut message = stderr_tail.into_message(&self.access.secrets);
+        // Ctrl-C may end git before it ends this program. No other prompt must start meanwhile.
+        if self.may_prompt() && status.code().is_none() {
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+        Err(self.failure(kind, subcommand_name, status, stderr.into_inner()))
+    }
+
+    /// Starts git with the terminal, or else where no credential helper can open it.
+    fn spawn_for_login(&self, command: &mut Command, stdin: Stdio) -> std::io::Result<ProcessTree> {
+        if self.may_prompt() {
+            return ProcessTree::spawn_in_foreground(with_streams(command, stdin));
+        }
+
+        match without_terminal(command) {
+            Some(mut detached) => {
+                ProcessTree::spawn_in_foreground(with_streams(&mut detached, stdin))
+            }
+            None => ProcessTree::spawn(with_streams(command, stdin)),
+        }
+    }
+
+    /// The error for a command that has ended with `status`.
+    fn failure(
+        &self,
+        kind: CommandKind,
+        subcommand_name: String,
+        status: ExitStatus,
+        stderr: Stderr,
+    ) -> GitError {
+        let mut message = stderr.into_message(&self.access.secrets);
         if message.is_empty() {
             message = status.to_string();
         }
@@ -406,14 +451,23 @@ impl GitWorkspace {
             let error =
                 format!("stopped `git {subcommand_name}`: the server sent it to another address");
             let hint = "this redirect is suspicious; report it to the server's operator";
-            return Err(ExitCode::Verification.error(error).hint(hint).into());
+            return ExitCode::Verification.error(error).hint(hint).into();
         }
 
-        Err(GitError::from_failure(subcommand_name, message, self.dir.path().unchecked()))
+        let login_hint = match kind {
+            CommandKind::Local => None,
+            CommandKind::Remote => self.trace().login_hint(LoginFacts {
+                is_in_address: Url::parse(self.address())
+                    .is_ok_and(|url| url.authority().contains('@')),
+                may_prompt: self.may_prompt(),
+                is_unanswered: message.contains("fatal: could not read "),
+            }),
+        };
+        GitError::from_failure(subcommand_name, message, login_hint, self.dir.path().unchecked())
     }
 
     /// Returns an error once the server has sent too many objects, or neither output nor objects
-    /// have arrived for too long. The user has unlimited time at a prompt.
+    /// have arrived for too long.
     pub(super) async fn wait_for_limit(
         &self,
         last_activity: &LastActivity,
@@ -422,7 +476,7 @@ impl GitWorkspace {
         let mut size = 0;
         loop {
             let current_size = self.size().await;
-            if current_size > self.max_repository_size {
+            if current_size + self.trace().size() > self.max_repository_size {
                 let gibibytes = self.max_repository_size >> 30;
                 return ExitCode::Verification
                     .error(format!("the repository exceeds {gibibytes} GiB including its history"))
@@ -434,7 +488,7 @@ impl GitWorkspace {
                 size = current_size;
                 last_activity.touch();
             }
-            if last_activity.last().elapsed() >= self.stall_timeout && !self.may_prompt() {
+            if last_activity.last().elapsed() >= self.stall_timeout {
                 return self.stall_error(subcommand_name);
             }
 
@@ -447,10 +501,13 @@ impl GitWorkspace {
     pub(super) async fn size(&self) -> u64 {
         const BLOCK: u64 = 4 << 10;
 
-        let objects = self.git_dir().join("objects");
         let refs = self.git_dir().join("refs");
-        run_blocking(move || dir_size(objects.unchecked(), 0) + dir_size(refs.unchecked(), BLOCK))
-            .await
+        self.objects_size().await + run_blocking(move || dir_size(refs.unchecked(), BLOCK)).await
+    }
+
+    pub(super) async fn objects_size(&self) -> u64 {
+        let objects = self.git_dir().join("objects");
+        run_blocking(move || dir_size(objects.unchecked(), 0)).await
     }
 }
 
@@ -467,7 +524,7 @@ impl Drop for GitWorkspace {
     }
 }
 
-/// When git last produced output or objects.
+/// When git last produced output or objects, or waited for the user.
 pub(super) struct LastActivity(Mutex<Instant>);
 
 impl LastActivity {
@@ -479,7 +536,7 @@ impl LastActivity {
         *self.0.lock()
     }
 
-    fn touch(&self) {
+    pub(super) fn touch(&self) {
         *self.0.lock() = Instant::now();
     }
 }
@@ -489,6 +546,10 @@ fn dir_size(dir: &Path, extra: u64) -> u64 {
     let entries = walk(dir, WalkLimits::default()).flatten();
     let metadata = entries.filter_map(|entry| entry.metadata().ok());
     metadata.map(|metadata| if metadata.is_dir() { extra } else { extra + metadata.len() }).sum()
+}
+
+fn with_streams(command: &mut Command, stdin: Stdio) -> &mut Command {
+    command.stdin(stdin).stdout(Stdio::piped()).stderr(Stdio::piped())
 }
 
 async fn write_stdin(stdin: Option<ChildStdin>, text: Option<Vec<u8>>) -> Result<(), GitError> {

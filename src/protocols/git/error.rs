@@ -16,6 +16,8 @@ use provender_foundation::fs::DiskError;
 use crate::git::source_errors;
 use crate::http::host_and_port;
 
+const PROMPTS_DISABLED: &str = "terminal prompts disabled";
+
 /// Why a repository cannot be fetched, read or checked out.
 #[derive(Debug, thiserror::Error)]
 pub enum GitError {
@@ -27,6 +29,8 @@ pub enum GitError {
         subcommand: String,
         /// The end of git's messages as one line, with secrets redacted.
         stderr: String,
+        /// What to do if a web server or a proxy has refused git.
+        login_hint: Option<String>,
     },
     /// The path of a submodule is unsafe, or its directory already has files.
     #[error(transparent)]
@@ -43,7 +47,13 @@ impl Classify for GitError {
             Self::Offline => ExitCode::NotFound.hint(
                 "run the command once without `--offline`; later runs reuse what it installs",
             ),
-            Self::Failed { stderr, .. } => GitErrorKind::from_stderr(stderr).classify(),
+            Self::Failed { stderr, login_hint, .. } => {
+                let mut classification = GitErrorKind::from_stderr(stderr).classify();
+                if let Some(hint) = login_hint {
+                    classification.hints = vec![hint.clone().into()];
+                }
+                classification
+            }
             Self::Disk(error) => error.classify(),
             Self::SubmoduleOutside(error) | Self::Other(error) => error.classify(),
         }
@@ -59,15 +69,31 @@ impl GitError {
 
     /// The error for a failed command in the temporary directory `workspace`. A full disk is not
     /// [`Self::Failed`], which callers may take for a damaged repository.
-    pub(super) fn from_failure(subcommand: String, stderr: String, workspace: &Path) -> Self {
+    pub(super) fn from_failure(
+        subcommand: String,
+        stderr: String,
+        login_hint: Option<String>,
+        workspace: &Path,
+    ) -> Self {
         let kind = GitErrorKind::from_stderr(&stderr);
-        let error = Self::Failed { subcommand, stderr };
+        // A plain web server also responds with 404 for a missing commit.
+        let login_hint = if kind == GitErrorKind::NoRef { None } else { login_hint };
+        let error = Self::Failed { subcommand, stderr, login_hint };
         if kind != GitErrorKind::Disk {
             return error;
         }
 
         let dir = workspace.parent().unwrap_or(workspace).user_display();
         Diagnostic::from(error).hint(format!("git's temporary files are in `{dir}`")).into()
+    }
+
+    /// The error for a command that was stopped, so that it can run again with the terminal.
+    pub(super) fn needs_prompt(subcommand: &str) -> Self {
+        Self::Failed {
+            subcommand: subcommand.to_owned(),
+            stderr: PROMPTS_DISABLED.to_owned(),
+            login_hint: None,
+        }
     }
 
     /// The error for a source that must not be passed to git.
@@ -117,8 +143,13 @@ impl GitError {
 
     /// Whether git or ssh may succeed if they can ask the user.
     pub(crate) fn may_need_prompt(&self) -> bool {
-        const PATTERNS: [&str; 3] =
-            ["terminal prompts disabled", "Permission denied (", "Host key verification failed"];
+        const PATTERNS: [&str; 5] = [
+            PROMPTS_DISABLED,
+            "/dev/tty",
+            "told us to quit",
+            "Permission denied (",
+            "Host key verification failed",
+        ];
         matches!(self, Self::Failed { stderr, .. } if PATTERNS.iter().any(|pattern| stderr.contains(pattern)))
     }
 
@@ -214,7 +245,7 @@ impl GitErrorKind {
     fn classify(self) -> Classification {
         match self {
             Self::Credentials => ExitCode::Authentication.hint(
-                "git has no login for this server, or the server rejected it; check your credential helper, `~/.netrc` or `ssh-agent`",
+                "the server accepted no login; for ssh, `ssh-add -l` lists your keys, and `ssh -v` shows which are sent",
             ),
             Self::Certificate => ExitCode::Remote
                 .hint("git uses its own CA certificates; set `GIT_SSL_CAINFO` or `http.sslCAInfo`"),

@@ -26,7 +26,7 @@ struct RemoteKey {
     address: Sha256Digest,
     config: Sha256Digest,
     ssh_key: Option<Sha256Digest>,
-    is_anonymous: bool,
+    credentials: GitCredentials,
 }
 
 impl RemoteKey {
@@ -37,7 +37,7 @@ impl RemoteKey {
             address: digest(&remote.address),
             config: digest(&remote.config),
             ssh_key: remote.source.ssh_key.as_ref().map(digest),
-            is_anonymous: remote.credentials == GitCredentials::Anonymous,
+            credentials: remote.credentials,
         }
     }
 }
@@ -93,6 +93,11 @@ impl GitClient {
         let listed = self.listed_refs.0.get_or_init(key, || first).await;
 
         if let Some(result) = own_result {
+            // Later callers start without the terminal.
+            if key.credentials == GitCredentials::Interactive {
+                let key = RemoteKey { credentials: GitCredentials::User, ..key };
+                self.listed_refs.0.replace(key, listed.as_ref().clone());
+            }
             return result;
         }
         if let Some(refs) = &*listed

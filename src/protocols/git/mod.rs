@@ -13,6 +13,7 @@
 //! - `bundle` fills a private repository from bundles and from its origin, and writes bundles.
 //! - `access` decides which credentials and settings git gets, and follows redirects.
 //! - `client` prepares a private workspace, and `command` runs git in it.
+//! - `prompt` tells a prompt from a silent server, and `trace` finds out which login git has sent.
 //! - `upload_pack` serves a private repository to a git client.
 //! - `work_tree` reads the state of a checkout, and `ignore` finds the files that git ignores there.
 //! - `error` maps git's messages to exit codes and hints.
@@ -31,6 +32,7 @@ mod lfs;
 mod listing;
 mod local_repository;
 mod locked_commit;
+mod prompt;
 mod refs;
 mod remote;
 mod repository;
@@ -39,6 +41,7 @@ mod source;
 pub mod source_errors;
 mod stderr;
 mod submodules;
+mod trace;
 mod upload_pack;
 mod user_config;
 mod work_tree;

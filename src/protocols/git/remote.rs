@@ -14,7 +14,7 @@ use crate::git::user_config::quote;
 pub(crate) const FOREIGN_URL_MARKER: &str = "beyond-the-fence";
 
 /// The credentials that git may use.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum GitCredentials {
     /// The user's settings and environment. Git cannot prompt.
     User,

@@ -19,6 +19,8 @@ const MAX_STDERR_SIZE: usize = 64 << 20;
 pub(crate) struct Stderr {
     tail: Vec<u8>,
     total_size: usize,
+    /// How many bytes [`Self::take_unseen`] has returned.
+    seen_size: usize,
 }
 
 impl Stderr {
@@ -35,6 +37,19 @@ impl Stderr {
         }
 
         Ok(())
+    }
+
+    /// The messages since the last call, without progress, control characters and secrets. Those of
+    /// the server are left out, so that it cannot imitate a prompt.
+    pub(crate) fn take_unseen(&mut self, passwords: &[Secret]) -> String {
+        let unseen = self.total_size - std::mem::replace(&mut self.seen_size, self.total_size);
+        let Some(start) = self.tail.len().checked_sub(unseen) else { return String::new() };
+        let text = String::from_utf8_lossy(&self.tail[start..]);
+
+        let lines = text.split_inclusive('\n');
+        let lines = lines.filter(|line| !is_noise(line.trim()) && !line.starts_with("remote:"));
+        let text: String = lines.map(|line| redact_passwords(line, passwords)).collect();
+        redact(&text).replace(|c: char| c.is_control() && c != '\n', " ")
     }
 
     /// The last messages as one line, without progress, control characters and secrets.

@@ -81,6 +81,8 @@ impl TestContext {
         self.env("SSL_CERT_FILE", ca);
         self.env("SSL_CERT_DIR", self.path("no-certificates"));
         self.env("GIT_CONFIG_NOSYSTEM", "1");
+        // Git would ask on the terminal in which the tests run.
+        self.env("GIT_TERMINAL_PROMPT", "0");
         self.env("CHECKPOINT_DISABLE", "1");
         // A busy machine may exceed the tools' default timeout of ten seconds.
         self.env("TF_REGISTRY_CLIENT_TIMEOUT", "60");

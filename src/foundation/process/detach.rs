@@ -1,0 +1,67 @@
+//! Starts a child process without the terminal, so that it can neither write to it nor wait for it.
+//!
+//! That takes a new session, which the standard library starts only with `unsafe`. So this program
+//! runs under another name, starts the session, and replaces itself with the command.
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+use std::sync::OnceLock;
+
+use tokio::process::Command;
+
+use crate::diagnostic::Diagnostic;
+use crate::process::{has_controlling_terminal, replace_with, user_command};
+
+const NAME: &str = "provender-detach";
+
+/// Unset in programs that only use the library.
+static PROGRAM: OnceLock<PathBuf> = OnceLock::new();
+
+/// Runs the command in `args` if this process was started for that. Otherwise records that this
+/// program can do so. Call it first.
+///
+/// Fails if the command cannot start.
+pub fn run_if_detaching(args: &[OsString]) -> Result<(), Diagnostic> {
+    if let [name, program, arguments @ ..] = args
+        && name == NAME
+    {
+        // Fails only for the leader of a process group, which this process is not.
+        #[cfg(unix)]
+        let _session = rustix::process::setsid();
+
+        let mut command = user_command(program);
+        command.args(arguments);
+        return Err(replace_with(command));
+    }
+
+    if let Ok(program) = std::env::current_exe() {
+        PROGRAM.get_or_init(|| program);
+    }
+    Ok(())
+}
+
+/// A copy of `command`, apart from its streams, that leaves the terminal. Start it with
+/// `ProcessTree::spawn_in_foreground`. `None` if there is no terminal, or no way to leave it.
+pub fn without_terminal(command: &Command) -> Option<Command> {
+    let program = PROGRAM.get()?;
+    if !has_controlling_terminal() || !program.exists() {
+        return None;
+    }
+
+    let command = command.as_std();
+    let mut detached = Command::from(user_command(program.as_os_str()));
+    #[cfg(unix)]
+    detached.arg0(NAME);
+    detached.arg(command.get_program()).args(command.get_args());
+
+    if let Some(dir) = command.get_current_dir() {
+        detached.current_dir(dir);
+    }
+    for (name, value) in command.get_envs() {
+        match value {
+            Some(value) => detached.env(name, value),
+            None => detached.env_remove(name),
+        };
+    }
+    Some(detached)
+}

@@ -1,0 +1,90 @@
+//! Tells whether git waits for the user or for its server.
+//!
+//! Each command first runs without the terminal, so that many can run at once. One that needs a
+//! prompt runs again, and has the terminal until it has logged in.
+
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use tokio::time::Instant;
+
+use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::process::{
+    TerminalGuard, has_terminal_open, is_terminal_shared, write_to_terminal,
+};
+
+use crate::git::command::{GitWorkspace, LastActivity};
+use crate::git::error::GitError;
+use crate::git::stderr::Stderr;
+
+/// How long the user may take to log in.
+pub(super) const PROMPT_TIMEOUT: Duration = Duration::from_secs(600);
+/// A helper that has printed something, and still runs after this time, waits for the user.
+const MAX_UNSEEN_MESSAGE: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Watches one command that talks to a server.
+pub(super) struct PromptMonitor<'a> {
+    pub(super) workspace: &'a GitWorkspace,
+    pub(super) process: Option<u32>,
+    pub(super) terminal: &'a mut Option<TerminalGuard>,
+    pub(super) stderr: &'a Mutex<Stderr>,
+    pub(super) last_activity: &'a LastActivity,
+}
+
+impl PromptMonitor<'_> {
+    /// Counts the time at a prompt as activity, and releases the terminal after the login. Returns
+    /// only if the command must stop.
+    pub(super) async fn run(self, subcommand: &str) -> GitError {
+        if is_terminal_shared()
+            && let Err(error) = self.wait_for_login(subcommand).await
+        {
+            return error;
+        }
+
+        *self.terminal = None;
+        std::future::pending().await
+    }
+
+    async fn wait_for_login(&self, subcommand: &str) -> Result<(), GitError> {
+        let initial_size = self.workspace.objects_size().await;
+        let mut prompt_start = Instant::now();
+        loop {
+            tokio::time::sleep(POLL_INTERVAL).await;
+
+            let helpers = self.workspace.trace().helpers();
+            if helpers.is_running() {
+                self.show_messages(prompt_start, subcommand)?;
+            } else if helpers.is_accepted || self.workspace.objects_size().await > initial_size {
+                return Ok(());
+            } else if !self.may_be_prompting() {
+                prompt_start = Instant::now();
+                continue;
+            }
+
+            if prompt_start.elapsed() > PROMPT_TIMEOUT.max(self.workspace.stall_timeout) {
+                let error = format!("stopped `git {subcommand}`: the login did not finish");
+                let hint = "run the command again, and answer the prompt";
+                return Err(ExitCode::Authentication.error(error).hint(hint).into());
+            }
+            self.last_activity.touch();
+        }
+    }
+
+    /// For git's own prompt and those of ssh, which no trace shows.
+    fn may_be_prompting(&self) -> bool {
+        self.terminal.is_some() && self.process.and_then(has_terminal_open).unwrap_or(true)
+    }
+
+    /// Some helpers print their question, or a code for the browser, to standard error.
+    fn show_messages(&self, prompt_start: Instant, subcommand: &str) -> Result<(), GitError> {
+        let take_messages = || self.stderr.lock().take_unseen(&self.workspace.access.secrets);
+
+        if self.terminal.is_some() {
+            write_to_terminal(&take_messages());
+        } else if prompt_start.elapsed() > MAX_UNSEEN_MESSAGE && !take_messages().is_empty() {
+            return Err(GitError::needs_prompt(subcommand));
+        }
+        Ok(())
+    }
+}

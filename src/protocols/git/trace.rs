@@ -1,0 +1,205 @@
+//! Reads git's traces, which show which credential helpers run, and which logins were sent.
+//!
+//! Git's messages do not: it "could not read Username" also after a login from `.netrc` was refused.
+
+use std::collections::BTreeSet;
+use std::io::{BufRead as _, BufReader, Read as _};
+use std::path::Path;
+
+use serde::Deserialize;
+use tokio::process::Command;
+
+use provender_foundation::fs::{DiskError, RootedPath, open_file};
+
+use crate::git::command::write_private;
+
+/// Git logs in during its first few requests.
+const MAX_TRACE_LEN: u64 = 4 << 20;
+
+const PROXY_SETTINGS: &str = "git's `http.proxy`, `HTTPS_PROXY` or `http_proxy`";
+
+/// The traces of the last command in a workspace.
+#[derive(Clone)]
+pub(super) struct Trace {
+    events: RootedPath,
+    http: RootedPath,
+}
+
+/// What git's credential helpers and askpass programs have done so far.
+#[derive(Default)]
+pub(super) struct Helpers {
+    /// By the session of their parent, and their number there.
+    running: BTreeSet<(String, u64)>,
+    /// The last one that was asked for a login, for messages.
+    last_asked: Option<String>,
+    /// Whether one was told that the server has accepted the login.
+    pub(super) is_accepted: bool,
+}
+
+/// The start or the end of a child process (git's `api-trace2`).
+#[derive(Deserialize)]
+struct ChildEvent {
+    sid: String,
+    child_id: u64,
+    /// Only at the start.
+    argv: Option<Vec<String>>,
+}
+
+/// What git has sent over HTTP, and the last response.
+#[derive(Default)]
+pub(super) struct Exchange {
+    status: Option<u16>,
+    pub(super) location: Option<String>,
+    has_authorization: bool,
+    /// Whether curl has made that header from a login.
+    has_login: bool,
+    has_proxy_login: bool,
+}
+
+impl Trace {
+    pub(super) fn new(workspace: &RootedPath) -> Self {
+        Self { events: workspace.join("events"), http: workspace.join("trace") }
+    }
+
+    /// Empties the traces, and makes `command` write them.
+    pub(super) fn start(&self, command: &mut Command) -> Result<(), DiskError> {
+        for (variable, file) in [("GIT_TRACE2_EVENT", &self.events), ("GIT_TRACE_CURL", &self.http)]
+        {
+            write_private(file, "")?;
+            command.env(variable, file.unchecked());
+        }
+
+        command.env("GIT_TRACE_CURL_NO_DATA", "1").env("GIT_TRACE_REDACT", "1");
+        Ok(())
+    }
+
+    /// The size of the trace that a server can fill, in bytes.
+    pub(super) fn size(&self) -> u64 {
+        self.http.unchecked().metadata().map_or(0, |metadata| metadata.len())
+    }
+
+    pub(super) fn helpers(&self) -> Helpers {
+        let mut helpers = Helpers::default();
+        for event in read_lines(&self.events).flat_map(|line| serde_json::from_str(&line)) {
+            helpers.record(event);
+        }
+        helpers
+    }
+
+    pub(super) fn last_exchange(&self) -> Exchange {
+        let mut exchange = Exchange::default();
+        for line in read_lines(&self.http) {
+            exchange.record(&line);
+        }
+        exchange
+    }
+
+    /// What to do if a web server or a proxy has refused git.
+    pub(super) fn login_hint(&self, login: LoginFacts) -> Option<String> {
+        let exchange = self.last_exchange();
+        let source = self.login_source(&exchange, login);
+
+        Some(match (exchange.status?, exchange.has_authorization) {
+            (407, _) if exchange.has_proxy_login => format!("the proxy refuses the user name and password from {PROXY_SETTINGS}; correct them there"),
+            (407, _) => format!("the proxy needs a login, and git sent none; check its URL in {PROXY_SETTINGS}"),
+            (401, true) => format!("the server refuses the login from {source}; correct it there"),
+            (403 | 404, true) => format!("check the URL; the login from {source} may lack access to this repository"),
+            (401, false) => "git has no login that this server takes; add one to a credential helper or to `~/.netrc`, or type it in a terminal".to_owned(),
+            _ => return None,
+        })
+    }
+
+    /// Completes "the login from".
+    fn login_source(&self, exchange: &Exchange, login: LoginFacts) -> String {
+        if !exchange.has_login {
+            return "git's `http.extraHeader`".to_owned();
+        }
+
+        let helper = if login.is_unanswered { None } else { self.helpers().last_asked };
+        match helper {
+            Some(helper) if login.may_prompt => format!("{helper} or the prompt"),
+            Some(helper) => helper,
+            None if login.may_prompt && !login.is_unanswered => "the prompt".to_owned(),
+            None if login.is_in_address => "the address".to_owned(),
+            None => "`~/.netrc` or git's `url.*.insteadOf`".to_owned(),
+        }
+    }
+}
+
+/// What the traces do not show about a login.
+#[derive(Clone, Copy)]
+pub(super) struct LoginFacts {
+    pub(super) is_in_address: bool,
+    pub(super) may_prompt: bool,
+    /// Whether git has asked for a login, and got none.
+    pub(super) is_unanswered: bool,
+}
+
+impl Helpers {
+    pub(super) fn is_running(&self) -> bool {
+        !self.running.is_empty()
+    }
+
+    fn record(&mut self, event: ChildEvent) {
+        let id = (event.sid, event.child_id);
+        let Some(arguments) = event.argv else {
+            self.running.remove(&id);
+            return;
+        };
+
+        match arguments.as_slice() {
+            [script] => match script.rsplit_once(' ') {
+                Some((helper, "get")) => self.last_asked = Some(describe_helper(helper)),
+                Some((_, "store")) => self.is_accepted = true,
+                Some((_, "erase")) => {}
+                _ => return,
+            },
+            [_, question]
+                if matches!(question.split_once(" for "), Some(("Username" | "Password", _))) =>
+            {
+                self.last_asked = Some("`GIT_ASKPASS` or `core.askPass`".to_owned());
+            }
+            _ => return,
+        }
+        self.running.insert(id);
+    }
+}
+
+impl Exchange {
+    fn record(&mut self, line: &str) {
+        if let Some((_, header)) = line.split_once("<= Recv header: ") {
+            let (name, value) = header.split_once([':', ' ']).unwrap_or_default();
+            if name.starts_with("HTTP/") {
+                self.status = value.split_whitespace().next().and_then(|code| code.parse().ok());
+            } else if name.eq_ignore_ascii_case("location") {
+                self.location = Some(value.trim().to_owned());
+            }
+        } else if let Some((_, header)) = line.split_once("=> Send header: ") {
+            let (name, _) = header.split_once(':').unwrap_or_default();
+            self.has_authorization |= name.eq_ignore_ascii_case("authorization");
+            self.has_proxy_login |= name.eq_ignore_ascii_case("proxy-authorization");
+        } else {
+            self.has_login |= line.contains("== Info: Server auth using");
+        }
+    }
+}
+
+/// Leaves out arguments and shell code, which may contain a password (promise 5).
+fn describe_helper(command: &str) -> String {
+    let named = command.strip_prefix("git credential-");
+    let program = named.unwrap_or(command).split(' ').next().unwrap_or_default();
+
+    if named.is_some() || Path::new(program).is_absolute() {
+        return format!("git's credential helper `{program}`");
+    }
+    "git's `credential.helper`".to_owned()
+}
+
+/// A trace that cannot be read has no lines.
+fn read_lines(file: &RootedPath) -> impl Iterator<Item = String> {
+    let readers = open_file(file.unchecked())
+        .into_iter()
+        .map(|file| BufReader::new(file.take(MAX_TRACE_LEN)));
+    let lines = readers.flat_map(|reader| reader.split(b'\n').map_while(Result::ok));
+    lines.map(|line| String::from_utf8_lossy(&line).into_owned())
+}
