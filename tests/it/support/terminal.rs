@@ -2,9 +2,11 @@
 
 use std::fs::File;
 use std::io::{Read, Write};
+use std::os::fd::OwnedFd;
 use std::process::{Child, Command, Stdio};
 
 use rustix::pty::{OpenptFlags, ioctl_tiocgptpeer, openpt, unlockpt};
+use rustix::termios::{Winsize, tcsetwinsize};
 
 use super::process::Outcome;
 
@@ -31,12 +33,31 @@ pub fn run_until_shown(command: Command, text: &str, action: impl FnOnce()) -> O
     finish(child, screen, shown)
 }
 
-/// Returns the program and the other end of its terminal.
-fn start(mut command: Command) -> (Child, File) {
+/// What a terminal of this width shows of standard output and standard error.
+pub fn screen(mut command: Command, width: u16) -> String {
+    let (screen, terminal) = open();
+    let size = Winsize { ws_row: 40, ws_col: width, ws_xpixel: 0, ws_ypixel: 0 };
+    tcsetwinsize(&screen, size).expect("set the size of the terminal");
+
+    command.env("NO_COLOR", "1").stdout(terminal.try_clone().expect("clone the terminal"));
+    let child = command.stderr(terminal).spawn().expect("start the program");
+    drop(command);
+
+    finish(child, screen, Vec::new()).stderr.replace('\r', "")
+}
+
+/// Returns our end of a new terminal, and that of the program.
+fn open() -> (File, OwnedFd) {
     let flags = OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC;
     let screen = File::from(openpt(flags).expect("open a terminal"));
     unlockpt(&screen).expect("unlock the terminal");
     let terminal = ioctl_tiocgptpeer(&screen, flags).expect("open its other end");
+    (screen, terminal)
+}
+
+/// Returns the program and the other end of its terminal.
+fn start(mut command: Command) -> (Child, File) {
+    let (screen, terminal) = open();
 
     command
         .stdin(terminal.try_clone().expect("clone the terminal"))

@@ -98,34 +98,13 @@ fn errors_that_differ_only_in_the_root_module_are_printed_once() {
 #[cfg(target_os = "linux")]
 #[test]
 fn no_line_is_wider_than_the_terminal() {
-    use std::io::Read;
-
-    use rustix::pty::{OpenptFlags, ioctl_tiocgptpeer, openpt, unlockpt};
-    use rustix::termios::{Winsize, tcsetwinsize};
-
     const WIDTH: u16 = 50;
 
     let fixture = five_roots();
     for command in ["verify", "lock", "install", "outdated", "list"] {
-        let flags = OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC;
-        let mut screen = std::fs::File::from(openpt(flags).unwrap());
-        unlockpt(&screen).unwrap();
-        let size = Winsize { ws_row: 40, ws_col: WIDTH, ws_xpixel: 0, ws_ypixel: 0 };
-        tcsetwinsize(&screen, size).unwrap();
-        let terminal = ioctl_tiocgptpeer(&screen, flags).unwrap();
+        let process = fixture.cx.command([command, "--recursive", "--no-progress"]);
+        let shown = crate::support::terminal::screen(process, WIDTH);
 
-        let mut process =
-            fixture.cx.command([command, "--recursive", "--no-progress", "--color=never"]);
-        let mut child =
-            process.stdout(terminal.try_clone().unwrap()).stderr(terminal).spawn().unwrap();
-        drop(process);
-
-        let mut shown = Vec::new();
-        // Linux reports the end of a terminal as an error.
-        let _end = screen.read_to_end(&mut shown);
-        child.wait().unwrap();
-
-        let shown = String::from_utf8(shown).unwrap();
         let fits = |line: &str| line.len() <= usize::from(WIDTH) || !line.trim().contains(' ');
         assert!(shown.lines().count() > 2 && shown.lines().all(fits), "{command}:\n{shown}");
     }

@@ -14,6 +14,8 @@ mod paths;
 #[cfg(unix)]
 mod project_file;
 mod root_settings;
+#[cfg(target_os = "linux")]
+mod screens;
 mod tool_choice;
 mod usage;
 #[cfg(target_os = "linux")]

@@ -409,6 +409,21 @@ fn token_in_the_path_of_a_host_block_is_not_shown() {
 }
 
 #[test]
+fn name_in_the_path_of_a_host_block_is_shown_outside_of_its_url() {
+    let mut fixture = Fixture::with_providers([net()]);
+    let url = fixture.registry.url("/k8s-platform/providers/");
+    fixture.cx.config(&format!(
+        "host \"a.example.test\" {{\n services = {{ \"providers.v1\" = \"{url}\" }}\n}}\n"
+    ));
+
+    let outcome =
+        fixture.run(["versions", "-v", "a.example.test/k8s-platform/net"]).expect_code(12);
+
+    assert!(outcome.stderr.contains("a.example.test/k8s-platform/net"), "{outcome}");
+    assert!(outcome.stderr.contains("/***/providers/"), "{outcome}");
+}
+
+#[test]
 fn a_login_of_a_source_is_not_stored() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");

@@ -1,0 +1,67 @@
+//! What a terminal shows: commands that can be pasted, and the versions of modules from git.
+
+use std::fs;
+
+use crate::commands::fixture::Fixture;
+use crate::commands::module_fixture::ModuleFixture;
+use crate::support::terminal;
+
+fn screen(fixture: &Fixture, line: &str, width: u16) -> String {
+    let arguments = ["--no-progress"].into_iter().chain(line.split(' '));
+    terminal::screen(fixture.cx.command(arguments), width)
+}
+
+/// The lines as a shell reads them, with single spaces.
+fn pasted(screen: &str) -> Vec<String> {
+    let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
+    screen.replace("\\\n", "").lines().map(words).collect()
+}
+
+#[test]
+fn commands_in_the_help_can_be_pasted_from_a_narrow_terminal() {
+    let fixture = Fixture::standard();
+
+    for line in ["--help", "install -h", "mirror export -h", "mirror verify --help", "publish -h"] {
+        let [narrow, wide] = [40, 300].map(|width| {
+            let mut lines = pasted(&screen(&fixture, line, width));
+            assert!(lines.iter().all(|line| line.matches('`').count() % 2 == 0), "{lines:#?}");
+
+            lines.retain(|line| line.starts_with("provender "));
+            lines
+        });
+
+        assert!(!wide.is_empty(), "{line}");
+        assert_eq!(narrow, wide);
+    }
+}
+
+#[test]
+fn git_modules_show_their_tag_or_commit_within_80_columns() {
+    let modules = ModuleFixture::new();
+    let long = modules.repository("terraform-azurerm-operationalinsights-workspace");
+    long.commit([("main.tf", "# long\n")], "v1.2.0");
+    let net = modules.repository("net");
+    let old = net.commit([("main.tf", "# one\n")], "first");
+    modules.root(".", [("long", &long.source("?ref=v1.2.0")), ("net", &net.source("?ref=main"))]);
+
+    let assert_shows = |line: &str, texts: &[&str]| {
+        let shown = screen(&modules.fixture, line, 80);
+        assert!(texts.iter().all(|text| shown.contains(text)), "{line}:\n{shown}");
+
+        let fits = |row: &str| row.chars().count() <= 80 || !row.trim().contains(' ');
+        assert!(shown.lines().all(fits), "{line}:\n{shown}");
+    };
+
+    let branch = format!(" main@{}", &old[..7]);
+    for line in ["install", "lock", "list", "tree", "cache info", "mirror --to mirror"] {
+        assert_shows(line, &[" v1.2.0", &branch]);
+    }
+    assert_shows("mirror list --mirror mirror", &[" v1.2.0"]);
+    assert_shows("mirror copy --from mirror --to copy --dry-run", &[" v1.2.0"]);
+
+    fs::write(modules.installed(".", "net/main.tf"), "# changed\n").unwrap();
+    assert_shows("verify", &[&branch]);
+
+    let new = net.commit([("main.tf", "# two\n")], "second");
+    assert_shows("lock --upgrade", &[&format!("{branch} -> main@{}", &new[..7])]);
+}
