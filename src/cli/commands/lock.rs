@@ -31,6 +31,10 @@ pub(crate) struct LockArgs {
     #[arg(long)]
     pub(crate) upgrade: bool,
 
+    /// Let a provider go back to an older version, if its constraints allow no other
+    #[arg(long, conflicts_with = "like_tool", hide_short_help = true)]
+    pub(crate) allow_downgrade: bool,
+
     /// Remove unused providers, even if a backend's state or another workspace may need them
     #[arg(long, conflicts_with_all = ["addresses", "modules_only"], hide_short_help = true)]
     pub(crate) prune: bool,
@@ -98,6 +102,7 @@ impl LockArgs {
             addresses: &self.addresses,
             scope: DependencyScope::from_flags(self.providers_only, self.modules_only),
             is_upgrade: self.upgrade,
+            allows_downgrade: self.allow_downgrade,
             rules: self.rules(),
         };
 

@@ -24,6 +24,8 @@ pub struct LockSelection<'a> {
     pub scope: DependencyScope,
     /// `--upgrade`: selects the newest versions that the constraints allow.
     pub is_upgrade: bool,
+    /// `--allow-downgrade`: a provider gets an older version if its constraints need one.
+    pub allows_downgrade: bool,
     pub rules: LockRules<'a>,
 }
 
@@ -118,6 +120,9 @@ pub async fn lock(
         is_upgrade: selection.is_upgrade,
         unused_entries,
         rejected_versions: match selection.rules {
+            LockRules::Default | LockRules::Prune if selection.allows_downgrade => {
+                RejectedVersions::RaiseOrLower
+            }
             LockRules::Default | LockRules::Prune => RejectedVersions::Raise,
             LockRules::LikeTool { .. } => RejectedVersions::Refuse,
         },

@@ -30,6 +30,8 @@ pub(crate) enum RejectedVersions {
     Refuse,
     /// It gets a newer version, of the same major version if one fits.
     Raise,
+    /// Like `Raise`, but it gets an older version if no newer one fits.
+    RaiseOrLower,
 }
 
 /// The dependencies that get their newest allowed version, whatever is locked.

@@ -89,10 +89,12 @@ impl ProviderSelection<'_> {
                 .filter(|version| pinned.map_or(!may_move, |pinned| pinned == *version));
             let pinned = pinned.filter(|_| inherited.is_none());
 
-            let may_rise = self.pins.rejected_versions == RejectedVersions::Raise
-                && !required.lacks_constraints();
+            let policy = self.pins.rejected_versions;
             let (locked, rejected) = match pinned {
-                Some(pinned) if may_rise && can_rise(addr, constraints, pinned, rules) => {
+                Some(pinned)
+                    if !required.lacks_constraints()
+                        && can_replace(addr, constraints, pinned, rules, policy) =>
+                {
                     (None, Some(pinned))
                 }
                 pinned => (pinned, None),
@@ -108,6 +110,7 @@ impl ProviderSelection<'_> {
                 locked: locked_version(addr, constraints, locked, rules, self.resolved.tool),
                 previous,
                 rejected,
+                policy,
                 inherited,
             });
         }
@@ -130,8 +133,9 @@ struct VersionQuery<'r> {
     locked: Result<Option<Version>, Diagnostic>,
     /// The version that is locked now, whether it stays or not.
     previous: Option<&'r Version>,
-    /// The locked version, if it no longer fits and only a newer one may replace it.
+    /// The locked version, if it no longer fits and `policy` lets another one replace it.
     rejected: Option<&'r Version>,
+    policy: RejectedVersions,
     /// The version that the source of a unit locks, if that is the one to select.
     inherited: Option<&'r Version>,
 }
@@ -189,15 +193,23 @@ pub(crate) fn source_version_error(
     cause.context(format!("the unit's source locks `{addr}` {version}")).hint(hint)
 }
 
-/// Whether `locked` no longer fits, and a newer version could. Only the user replaces a denied one.
-fn can_rise(
+/// Whether `locked` no longer fits, and `policy` admits a version that could. Only the user replaces
+/// a denied one.
+fn can_replace(
     addr: &ProviderAddr,
     constraints: &VersionConstraints,
     locked: &Version,
     rules: &ReleaseRules,
+    policy: RejectedVersions,
 ) -> bool {
-    !constraints.allows(locked, Prereleases::ExactOnly)
-        && constraints.allows_newer_than(locked)
+    let is_admitted = match policy {
+        RejectedVersions::Refuse => false,
+        RejectedVersions::Raise => constraints.allows_newer_than(locked),
+        RejectedVersions::RaiseOrLower => true,
+    };
+
+    is_admitted
+        && !constraints.allows(locked, Prereleases::ExactOnly)
         && rules.check_provider(addr, locked).is_ok()
 }
 
@@ -305,7 +317,7 @@ impl VersionQuery<'_> {
 
         let version = candidates.select_newest(constraints).await?;
         match self.rejected {
-            Some(rejected) if version < *rejected => {
+            Some(rejected) if version < *rejected && self.policy == RejectedVersions::Raise => {
                 let error = ExitCode::Difference.error(format!(
                     "the lock file selects `{addr}` {rejected}, but only older versions match `{constraints}`"
                 ));
