@@ -15,7 +15,7 @@ use crate::session::{CommandOptions, Session};
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct LockArgs {
     /// Lock only these providers, `[HOST/]NAMESPACE/TYPE`; with `--upgrade`, also modules,
-    /// `[HOST/]NAMESPACE/NAME/SYSTEM`, or module calls, e.g. `module.vpc`
+    /// `[HOST/]NAMESPACE/NAME/SYSTEM`, sources as in the module lock, or module calls, e.g. `module.vpc`
     #[arg(value_name = "ADDRESS")]
     pub(crate) addresses: Vec<String>,
 

@@ -161,6 +161,10 @@ impl LockTargets {
     fn parse(context: &RunContext<'_>, selection: &LockSelection<'_>) -> Result<Self, Diagnostic> {
         let mut targets = Self::default();
         for text in selection.addresses {
+            if selection.is_upgrade && text.contains("://") {
+                targets.modules.push(ModuleSelector::Source(text.clone()));
+                continue;
+            }
             if text.contains('@') {
                 return Err(version_error(text));
             }

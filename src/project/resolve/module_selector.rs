@@ -9,6 +9,8 @@ pub(crate) enum ModuleSelector {
     Call(String),
     /// The address of a module in a registry, with its host.
     Address(String),
+    /// Another source, exactly as the module lock has it.
+    Source(String),
 }
 
 impl ModuleSelector {
@@ -23,6 +25,7 @@ impl ModuleSelector {
         let (name, text, separator) = match self {
             Self::Call(name) => (name, key, '.'),
             Self::Address(name) => (name, source, '/'),
+            Self::Source(name) => return name == source,
         };
 
         let rest = text.strip_prefix(name.as_str());
@@ -34,7 +37,7 @@ impl fmt::Display for ModuleSelector {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Call(key) => write!(f, "module.{}", key.replace('.', ".module.")),
-            Self::Address(address) => f.write_str(address),
+            Self::Address(address) | Self::Source(address) => f.write_str(address),
         }
     }
 }
