@@ -23,6 +23,7 @@ mod operands;
 mod output;
 mod panics;
 mod run;
+mod run_arguments;
 mod runtime;
 mod serve_variables;
 mod session;

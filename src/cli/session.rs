@@ -14,6 +14,7 @@ use provender_settings::Environment;
 
 use crate::args::{GlobalArgs, KeyArgs, RootArgs, ToolName, VariableArgs};
 use crate::output::{Abbreviations, Format, Printer, ProgressReporter};
+use crate::run_arguments::{OwnArguments, run_arguments};
 
 /// The settings and clients of a run, and its printer.
 pub(crate) struct Session<'e> {
@@ -43,18 +44,13 @@ impl<'e> Session<'e> {
         if args.format != Format::Json {
             shorten_paths_in(&working_dir);
         }
-        Abbreviations {
-            search_dir: Some(options.dir()),
-            tool: None,
-            is_verbose: args.verbose > 0,
-            all_roots: None,
-        }
-        .install();
+        Abbreviations { search_dir: Some(options.dir()), tool: None, is_verbose: args.verbose > 0 }
+            .install();
 
         let console = Arc::new(printer.clone());
         let context = MirrorContext::new(&options, environment, console)?;
 
-        Abbreviations::set_all_roots(context.settings.root_options(&context.dir));
+        run_arguments(&command.own, &options, &context).install();
         Ok(Self { context, printer })
     }
 }
@@ -84,6 +80,8 @@ impl Console for Printer {
 /// The options of a command that its session needs. The default suits a command without any.
 #[derive(Default)]
 pub(crate) struct CommandOptions<'a> {
+    /// What a hint repeats if it suggests the same command.
+    pub(crate) own: OwnArguments,
     /// Values for the variables of root modules.
     pub(crate) variables: &'a [VariableArg],
     /// The environment variables that Terragrunt units may read.

@@ -15,6 +15,7 @@ use provender_project::{
 
 use crate::args::{KeyArgs, PreviewArgs, RootArgs, SourceArgs, VariableArgs};
 use crate::output::AnyReport;
+use crate::run_arguments::OwnArguments;
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
@@ -90,6 +91,11 @@ pub(crate) struct InstallArgs {
 impl InstallArgs {
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
+            own: OwnArguments::new("install", &[], &self.platform)
+                .flag("--upgrade", self.upgrade)
+                .flag("--locked", self.locked)
+                .flag("--providers-only", self.providers_only)
+                .flag("--modules-only", self.modules_only),
             expiry: self.expiry,
             source: self.source.source(),
             ..CommandOptions::for_roots(&self.roots, &self.variables)

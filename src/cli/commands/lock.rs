@@ -8,6 +8,7 @@ use provender_packages::report::WriteMode;
 use provender_project::{DependencyScope, LockOptions, LockReport, LockRules, LockSelection, lock};
 
 use crate::args::{KeyArgs, MissingPlatform, PreviewArgs, RootArgs, SourceArgs, VariableArgs};
+use crate::run_arguments::OwnArguments;
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
@@ -88,6 +89,13 @@ pub(crate) struct LockArgs {
 impl LockArgs {
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
+            own: OwnArguments::new("lock", &self.addresses, &self.platform)
+                .flag("--upgrade", self.upgrade)
+                .flag("--allow-downgrade", self.allow_downgrade)
+                .flag("--prune", self.prune)
+                .flag("--providers-only", self.providers_only)
+                .flag("--modules-only", self.modules_only)
+                .flag("--missing-platform skip", self.missing_platform == MissingPlatform::Skip),
             expiry: self.expiry,
             platforms: &self.platform,
             source: self.source.source(),

@@ -10,6 +10,7 @@ use provender_project::{
 use crate::args::{KeyArgs, MissingPlatform, PreviewArgs, RootArgs, SourceArgs, VariableArgs};
 use crate::commands::lock::lock_options;
 use crate::output::Format;
+use crate::run_arguments::OwnArguments;
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
@@ -61,6 +62,10 @@ pub(crate) struct UpgradeArgs {
 impl UpgradeArgs {
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
+            own: OwnArguments::new("upgrade", &self.addresses, &self.platform)
+                .values("except", &self.except)
+                .flag("--major", self.major)
+                .flag("--missing-platform skip", self.missing_platform == MissingPlatform::Skip),
             expiry: self.expiry,
             platforms: &self.platform,
             source: self.source.source(),

@@ -11,6 +11,7 @@ use provender_packages::report::VerifyReport;
 use provender_project::{VerifyTarget, verify};
 
 use crate::args::{KeyArgs, RootArgs, SourceArgs, VariableArgs};
+use crate::run_arguments::OwnArguments;
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
@@ -59,6 +60,7 @@ pub(crate) struct VerifyArgs {
 impl VerifyArgs {
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
+            own: OwnArguments::new("verify", &[], &self.platform),
             expiry: self.expiry,
             platforms: &self.platform,
             source: self.source.source(),

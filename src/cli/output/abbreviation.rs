@@ -9,7 +9,6 @@ use std::path::PathBuf;
 use parking_lot::RwLock;
 
 use provender_foundation::address::{Tool, short_source, split_query};
-use provender_foundation::diagnostic::HintTarget;
 use provender_packages::report::pluralize;
 
 /// How many names a list shows without `-v`.
@@ -24,7 +23,7 @@ const DELIMITERS: [char; 6] = ['`', ' ', ',', ')', ':', ';'];
 
 /// The abbreviations of this process.
 static CURRENT: RwLock<Abbreviations> =
-    RwLock::new(Abbreviations { search_dir: None, tool: None, is_verbose: false, all_roots: None });
+    RwLock::new(Abbreviations { search_dir: None, tool: None, is_verbose: false });
 
 /// What the output leaves out.
 #[derive(Debug)]
@@ -35,8 +34,6 @@ pub(crate) struct Abbreviations {
     pub(crate) tool: Option<Tool>,
     /// Whether lists are complete.
     pub(crate) is_verbose: bool,
-    /// The options that select the root modules of the run.
-    pub(crate) all_roots: Option<HintTarget>,
 }
 
 impl Abbreviations {
@@ -48,11 +45,6 @@ impl Abbreviations {
     /// Changes the tool, once the tools of the root modules are known.
     pub(crate) fn set_tool(tool: Option<Tool>) {
         CURRENT.write().tool = tool;
-    }
-
-    /// Sets [`Self::all_roots`], once the project file has been read.
-    pub(crate) fn set_all_roots(options: HintTarget) {
-        CURRENT.write().all_roots = Some(options);
     }
 }
 
@@ -79,21 +71,6 @@ pub(super) fn unversioned_source(source: &str) -> String {
 /// The directory of the root module with this name.
 pub(super) fn root_module_dir(name: &str) -> Option<PathBuf> {
     CURRENT.read().search_dir.as_ref().map(|dir| dir.join(name))
-}
-
-/// How a command in a hint selects the root modules with these names.
-pub(super) fn select_roots(names: Vec<String>) -> HintTarget {
-    let full_search = HintTarget::Run { is_recursive: true, options: Vec::new() };
-    if select_all_roots() == Some(full_search) {
-        HintTarget::Found(names)
-    } else {
-        HintTarget::Named(names)
-    }
-}
-
-/// How a command in a hint selects all root modules of the run.
-pub(super) fn select_all_roots() -> Option<HintTarget> {
-    CURRENT.read().all_roots.clone()
 }
 
 /// Whether `-v` is given.

@@ -1,65 +1,86 @@
 //! Splits an error into its parts, so that text and JSON show the same.
+//!
+//! JSON has each error. Text has one for all errors with the same cause; `-v` shows each of those
+//! that differ in more than their root module.
 
-use std::collections::HashMap;
-use std::path::{MAIN_SEPARATOR, PathBuf};
+use std::collections::{BTreeSet, HashMap};
+use std::hash::Hash;
+use std::path::MAIN_SEPARATOR;
 
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, Hint, HintTarget, Problem, Scope, Snippet, UserDisplay,
+    Diagnostic, ExitCode, Hint, HintTarget, Problem, ReasonKind, Scope, Snippet, UserDisplay,
 };
-use provender_packages::report::pluralize;
 
-use crate::output::abbreviation::{format_list, root_module_dir, select_all_roots, select_roots};
+use crate::output::abbreviation::{format_list, is_verbose, root_module_dir};
+use crate::output::reasons::{fact_lines, headline, in_roots, package_list};
 
+#[derive(Default)]
 pub(super) struct ErrorReport {
     pub(super) message: String,
     /// Outermost first. A cause that repeats the end of the previous message is left out.
     pub(super) causes: Vec<String>,
-    /// The problems in a file, if the error has several locations in it.
+    /// The problems in a file, or the packages that have the error.
     pub(super) problems: Vec<Problem>,
     /// The line that the error is about, unless it has several `problems`.
     pub(super) snippet: Option<Snippet>,
     pub(super) hints: Vec<String>,
-    /// Set if service discovery of a host failed: the index of the first cause that is shared by
-    /// all requests to this host.
-    pub(super) host_cause_index: Option<usize>,
 }
 
-/// The root modules of a run that have the same error.
-struct AffectedRoots<'e> {
-    verb: &'static str,
-    /// The error of the first root module, without the context that names that root module.
-    cause: &'e Diagnostic,
-    /// The directory of the first root module.
-    dir: Option<PathBuf>,
-    /// The names of the root modules.
-    roots: Vec<String>,
-    /// The location of the error in each root module.
-    locations: Vec<String>,
+/// Equal for the errors that are printed as one.
+#[derive(PartialEq, Eq, Hash)]
+enum GroupKey<'e> {
+    Reason(&'e ReasonKind, ExitCode),
+    /// The messages of an error in one of several root modules, without its paths and locations.
+    Messages(Vec<String>),
+    Error(&'e Diagnostic),
 }
 
-impl<'e> AffectedRoots<'e> {
-    /// The root module that `error` is about; `None` if the run has only one.
-    fn from_error(error: &'e Diagnostic) -> Option<Self> {
-        let (Some(Scope::Root { verb, dir }), Some(cause)) = (error.scope(), error.chain().nth(1))
-        else {
-            return None;
-        };
-
-        let locations = cause.location().iter().map(ToString::to_string).collect();
-        Some(Self { verb, cause, dir: root_module_dir(dir), roots: vec![dir.clone()], locations })
+impl<'e> GroupKey<'e> {
+    fn new(error: &'e Diagnostic) -> Self {
+        match error.reason() {
+            Some(reason) if !is_verbose() => Self::Reason(&reason.kind, error.exit_code()),
+            Some(_) | None => Self::from_messages(error),
+        }
     }
 
-    /// The messages without locations and without the directory of the root module, which are the
-    /// same for all affected root modules.
-    fn reason(&self) -> Vec<String> {
-        let causes = self.cause.chain().skip(1).map(ToString::to_string);
-        let without_dir = |message: String| match &self.dir {
-            Some(dir) => remove_dir(&message, &dir.user_display().to_string()),
+    fn from_messages(error: &'e Diagnostic) -> Self {
+        let Some(root) = root_name(error) else { return Self::Error(error) };
+        let dir = root_module_dir(root).map(|dir| dir.user_display().to_string());
+        let without_dir = |message: String| match &dir {
+            Some(dir) => remove_dir(&message, dir),
             None => message,
         };
 
-        std::iter::once(self.cause.message_citing("")).chain(causes).map(without_dir).collect()
+        let error = without_root(error);
+        let causes = error.chain().skip(1).map(ToString::to_string);
+        let messages = std::iter::once(error.message_citing("")).chain(causes);
+        Self::Messages(messages.map(without_dir).collect())
     }
+}
+
+/// The root module that `error` is about; `None` if the run has only one.
+fn root_name(error: &Diagnostic) -> Option<&str> {
+    if let Some(Scope::Root { dir, .. }) = error.scope() { Some(dir) } else { None }
+}
+
+/// `error` without the context that names its root module.
+fn without_root(error: &Diagnostic) -> &Diagnostic {
+    root_name(error).and(error.chain().nth(1)).unwrap_or(error)
+}
+
+/// The items with equal keys, in order of first appearance.
+fn group_by<T: Copy, K: Eq + Hash>(items: &[T], key: impl Fn(T) -> K) -> Vec<Vec<T>> {
+    let mut groups: Vec<Vec<T>> = Vec::new();
+    let mut indices = HashMap::new();
+    for &item in items {
+        let index = *indices.entry(key(item)).or_insert(groups.len());
+        match groups.get_mut(index) {
+            Some(group) => group.push(item),
+            None => groups.push(vec![item]),
+        }
+    }
+
+    groups
 }
 
 /// A key for comparing messages: `message` with its paths relative to `dir`. A module name that
@@ -73,24 +94,19 @@ fn remove_dir(message: &str, dir: &str) -> String {
     key
 }
 
-/// The option that the commands in the hints of `error` need.
-fn root_option(error: &Diagnostic) -> Option<HintTarget> {
-    match error.scope()? {
-        Scope::Root { dir, .. } => Some(select_roots(vec![dir.clone()])),
-        Scope::Roots(dirs) => Some(select_roots(dirs.clone())),
-        Scope::AllRoots => select_all_roots(),
-        Scope::Host | Scope::Package => None,
+/// The hints of `errors`, with commands for all their root modules.
+fn hint_texts(errors: &[&Diagnostic]) -> Vec<String> {
+    let mut hints = Vec::new();
+    for error in errors {
+        for mut hint in error.hints() {
+            if let Some(Scope::Roots(dirs)) = error.scope() {
+                hint = hint.for_roots(&HintTarget::Found(dirs.clone()));
+            }
+            hints.push((hint, root_name(error)));
+        }
     }
-}
 
-/// The hints of `error`, with commands that select the root modules `roots`.
-fn hint_texts(error: &Diagnostic, roots: Option<&HintTarget>) -> Vec<String> {
-    let complete = |hint: Hint| match roots {
-        Some(option) => hint.for_roots(option).to_string(),
-        None => hint.to_string(),
-    };
-
-    error.hints().into_iter().map(complete).collect()
+    Hint::merge(hints).iter().map(ToString::to_string).collect()
 }
 
 impl ErrorReport {
@@ -100,8 +116,7 @@ impl ErrorReport {
             causes: Vec::new(),
             problems: Vec::new(),
             snippet: error.chain().find_map(Diagnostic::snippet).cloned(),
-            hints: hint_texts(error, root_option(error).as_ref()),
-            host_cause_index: None,
+            hints: hint_texts(&[error]),
         };
 
         let mut last = report.message.clone();
@@ -110,11 +125,6 @@ impl ErrorReport {
                 report.problems.extend_from_slice(cause.problems());
                 report.snippet = None;
                 continue;
-            }
-
-            if cause.scope() == Some(&Scope::Host) {
-                // The previous cause already names the host.
-                report.host_cause_index = report.causes.len().checked_sub(1);
             }
 
             let message = cause.to_string();
@@ -127,99 +137,80 @@ impl ErrorReport {
         report
     }
 
-    /// One report for each error. An error that several root modules share is reported once, with
-    /// their names. Further calls of a module package that has failed are only counted.
+    /// One report for each cause. Further calls of a module package that has failed are left out.
     pub(super) fn deduplicate<'e>(errors: impl IntoIterator<Item = &'e Diagnostic>) -> Vec<Self> {
         let (further_calls, errors): (Vec<_>, Vec<_>) = errors
             .into_iter()
             .partition(|error| error.chain().any(|cause| cause.scope() == Some(&Scope::Package)));
+        let errors = if errors.is_empty() { further_calls } else { errors };
 
-        let mut distinct: Vec<(&Diagnostic, Option<AffectedRoots<'_>>)> = Vec::new();
-        let mut index_by_reason = HashMap::new();
-        for error in errors {
-            let Some(affected) = AffectedRoots::from_error(error) else {
-                distinct.push((error, None));
-                continue;
-            };
+        group_by(&errors, GroupKey::new).iter().map(|group| Self::for_group(group)).collect()
+    }
 
-            let index = *index_by_reason.entry(affected.reason()).or_insert(distinct.len());
-            match distinct.get_mut(index) {
-                Some((_, Some(all))) => {
-                    all.roots.extend(affected.roots);
-                    // Root modules may share the file that has the error.
-                    let mut locations = affected.locations;
-                    locations.retain(|location| !all.locations.contains(location));
-                    all.locations.extend(locations);
-                }
-                Some((_, None)) | None => distinct.push((error, Some(affected))),
+    fn for_group(errors: &[&Diagnostic]) -> Self {
+        let has_variants = || group_by(errors, GroupKey::from_messages).len() > 1;
+
+        // A difference is the result of a check, so it is never reported as "cannot ...".
+        let report = match GroupKey::new(errors[0]) {
+            GroupKey::Reason(kind, code) if code == ExitCode::Difference || has_variants() => {
+                Self::for_reason(kind, errors)
             }
-        }
-
-        distinct
-            .into_iter()
-            .map(|(error, affected)| Self::with_affected_roots(error, affected))
-            .chain(Self::for_further_calls(further_calls.len()))
-            .collect()
+            GroupKey::Reason(..) | GroupKey::Messages(_) | GroupKey::Error(_) => {
+                Self::for_roots(errors)
+            }
+        };
+        Self { hints: hint_texts(errors), ..report }
     }
 
-    fn for_further_calls(count: usize) -> Option<Self> {
-        if count == 0 {
-            return None;
-        }
+    /// The report of errors with a reason of the same `kind`, without hints.
+    fn for_reason(kind: &ReasonKind, errors: &[&Diagnostic]) -> Self {
+        let with_roots: Vec<_> = errors.iter().map(|error| (*error, root_name(error))).collect();
+        let message = headline(kind) + &in_roots(with_roots.iter().filter_map(|(_, root)| *root));
+        let first = Self::new(without_root(errors[0]));
 
-        let calls = pluralize(count, "more module call");
-        let error = ExitCode::Local.error(format!("{calls} failed for the same reason"));
-        Some(Self::new(&error))
+        let (lines, mut report) = match kind {
+            ReasonKind::Host(_) => (vec![package_list(errors)], first),
+            ReasonKind::Module { .. } => (Vec::new(), first),
+            ReasonKind::OutdatedLocks
+            | ReasonKind::NotInstalled
+            | ReasonKind::ChangedModule
+            | ReasonKind::Denied
+            | ReasonKind::MissingPlatform => {
+                let is_shared =
+                    errors.iter().all(|error| Self::new(error).problems == first.problems);
+                let problems = if is_shared { first.problems } else { Vec::new() };
+                (fact_lines(&with_roots), Self { problems, ..Self::default() })
+            }
+        };
+
+        let lines = lines.into_iter().map(|message| Problem { message, snippet: None });
+        report.problems.splice(..0, lines);
+        Self { message, ..report }
     }
 
-    /// The report of `error`, which names the root modules if there are several.
-    fn with_affected_roots(error: &Diagnostic, affected: Option<AffectedRoots<'_>>) -> Self {
-        let mut report = Self::new(error);
+    /// The report of errors that differ only in their root module.
+    fn for_roots(errors: &[&Diagnostic]) -> Self {
+        let mut report = Self::new(errors[0]);
+        let roots: BTreeSet<_> = errors.iter().copied().filter_map(root_name).collect();
+        let (Some(Scope::Root { verb, .. }), 2..) = (errors[0].scope(), roots.len()) else {
+            return report;
+        };
 
-        if let Some(AffectedRoots { verb, cause, roots, locations, .. }) = affected
-            && roots.len() > 1
+        let names: Vec<_> = roots.iter().map(|root| format!("`{root}`")).collect();
+        report.message = format!("cannot {verb} the root modules {}", format_list(&names));
+        report.snippet = None;
+
+        // Root modules may share the file that has the error.
+        let locations = errors.iter().filter_map(|error| without_root(error).location());
+        let locations: BTreeSet<_> = locations.map(ToString::to_string).collect();
+        if !locations.is_empty()
+            && let Some(first) = report.causes.first_mut()
         {
-            let names: Vec<_> = roots.iter().map(|root| format!("`{root}`")).collect();
-            report.message = format!("cannot {verb} the root modules {}", format_list(&names));
-            report.hints = hint_texts(error, Some(&select_roots(roots)));
-            report.snippet = None;
-            if !locations.is_empty()
-                && let Some(first) = report.causes.first_mut()
-            {
-                *first = cause.message_citing(&format_list(&locations));
-            }
+            *first =
+                without_root(errors[0]).message_citing(&format_list(&Vec::from_iter(locations)));
         }
 
         report
-    }
-
-    /// Groups errors with the same failed host, in order of first appearance.
-    pub(super) fn group_by_host(reports: Vec<Self>) -> Vec<Vec<Self>> {
-        let mut groups: Vec<Vec<Self>> = Vec::new();
-        let mut group_indices = HashMap::new();
-        for report in reports {
-            let mut index = groups.len();
-            if let Some(start) = report.host_cause_index {
-                let causes = report.causes[start..].to_vec();
-                index = *group_indices.entry(causes).or_insert(index);
-            }
-
-            match groups.get_mut(index) {
-                Some(group) => group.push(report),
-                None => groups.push(vec![report]),
-            }
-        }
-
-        let shared = groups.iter_mut().filter(|group| group.len() > 1);
-        shared.flatten().for_each(Self::join_own_causes);
-        groups
-    }
-
-    /// Moves the causes that are not shared into the message.
-    fn join_own_causes(&mut self) {
-        for cause in self.causes.drain(..self.host_cause_index.unwrap_or_default()) {
-            self.message.extend([": ", &cause]);
-        }
     }
 }
 

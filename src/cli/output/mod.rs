@@ -2,8 +2,8 @@
 //!
 //! A command returns a `Report`, which `report` prints in the chosen format.
 //! `Printer` writes to stdout and stderr, and `Lines` escapes untrusted text for it. `text` and
-//! `json` format the results of commands, `error_report` and `snippet` format errors, and
-//! `progress` draws the bars. `abbreviation`, `wrap`, `table` and `column` make text fit the
+//! `json` format the results of commands, `error_report`, `reasons` and `snippet` format errors,
+//! and `progress` draws the bars. `abbreviation`, `wrap`, `table` and `column` make text fit the
 //! screen. `dialog` and `prompt` read input during a login.
 
 mod abbreviation;
@@ -17,6 +17,7 @@ mod logger;
 mod printer;
 mod progress;
 mod prompt;
+mod reasons;
 mod report;
 mod snippet;
 mod spinner;

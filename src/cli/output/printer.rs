@@ -348,25 +348,25 @@ impl Printer {
 
     /// Prints an error on stderr: message, causes, a blank line, hints.
     pub(crate) fn error(&self, error: &Diagnostic) {
-        self.print_error_group(&[ErrorReport::new(error)]);
+        self.errors([error]);
     }
 
-    /// Prints errors on stderr. An error that several root modules share is printed once, and errors
-    /// caused by the same unreachable host share one explanation.
+    /// Prints one error for each cause on stderr. If there are several, the blank lines stand between
+    /// them, so that each hint stays with its error.
     pub(crate) fn errors<'e>(&self, errors: impl IntoIterator<Item = &'e Diagnostic>) {
-        for group in ErrorReport::group_by_host(ErrorReport::deduplicate(errors)) {
-            self.print_error_group(&group);
+        let reports = ErrorReport::deduplicate(errors);
+        let separator = if reports.len() == 1 { "\n\n" } else { "\n" };
+
+        let texts: Vec<_> =
+            reports.iter().map(|report| self.error_text(report, separator)).collect();
+        if !texts.is_empty() {
+            self.write_stderr_line(&texts.join("\n\n"));
         }
     }
 
-    fn print_error_group(&self, reports: &[ErrorReport]) {
-        let Some(report) = reports.first() else {
-            return;
-        };
-
-        let messages =
-            reports.iter().map(|report| self.labelled("error:", "31;1", &report.message));
-        let mut text = messages.collect::<Vec<_>>().join("\n");
+    /// The escaped lines of an error. `separator` precedes its hints.
+    fn error_text(&self, report: &ErrorReport, separator: &str) -> String {
+        let mut text = self.labelled("error:", "31;1", &report.message);
         for cause in &report.causes {
             text.extend(["\n", &self.message("  caused by: ", cause)]);
         }
@@ -380,15 +380,12 @@ impl Printer {
         }
         text.extend(details.iter().flat_map(|line| ["\n", DETAIL_INDENT, line]));
 
-        if !report.hints.is_empty() {
-            text.push('\n');
-        }
-        for hint in &report.hints {
-            text.push('\n');
+        for (index, hint) in report.hints.iter().enumerate() {
+            text.push_str(if index == 0 { separator } else { "\n" });
             text.push_str(&self.labelled("hint:", "36", hint));
         }
 
-        self.write_stderr_line(&text);
+        text
     }
 
     /// Prints a decision or request with `-v`, or only with `-vv` if `is_debug`.

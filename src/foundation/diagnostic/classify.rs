@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use crate::diagnostic::exit_code::ExitCode;
 use crate::diagnostic::hint::Hint;
+use crate::diagnostic::reason::Reason;
 use crate::diagnostic::value::Diagnostic;
 
 /// The exit code and the hints of a typed error.
@@ -13,6 +14,7 @@ pub struct Classification {
     /// The exit code if this is the only failure.
     pub(crate) exit_code: ExitCode,
     pub hints: Vec<Hint>,
+    reason: Option<Reason>,
     is_permanent: bool,
 }
 
@@ -23,10 +25,19 @@ impl Classification {
         Self { is_permanent, ..self }
     }
 
+    /// See [`Diagnostic::with_reason`].
+    #[must_use]
+    pub fn with_reason(self, reason: Option<Reason>) -> Self {
+        Self { reason, ..self }
+    }
+
     /// A diagnostic with the message and the causes of `error`.
     pub fn into_diagnostic(self, error: &dyn Error) -> Diagnostic {
         let diagnostic = Diagnostic::from_error(self.exit_code, error);
-        diagnostic.with_hints(self.hints).with_permanence(self.is_permanent)
+        diagnostic
+            .with_hints(self.hints)
+            .with_reason(self.reason)
+            .with_permanence(self.is_permanent)
     }
 }
 
@@ -45,7 +56,7 @@ impl ExitCode {
 /// Without hints.
 impl From<ExitCode> for Classification {
     fn from(exit_code: ExitCode) -> Self {
-        Self { exit_code, hints: Vec::new(), is_permanent: false }
+        Self { exit_code, hints: Vec::new(), reason: None, is_permanent: false }
     }
 }
 
@@ -94,7 +105,10 @@ impl<E: Classify> Classify for Arc<E> {
 impl Diagnostic {
     /// Exit code and hints, for a typed error that wraps this one.
     pub fn classify(&self) -> Classification {
-        self.exit_code().hints(self.hints()).with_permanence(self.is_marked_permanent())
+        let classification = self.exit_code().hints(self.hints());
+        classification
+            .with_reason(self.reason().cloned())
+            .with_permanence(self.is_marked_permanent())
     }
 }
 

@@ -1,9 +1,12 @@
 //! Hints: what the user can do about an error.
 //!
-//! An error does not know how many root modules the run has. So a
-//! `provender` command in a hint is a value, which the printer completes.
+//! An error does not know the other errors of the run. So commands and lists in a hint are values,
+//! which [`Hint::merge`] combines.
 
-use std::fmt::{self, Write};
+use std::collections::{BTreeSet, HashMap};
+use std::fmt;
+
+use crate::diagnostic::command_line::{CommandLine, HintTarget};
 
 /// Builds a [`Hint`] from format strings and `provender` commands.
 ///
@@ -37,99 +40,12 @@ pub struct Hint(Vec<Part>);
 enum Part {
     Text(String),
     Command(CommandLine),
+    /// Printed with commas.
+    List(BTreeSet<String>),
 }
 
-/// A `provender` command that a hint suggests.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub struct CommandLine {
-    /// E.g. `lock`.
-    pub(crate) subcommand: &'static str,
-    /// One word each, without the options that select root modules.
-    pub args: Vec<String>,
-    /// The root modules that the command is for; `None` for the current directory.
-    pub(crate) roots: Option<HintTarget>,
-}
-
-/// The root modules that a command is for.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub enum HintTarget {
-    /// `--root DIR` for each.
-    Named(Vec<String>),
-    /// The same, for some results of a recursive run. If they are many, a command that leaves
-    /// everything alone that fits gets `--recursive` instead.
-    Found(Vec<String>),
-    /// All root modules of the run. `options` are its `--root` and `--exclude`, with their values.
-    Run { is_recursive: bool, options: Vec<(&'static str, String)> },
-}
-
-/// How many `--root` options are easy to read.
-const MAX_NAMED_ROOTS: usize = 5;
-
-impl CommandLine {
-    /// A command without arguments.
-    pub fn new(subcommand: &'static str) -> Self {
-        Self { subcommand, args: Vec::new(), roots: None }
-    }
-
-    /// Appends one word.
-    #[must_use]
-    pub fn arg(mut self, word: &(impl ToString + ?Sized)) -> Self {
-        self.args.push(word.to_string());
-        self
-    }
-
-    /// With an address, `install` does not work on root modules.
-    fn works_on_roots(&self) -> bool {
-        let has_address = self.args.first().is_some_and(|word| !word.starts_with("--"));
-        ["lock", "tree", "upgrade"].contains(&self.subcommand)
-            || (self.subcommand == "install" && !has_address)
-            || (self.subcommand == "verify" && self.args == ["--registry"])
-    }
-
-    /// Whether it also changes root modules whose lock files fit.
-    fn changes_every_root(&self) -> bool {
-        let is_change = |word: &String| ["--upgrade", "--prune", "--platform"].contains(&&**word);
-        self.subcommand == "upgrade" || self.args.iter().any(is_change)
-    }
-}
-
-impl fmt::Display for CommandLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "`provender {}", self.subcommand)?;
-        match &self.roots {
-            Some(HintTarget::Run { is_recursive, options }) => {
-                if *is_recursive {
-                    f.write_str(" --recursive")?;
-                }
-                for (name, value) in options {
-                    write!(f, " {name} {}", shell_word(value))?;
-                }
-            }
-            Some(HintTarget::Found(dirs))
-                if dirs.len() > MAX_NAMED_ROOTS && !self.changes_every_root() =>
-            {
-                f.write_str(" --recursive")?;
-            }
-            Some(HintTarget::Named(dirs) | HintTarget::Found(dirs)) => {
-                dirs.iter().try_for_each(|dir| write!(f, " --root {}", shell_word(dir)))?;
-            }
-            None => {}
-        }
-        self.args.iter().try_for_each(|word| write!(f, " {word}"))?;
-        f.write_char('`')
-    }
-}
-
-/// A directory as one word for a shell, which does not look like an option.
-pub fn shell_word(dir: &str) -> String {
-    let prefix = if dir.starts_with('-') { "./" } else { "" };
-
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "._/-".contains(c);
-    if dir.chars().all(is_plain) {
-        return format!("{prefix}{dir}");
-    }
-    format!("'{prefix}{}'", dir.replace('\'', r"'\''"))
-}
+/// A hint, and the root module that it is for if the run has several.
+type RootHint<'r> = (Hint, Option<&'r str>);
 
 impl Hint {
     /// Appends text.
@@ -142,6 +58,12 @@ impl Hint {
     #[must_use]
     pub fn command(self, command: CommandLine) -> Self {
         self.with(Part::Command(command))
+    }
+
+    /// Appends text that becomes a list if the hints of several errors differ only in it.
+    #[must_use]
+    pub fn item(self, text: impl Into<String>) -> Self {
+        self.with(Part::List(BTreeSet::from([text.into()])))
     }
 
     /// Appends a clause after `; `.
@@ -169,13 +91,63 @@ impl Hint {
     #[must_use]
     pub fn for_roots(mut self, option: &HintTarget) -> Self {
         for part in &mut self.0 {
-            if let Part::Command(command) = part
-                && command.works_on_roots()
-            {
-                command.roots = Some(option.clone());
+            if let Part::Command(command) = part {
+                command.set_roots(option);
             }
         }
         self
+    }
+
+    /// One hint for all `hints` with the same wording, in order of first appearance. Each comes with
+    /// its root module, if the run has several.
+    pub fn merge<'r>(hints: impl IntoIterator<Item = RootHint<'r>>) -> Vec<Self> {
+        let mut shapes = Vec::new();
+        let mut by_shape = HashMap::<_, Vec<_>>::new();
+        for (hint, root) in hints {
+            let shape = Self(hint.0.iter().map(Part::shape).collect());
+            if !by_shape.contains_key(&shape) {
+                shapes.push(shape.clone());
+            }
+            by_shape.entry(shape).or_default().push((hint, root));
+        }
+
+        let merge = |shape: &Self| {
+            let parts = shape.0.iter().enumerate();
+            Self(parts.flat_map(|(index, part)| part.merge(index, &by_shape[shape])).collect())
+        };
+        shapes.iter().map(merge).collect()
+    }
+}
+
+impl Part {
+    fn shape(&self) -> Self {
+        match self {
+            Self::Text(_) => self.clone(),
+            Self::Command(command) => Self::Command(command.shape()),
+            Self::List(_) => Self::List(BTreeSet::new()),
+        }
+    }
+
+    /// Combines the parts at `index` of `hints`, which have this shape.
+    fn merge(&self, index: usize, hints: &[RootHint<'_>]) -> Vec<Self> {
+        let mut commands = Vec::new();
+        let mut items = BTreeSet::new();
+        for (hint, root) in hints {
+            match &hint.0[index] {
+                Self::Text(_) => {}
+                Self::Command(command) => commands.push((command, *root)),
+                Self::List(list) => items.extend(list.iter().cloned()),
+            }
+        }
+
+        match self {
+            Self::Text(_) => vec![self.clone()],
+            Self::List(_) => vec![Self::List(items)],
+            Self::Command(shape) => {
+                let separated = |command| [Self::Text(" and ".to_owned()), Self::Command(command)];
+                shape.clone().merge(&commands).into_iter().flat_map(separated).skip(1).collect()
+            }
+        }
     }
 }
 
@@ -184,6 +156,7 @@ impl fmt::Display for Hint {
         self.0.iter().try_for_each(|part| match part {
             Part::Text(text) => f.write_str(text),
             Part::Command(command) => command.fmt(f),
+            Part::List(items) => f.write_str(&Vec::from_iter(items.clone()).join(", ")),
         })
     }
 }
@@ -225,15 +198,23 @@ mod tests {
     }
 
     #[test]
-    fn only_a_command_that_keeps_what_fits_is_widened_to_all_root_modules() {
-        let dirs = Vec::from(["a", "b", "c", "d", "e", "f"].map(str::to_owned));
-        let is_recursive =
-            |hint: Hint, option| hint.for_roots(&option).to_string().contains("--recursive");
+    fn merged_hint_upgrades_only_what_each_root_module_needs() {
+        for (upgrades, source, expected) in [
+            ([("a", "x"), ("a", "y")], None, "`provender lock --root a --upgrade x y`"),
+            ([("a", "x"), ("b", "x")], Some("s"), "`provender lock --root a --root b --upgrade x`"),
+            ([("a", "x"), ("b", "y")], Some("s"), "`provender lock --root a --root b --upgrade s`"),
+            (
+                [("a", "x"), ("b", "y")],
+                None,
+                "`provender lock --root a --upgrade x` and `provender lock --root b --upgrade y`",
+            ),
+        ] {
+            let hints = upgrades.map(|(root, name)| {
+                let lock = CommandLine::new("lock").upgrade(name.into(), source.map(Into::into));
+                (Hint::default().command(lock), Some(root))
+            });
 
-        assert!(is_recursive(hint!(["lock"]), HintTarget::Found(dirs.clone())));
-        assert!(!is_recursive(hint!(["lock"]), HintTarget::Found(dirs[1..].to_vec())));
-        assert!(!is_recursive(hint!(["lock"]), HintTarget::Named(dirs.clone())));
-        assert!(!is_recursive(hint!(["lock", "--upgrade"]), HintTarget::Found(dirs.clone())));
-        assert!(!is_recursive(hint!(["upgrade"]), HintTarget::Found(dirs)));
+            assert_eq!(Hint::merge(hints), [expected]);
+        }
     }
 }

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use crate::diagnostic::exit_code::ExitCode;
 use crate::diagnostic::hint::Hint;
 use crate::diagnostic::problems::{Problem, Problems};
+use crate::diagnostic::reason::{Reason, ReasonKind};
 use crate::diagnostic::source_text::Snippet;
 use crate::diagnostic::user_path::UserDisplay;
 
@@ -25,6 +26,7 @@ struct Inner {
     /// The exit code. Like the hints, it is ignored if this error is the cause of another.
     kind: ExitCode,
     hints: Vec<Hint>,
+    reason: Option<Reason>,
     is_permanent: bool,
     /// The message without its location.
     message: String,
@@ -80,8 +82,6 @@ pub enum Scope {
     },
     /// Some of several root modules, by their directories.
     Roots(Vec<String>),
-    /// All root modules of a run with `--recursive`.
-    AllRoots,
     /// All requests to a host, because its service discovery failed. The outer error names the
     /// host.
     Host,
@@ -95,6 +95,7 @@ impl ExitCode {
         Diagnostic(Box::new(Inner {
             kind: self,
             hints: Vec::new(),
+            reason: None,
             is_permanent: false,
             message: message.into(),
             cause: None,
@@ -130,11 +131,12 @@ impl Diagnostic {
         self
     }
 
-    /// Wraps this error in a new error with `message` and the same exit code and hints.
+    /// Wraps this error in a new error with `message` and the same exit code, reason and hints.
     #[must_use]
     pub fn context(mut self, message: impl Into<String>) -> Self {
         let mut outer = self.0.kind.error(message);
         outer.0.hints = std::mem::take(&mut self.0.hints);
+        outer.0.reason = self.0.reason.take();
         outer.0.is_permanent = self.0.is_permanent;
         outer.0.cause = Some(self);
         outer
@@ -173,6 +175,30 @@ impl Diagnostic {
     pub fn hint_first(mut self, hint: impl Into<Hint>) -> Self {
         self.0.hints.insert(0, hint.into());
         self
+    }
+
+    /// Replaces each hint.
+    #[must_use]
+    pub fn map_hints(mut self, change: impl FnMut(Hint) -> Hint) -> Self {
+        self.0.hints = self.0.hints.drain(..).map(change).collect();
+        self
+    }
+
+    /// Sets what it may have in common with other errors. Takes an `Option`, too.
+    #[must_use]
+    pub fn with_reason(mut self, reason: impl Into<Option<Reason>>) -> Self {
+        self.0.reason = reason.into();
+        self
+    }
+
+    /// What it may have in common with other errors.
+    pub fn reason(&self) -> Option<&Reason> {
+        self.0.reason.as_ref()
+    }
+
+    /// Whether the only problem is that `lock` has to run.
+    pub fn is_outdated_lock(&self) -> bool {
+        self.reason().is_some_and(|reason| reason.kind == ReasonKind::OutdatedLocks)
     }
 
     /// Changes the exit code.

@@ -181,7 +181,7 @@ impl CheckedNeeds {
             }
             CallPackage::Hashed(_) | CallPackage::Installed => outcome.action = Action::Verified,
             CallPackage::Failed { mismatch: Some(mismatch), .. } => {
-                self.findings.push(finding(FindingKind::Mismatch).because(mismatch).manual());
+                self.findings.push(mismatch.describe(finding(FindingKind::Mismatch)).manual());
             }
             CallPackage::Failed { error, .. } if error.exit_code() == ExitCode::NotFound => {
                 let missing = finding(FindingKind::Missing).because(reason(error));

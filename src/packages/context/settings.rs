@@ -9,8 +9,7 @@ use std::time::Duration;
 
 use provender_configuration::{ChosenBy, ToolChoice, UnitEnvironment, VariableArg};
 use provender_foundation::address::{DirPattern, Platform, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, HintTarget, ResultExt, UserDisplay};
-use provender_foundation::fs::{normalize_path, to_slash_string};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt, UserDisplay};
 use provender_protocols::http::{AllowedHosts, ClientIdentity};
 use provender_protocols::signature::{ExpiredKeyPolicy, FilenamePolicy};
 use provender_settings::{
@@ -216,19 +215,6 @@ impl Settings {
             exclude_option: Vec::new(),
             ..self.clone()
         }
-    }
-
-    /// The options with which a command in a hint selects the same root modules as this run.
-    pub fn root_options(&self, dir: &Path) -> HintTarget {
-        let mut options = Vec::new();
-        for root in &self.roots {
-            let relative = normalize_path(root.strip_prefix(dir).unwrap_or(root));
-            options.push(("--root", to_slash_string(&relative)));
-        }
-        options
-            .extend(self.exclude_option.iter().map(|pattern| ("--exclude", pattern.to_string())));
-
-        HintTarget::Run { is_recursive: self.is_recursive, options }
     }
 
     /// Whether `--recursive` or `--root` selects the root modules, so that reports name them.

@@ -42,7 +42,7 @@ pub use job::{ModuleJob, ModulePackage, ResolvedModuleJob};
 pub use lock::current::check_current_package;
 pub use lock::entries::{
     ModuleLockGap, find_entry_of_source, find_lock_entry, find_lock_gap, locked_versions_note,
-    module_lock_differs, pins_package, read_module_lock,
+    pins_package, read_module_lock,
 };
 pub use lock::mismatch::{ModuleMismatch, describe_identity, relock_command};
 pub use lock::verify::{DownloadedModule, check_directory, check_downloaded, is_locked_package};

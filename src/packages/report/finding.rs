@@ -4,8 +4,10 @@
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{ExitCode, Hint, hint};
+use provender_foundation::diagnostic::{CommandLine, ExitCode, Hint, hint};
 use provender_foundation::version::Version;
+
+use crate::report::reasons::update_locks_hint;
 
 /// One problem that `verify` found.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -17,6 +19,8 @@ pub struct Finding {
     pub expected: Option<String>,
     /// What the problem means, if the kind and the values do not say it.
     pub explanation: Option<String>,
+    /// Replaces the hint of its kind.
+    pub hint: Option<Hint>,
     /// Only if several lock files are verified: the path of the root module below the searched
     /// directory.
     pub lock_name: Option<String>,
@@ -140,7 +144,7 @@ impl FindingKind {
                 .invalidating_verdict()
                 .fixable(),
             Self::Unlocked => KindSpec::new("unlocked", ExitCode::Difference, "a package or module is not in the lock file")
-                .with_hint(|| hint!("lock it with ", ["lock"])),
+                .with_hint(|| update_locks_hint(CommandLine::repair("lock"))),
             Self::MovedSource => KindSpec::new("moved-source", ExitCode::Difference, "Terragrunt would download another commit or version of a unit's source than the locked one")
                 .with_hint(|| hint!("name a tag, a commit or an exact version in the source").or(hint!("accept the new one with ", ["lock", "--upgrade", "module.terragrunt-source"]))),
             Self::Incomparable => KindSpec::new("incomparable", ExitCode::Difference, "the locked hashes cannot be compared with the package, e.g. `zh` hashes or the `h1` hash of an archive with a directory")
@@ -273,6 +277,7 @@ impl Finding {
             actual: None,
             expected: None,
             explanation: None,
+            hint: None,
             lock_name: None,
             fixed: false,
             needs_manual_fix: false,

@@ -12,6 +12,7 @@ mod format;
 mod module_outcome;
 mod outcome;
 mod policy_outcome;
+mod reasons;
 mod reporter;
 mod revision;
 mod spans;
@@ -28,6 +29,8 @@ pub use outcome::{
     MatchedReleases, PackageOutcome, Releases, Summary, deny_hint, is_broken_release, package_error,
 };
 pub use policy_outcome::{PolicyDecision, PolicyOutcome};
+pub(crate) use reasons::{attribute_to_host, attribute_to_registry};
+pub use reasons::{module_fact, outdated_lock_error, replacement_fact, update_locks_hint};
 pub use reporter::{Reporter, SilentReporter, Stage, Warnings};
 pub use revision::{compared_revisions, git_ref, git_revision};
 pub(crate) use spans::module_span;

@@ -12,6 +12,7 @@ use provender_settings::PROJECT_FILE_NAME;
 use crate::report::action::Action;
 use crate::report::module_outcome::ModuleOutcome;
 use crate::report::policy_outcome::PolicyOutcome;
+use crate::report::reasons::attribute_to_registry;
 
 /// The hint for a version whose platforms cannot be chosen automatically.
 pub(crate) const NAME_PLATFORMS_HINT: &str =
@@ -87,7 +88,7 @@ impl PackageOutcome {
 
 /// The error "cannot `verb` `id`".
 pub fn package_error(verb: &str, id: &PackageId, cause: impl Into<Diagnostic>) -> Diagnostic {
-    cause.into().context(format!("cannot {verb} {id}"))
+    attribute_to_registry(cause.into(), &id.addr).context(format!("cannot {verb} {id}"))
 }
 
 /// The results of a command for one root module, mirror or cache.

@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint};
+use provender_foundation::diagnostic::{CommandLine, Diagnostic, ExitCode, Hint};
 use provender_foundation::version::Version;
 use provender_protocols::signature::Verdict;
 
 use crate::report::action::Action;
 use crate::report::finding::{Finding, FindingKind, Fixability};
 use crate::report::outcome::{PackageOutcome, Summary};
+use crate::report::reasons::update_locks_hint;
 
 /// The checked packages and the findings of one `verify` run.
 #[derive(Debug, Default)]
@@ -123,8 +124,8 @@ impl VerifyReport {
         errors.extend(self.summary.errors().cloned());
 
         if self.has_nothing_installed {
-            let option = if self.is_recursive { " --recursive" } else { "" };
-            let message = format!("nothing is installed; run `provender install{option}` first");
+            let message =
+                format!("nothing is installed; run {} first", CommandLine::new("install"));
             errors.push(FindingKind::Missing.exit_code().error(message));
         }
 
@@ -136,25 +137,18 @@ impl VerifyReport {
         let remaining = || self.specific_findings().filter(|finding| !finding.fixed);
         let exit_code = ExitCode::most_severe(remaining().map(|finding| finding.kind.exit_code()))?;
 
-        let mut hints: Vec<Hint> = Vec::new();
-        for kind in FindingKind::ALL {
-            let findings = remaining().filter(|finding| finding.kind == kind);
-            for hint in findings.filter_map(|finding| hint_for(finding, self.fix_state)) {
-                if !hints.contains(&hint) {
-                    hints.push(hint);
-                }
-            }
-        }
+        let mut by_kind: Vec<_> = remaining().collect();
+        by_kind.sort_by_key(|finding| finding.kind);
+        let hints = Hint::merge(by_kind.into_iter().filter_map(|finding| {
+            let root = if self.is_recursive { finding.lock_name.as_deref() } else { None };
+            Some((hint_for(finding, self.fix_state)?, root))
+        }));
 
         let problems = match remaining().count() {
             1 => "1 problem".to_owned(),
             count => format!("{count} problems"),
         };
-        let error = exit_code.error(format!("verification found {problems}")).with_hints(hints);
-        if !self.is_recursive {
-            return Some(error);
-        }
-        Some(error.about_roots(remaining().filter_map(|finding| finding.lock_name.as_ref())))
+        Some(exit_code.error(format!("verification found {problems}")).with_hints(hints))
     }
 
     /// Adds the problems of the verification `before` that `--fix` has repaired, marked as fixed.
@@ -241,17 +235,9 @@ fn hint_for(finding: &Finding, fix_state: FixState) -> Option<Hint> {
         return None;
     }
 
-    if finding.kind == FindingKind::Unlocked && finding.subject.module.is_some() {
-        return Some(hint!("run ", ["lock"], ", then commit `.provender.lock.hcl`"));
-    }
-    // The provider is locked, but not with this package's hashes, so only the platform is missing.
-    if finding.kind == FindingKind::Unlocked && finding.actual.is_some() {
-        return Some(hint!(
-            "run ",
-            ["lock", "--platform", "OS_ARCH"],
-            " to add the platform to the lock file"
-        ));
+    if let (FindingKind::Unlocked, Some(platform)) = (finding.kind, &finding.subject.platform) {
+        return Some(update_locks_hint(CommandLine::repair("lock").platform(platform)));
     }
 
-    finding.kind.hint()
+    finding.hint.clone().or_else(|| finding.kind.hint())
 }

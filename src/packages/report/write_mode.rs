@@ -7,3 +7,13 @@ pub enum WriteMode {
     /// `--dry-run` and `--check`.
     DryRun,
 }
+
+impl WriteMode {
+    /// The verb in "cannot VERB ..." for a command that would `action`.
+    pub fn verb(self, action: &'static str) -> &'static str {
+        match self {
+            Self::Write => action,
+            Self::DryRun => "check",
+        }
+    }
+}

@@ -7,7 +7,7 @@ use provender_configuration::{
     ModuleWalk, PartKind, RootKind, RootModule, data_dir, find_backend_host,
 };
 use provender_foundation::address::{CallKey, Platform};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, HintTarget, hint, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint, with_causes};
 use provender_foundation::fs::RootedPath;
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::{
@@ -229,14 +229,8 @@ impl<'a> CallInstaller<'a> {
             }
         }
 
-        let mut hint: Hint = if unit.is_some() {
-            UPDATE_HINT.into()
-        } else if self.call.dir.as_os_str().is_empty() {
-            hint!("run ", ["install"])
-        } else {
-            let dir = self.call.dir.display().to_string();
-            hint!("run ", ["install"]).for_roots(&HintTarget::Named(vec![dir]))
-        };
+        let mut hint: Hint =
+            if unit.is_some() { UPDATE_HINT.into() } else { hint!("run ", ["install"]) };
         if self.call.saved_plan.is_some() {
             // A plan keeps what it has read from data files.
             hint = hint.and("then make the plan again");
@@ -627,12 +621,19 @@ impl<'a> CallInstaller<'a> {
             Restriction::from_settings(&self.context)
         };
         if let Some(restriction) = restriction {
-            errors.push(restriction.error(tool));
+            if errors.is_empty() || !errors.iter().all(Diagnostic::is_outdated_lock) {
+                errors.push(restriction.error(tool));
+            }
             return NextStep::Stop(errors);
         }
 
         if let Some(first) = errors.first() {
-            tracing::warn!("`{tool}` installs without `provender`: {}", with_causes(first));
+            // The tool advises `init -upgrade`, which moves all versions.
+            let outdated = errors.iter().filter(|error| error.is_outdated_lock());
+            let hints = Hint::merge(outdated.flat_map(Diagnostic::hints).map(|hint| (hint, None)));
+
+            let text = hints.into_iter().fold(Hint::from(with_causes(first)), Hint::and);
+            tracing::warn!("`{tool}` installs without `provender`: {text}");
         }
 
         let mut args = Vec::new();

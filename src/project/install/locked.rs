@@ -1,11 +1,9 @@
 //! `install --locked`: refuses a root module whose lock files `lock` would change.
 
-use provender_configuration::lockfile::LOCK_FILE_NAME;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint};
-use provender_packages::module::module_lock_differs;
-use provender_packages::report::{Reporter, Summary};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_packages::report::{Reporter, Summary, outdated_lock_error};
 
-use crate::resolve::{LockDiff, ProviderChange, ResolvedRoot, UnusedEntries, lock_again_hint};
+use crate::resolve::{LockDiff, ResolvedRoot, UnusedEntries, lock_again_hint};
 use crate::roots::RootContext;
 
 /// Fails unless the diff of `resolved` is empty, which needs no request. `modules` are the results
@@ -22,39 +20,31 @@ pub(super) fn ensure_locks_current(
     diff.providers.retain(|(addr, _)| !root.dev_overrides.contains_key(addr));
 
     // If a module has failed, its error is more useful than one about a leftover lock entry.
-    if !diff.modules.is_empty() && modules.exit_code().is_none() {
-        let hint = hint!("run ", ["lock"], ", then commit the file");
-        return Err(module_lock_differs(&diff.describe_modules()).hint(hint));
+    if !modules.errors().all(Diagnostic::is_outdated_lock) {
+        diff.modules.clear();
     }
 
-    if !diff.providers.is_empty() {
-        let changes = diff.describe_providers().join("; ");
-        let message =
-            format!("the lock file `{LOCK_FILE_NAME}` does not match the configuration: {changes}");
-        return Err(ExitCode::Difference.error(message).hint(lock_hint(&diff, resolved)));
+    if diff.modules.is_empty() && diff.providers.is_empty() {
+        diff.note_kept_providers(reporter);
+        return Ok(());
     }
-
-    diff.note_kept_providers(reporter);
-    Ok(())
+    Err(mismatch_error(&diff, resolved, modules))
 }
 
-/// The command that makes the changes of `diff`.
-fn lock_hint(diff: &LockDiff, resolved: &ResolvedRoot) -> Hint {
-    let mut lowered = Vec::new();
-    for (addr, change) in &diff.providers {
-        if let ProviderChange::Rejected { locked, constraints } = change
-            && !constraints.allows_newer_than(locked)
-        {
-            lowered.push(addr.for_display(resolved.tool()));
+/// One error for `diff`, and for the calls among `modules` that are not locked.
+fn mismatch_error(diff: &LockDiff, resolved: &ResolvedRoot, modules: &Summary) -> Diagnostic {
+    let mut changes = [diff.describe_providers(), diff.describe_modules()].concat();
+    let mut facts = [diff.provider_facts(resolved), diff.module_facts()].concat();
+
+    for module in &modules.modules {
+        let error = module.error.as_ref().filter(|error| error.is_outdated_lock());
+        if let Some(reason) = error.and_then(Diagnostic::reason) {
+            changes.push(format!("module `{}` has no matching entry", module.key));
+            facts.extend_from_slice(&reason.facts);
         }
     }
 
-    if lowered.is_empty() {
-        return hint!(
-            "run ",
-            ["lock"],
-            ", with `--platform` if several are locked, then commit the lock files"
-        );
-    }
-    lock_again_hint(lowered).text(", then commit the lock file")
+    let message = format!("the lock files do not match the configuration: {}", changes.join("; "));
+    let needs_downgrade = diff.providers.iter().any(|(_, change)| change.needs_downgrade());
+    outdated_lock_error(message, facts).hint(lock_again_hint(needs_downgrade))
 }

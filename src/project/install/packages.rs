@@ -23,7 +23,7 @@ use provender_packages::report::{package_error, package_span};
 
 use crate::install::installer::InstallJob;
 use crate::install::root_install::{PackageResult, RootInstall};
-use crate::roots::{RootCommand, SourceId};
+use crate::roots::SourceId;
 
 /// The packages, each with the root modules that need it, in their order.
 pub(crate) type InstallResolution<'a> = BTreeMap<PackageId, Vec<&'a RootInstall<'a>>>;
@@ -67,11 +67,16 @@ struct FailuresBySource(BTreeMap<SourceId, Diagnostic>);
 
 impl FailuresBySource {
     /// Returns the error for a failure, and records it if the other root modules would fail, too.
-    fn record(&mut self, source: SourceId, id: &PackageId, failure: PackageError) -> Diagnostic {
+    fn record(
+        &mut self,
+        root: &RootInstall<'_>,
+        id: &PackageId,
+        failure: PackageError,
+    ) -> Diagnostic {
         let is_package_error = failure.is_package_error();
-        let error = package_error(RootCommand::Install.verb(), id, failure);
+        let error = package_error(root.state.options.verb(), id, failure);
         if is_package_error {
-            self.0.insert(source, error.clone());
+            self.0.insert(root.state.root.source_id, error.clone());
         }
         error
     }
@@ -100,7 +105,7 @@ impl InstallRun<'_> {
         let mut missing = Vec::new();
         for (root, installed) in join_all(checks).await {
             match installed
-                .map_err(|failure| package_error(RootCommand::Install.verb(), &id, failure))
+                .map_err(|failure| package_error(root.state.options.verb(), &id, failure))
             {
                 Ok(None) => missing.push(root),
                 Ok(Some(done)) => root.record(&id, Ok(done)).await,
@@ -151,7 +156,7 @@ impl InstallRun<'_> {
                 install_from_cache(root, &fetcher, &id, earlier_error).await
             } else {
                 let installed = install_in_root(root, &fetcher, &id, job.take(), &slot).await;
-                installed.map_err(|failure| failures.record(source, &id, failure))
+                installed.map_err(|failure| failures.record(root, &id, failure))
             };
             root.record(&id, result).await;
         }
@@ -202,7 +207,6 @@ async fn install_from_cache(
     earlier_error: &Diagnostic,
 ) -> Result<PackageResult, Diagnostic> {
     let cached = root.install_from_cache(fetcher, id).await;
-    let cached =
-        cached.map_err(|failure| package_error(RootCommand::Install.verb(), id, failure))?;
+    let cached = cached.map_err(|failure| package_error(root.state.options.verb(), id, failure))?;
     cached.ok_or_else(|| earlier_error.clone())
 }

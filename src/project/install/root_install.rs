@@ -9,7 +9,7 @@ use std::sync::Arc;
 use provender_configuration::lockfile::{LOCK_FILE_NAME, ProviderLock};
 use provender_configuration::{RootModule, UnresolvedCall};
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Fact, ReasonKind, UserDisplay};
 use provender_foundation::fs::break_hard_links;
 use provender_foundation::hash::HashScheme;
 use provender_foundation::task::run_blocking;
@@ -110,7 +110,8 @@ impl<'a> RootInstall<'a> {
             results.failures.extend(resolved.unlocked_downloads());
             results.failures.extend(resolved.unlocked_providers());
         }
-        let options = RootOptions { command: RootCommand::Install, reporter };
+        let options =
+            RootOptions { command: RootCommand::Install, write_mode: request.write_mode, reporter };
         let state = RootState::new(root, options, resolved, results);
 
         // This run writes the entries of the providers that it installs anew.
@@ -462,7 +463,8 @@ impl<'a> RootInstall<'a> {
 
 /// What a dry run reports for a file or a directory that `install` would change.
 pub(super) fn difference(path: impl Display) -> Diagnostic {
-    ExitCode::Difference.error(format!("`{path}` would change"))
+    let fact = Fact::new(format!("`{path}`"), "would change");
+    ExitCode::Difference.error(fact.to_string()).with_reason(ReasonKind::NotInstalled.with([fact]))
 }
 
 /// The required providers, given the results for the `modules`.

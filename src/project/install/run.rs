@@ -6,7 +6,9 @@ use serde::Serialize;
 
 use provender_configuration::{RootKind, RootModule};
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, UserDisplay, hint};
+use provender_foundation::diagnostic::{
+    CommandLine, Diagnostic, ExitCode, Hint, ReasonKind, UserDisplay, hint,
+};
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::ChangedFiles;
 use provender_packages::provider::LockMode;
@@ -61,6 +63,8 @@ pub struct InstallReport {
     pub differences: Vec<LockDifference>,
     #[serde(skip)]
     pub duration: Duration,
+    #[serde(skip)]
+    pub write_mode: WriteMode,
 }
 
 /// Installs the modules and providers of the run's root modules.
@@ -97,28 +101,37 @@ pub async fn preview_install(
 
         // A new package implies the other changes.
         if lacks_packages {
-            summary.differences = vec![ExitCode::Difference.error("packages are not installed")];
+            let error = ExitCode::Difference.error("packages are not installed");
+            summary.differences = vec![error.with_reason(ReasonKind::NotInstalled.with([]))];
+        }
+        if is_check {
+            add_install_to_lock_hints(summary);
         }
 
         for difference in std::mem::take(&mut summary.differences) {
             if is_check {
-                let hint = if options.lock_mode == LockMode::Upgrade {
-                    hint!("run ", ["install", "--upgrade"])
-                } else {
-                    hint!("run ", ["install"])
-                };
-                summary.failures.push(difference.hint(hint).in_root("install", name));
+                let hint = hint!("run ").command(CommandLine::repair("install"));
+                summary.failures.push(difference.hint(hint).in_root("check", name));
             } else if !lacks_packages {
                 report.differences.push(LockDifference {
                     root: root.name.clone(),
                     message: difference.to_string(),
-                    is_error: false,
                 });
             }
         }
     }
 
     Ok(report)
+}
+
+/// After `lock`, the check fails until the new packages are installed.
+fn add_install_to_lock_hints(summary: &mut Summary) {
+    let install = hint!("then run ").command(CommandLine::repair("install"));
+    let modules = summary.modules.iter_mut().filter_map(|module| module.error.as_mut());
+
+    for error in modules.chain(&mut summary.failures).filter(|error| error.is_outdated_lock()) {
+        *error = error.clone().map_hints(|hint| hint.and(install.clone()));
+    }
 }
 
 async fn run(
@@ -161,12 +174,11 @@ async fn run(
     let mut summaries = modules().zip(&results);
     if !is_locked && summaries.any(|(root, result)| result.iter().any(|own| needs_lock(root, own)))
     {
-        let note = unlocked_modules_note().for_roots(&context.settings.root_options(&context.dir));
-        context.note(&note.to_string());
+        context.note(&unlocked_modules_note().to_string());
     }
 
     let is_unreadable = matches!(results[..], [Err(_)]) && !context.settings.has_many_roots();
-    let mut roots = RootsSummary::new("install", &request.roots, results);
+    let mut roots = RootsSummary::new(write_mode.verb("install"), &request.roots, results);
     roots.explain_other_tools(context, &request.roots);
 
     if is_unreadable {
@@ -176,7 +188,7 @@ async fn run(
         markers.remove();
     }
 
-    Ok(InstallReport { roots, differences: Vec::new(), duration: start.elapsed() })
+    Ok(InstallReport { roots, differences: Vec::new(), duration: start.elapsed(), write_mode })
 }
 
 /// Whether to tell the user about `lock`. A root module without a module lock may not want one, so

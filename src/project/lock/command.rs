@@ -49,7 +49,10 @@ pub struct LockReport {
     /// The lock files that would change; empty unless the run is a preview.
     pub differences: Vec<LockDifference>,
     #[serde(skip)]
-    pub(crate) write_mode: WriteMode,
+    pub write_mode: WriteMode,
+    /// Whether the differences are also reported as errors.
+    #[serde(skip)]
+    pub is_check: bool,
 }
 
 /// How a lock file, or another file that `install` writes, would change.
@@ -59,9 +62,6 @@ pub struct LockDifference {
     #[serde(skip_serializing_if = "String::is_empty")]
     pub root: String,
     pub message: String,
-    /// Whether the difference is also reported as an error, as with `--check`.
-    #[serde(skip)]
-    pub is_error: bool,
 }
 
 impl LockReport {
@@ -71,11 +71,10 @@ impl LockReport {
             differences.extend(root.summary.differences.iter().map(|difference| LockDifference {
                 root: root.name.clone(),
                 message: difference.to_string(),
-                is_error: options.is_check,
             }));
         }
 
-        Self { roots, differences, write_mode: options.write_mode }
+        Self { roots, differences, write_mode: options.write_mode, is_check: options.is_check }
     }
 
     /// Whether a preview has found nothing to change.

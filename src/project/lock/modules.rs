@@ -7,9 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use provender_configuration::lockfile::{MODULE_LOCK_NAME, ModuleLock};
 use provender_foundation::address::CallKey;
-use provender_foundation::diagnostic::{Diagnostic, hint};
-use provender_packages::module::{module_lock_differs, read_module_lock};
-use provender_packages::report::{Action, ModuleOutcome, Reporter, Summary, WriteMode};
+use provender_foundation::diagnostic::{Diagnostic, Fact};
+use provender_packages::module::read_module_lock;
+use provender_packages::report::{
+    Action, ModuleOutcome, Reporter, Summary, WriteMode, outdated_lock_error,
+};
 
 use crate::lock::write::write_lock_file;
 use crate::resolve::{LockDiff, ModuleChange, ResolvedRoot};
@@ -97,18 +99,17 @@ async fn write_module_lock(
     }
 
     let mut changes = diff.describe_modules();
-    if changes.is_empty() && !file.own.unchecked().exists() {
-        changes.push("it does not exist".to_owned());
-    } else if changes.is_empty() {
-        changes.push("its formatting differs from what `provender lock` writes".to_owned());
+    let mut facts = diff.module_facts();
+    if changes.is_empty() {
+        let exists = file.own.unchecked().exists();
+        let problem = if exists { "differs in its formatting" } else { "does not exist" };
+        changes.push(format!("it {problem}"));
+        facts.push(Fact::new(format!("`{MODULE_LOCK_NAME}`"), problem));
     }
 
-    let hint = hint!(
-        "run ",
-        ["lock"],
-        " with the same arguments but without `--check`, then commit the file"
-    );
-    state.add_difference(module_lock_differs(&changes).hint(hint));
+    let message =
+        format!("the module lock `{MODULE_LOCK_NAME}` would change: {}", changes.join("; "));
+    state.add_difference(outdated_lock_error(message, facts));
     Ok(outcome)
 }
 

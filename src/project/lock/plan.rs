@@ -5,17 +5,16 @@ use std::path::Path;
 
 use provender_configuration::lockfile::{LOCK_FILE_NAME, LockFilePath, Locks};
 use provender_foundation::address::{CallKey, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Fact};
 use provender_foundation::fs;
-use provender_packages::report::{Action, ModuleOutcome, Reporter, Summary, WriteMode};
+use provender_packages::report::{Action, ModuleOutcome, Summary, WriteMode, outdated_lock_error};
 
 use crate::lock::keep::Keep;
 use crate::lock::modules::apply_module_changes;
 use crate::lock::write::write_lock_file;
 use crate::resolve::{LockDiff, ProviderConstraints, ResolvedRoot, UnusedEntries};
 use crate::roots::{
-    DependencyScope, RootCommand, RootContext, RootOptions, RootState, WriteOutcome,
-    read_locks_leniently,
+    DependencyScope, RootContext, RootOptions, RootState, WriteOutcome, read_locks_leniently,
 };
 
 /// What `lock` does to one root module. Pass it to `hash_providers`, then apply it.
@@ -36,11 +35,11 @@ impl<'r> LockPlan<'r> {
         resolved: ResolvedRoot,
         unused: UnusedEntries,
         keep: &Keep,
-        reporter: &'r dyn Reporter,
+        options: RootOptions<'r>,
     ) -> Self {
         let mut diff = LockDiff::new(&resolved, unused);
         if unused != UnusedEntries::Remove {
-            diff.keep_overridden_calls(&resolved, reporter);
+            diff.keep_overridden_calls(&resolved, options.reporter);
         }
         let scope = resolved.scope();
 
@@ -62,7 +61,6 @@ impl<'r> LockPlan<'r> {
         }
 
         let constraints = kept_constraints(&resolved, keep);
-        let options = RootOptions { command: RootCommand::Lock, reporter };
         let mut state = RootState::new(root, options, resolved, modules);
         state.skipped = skipped;
         state.constraints = constraints;
@@ -135,16 +133,7 @@ impl<'r> LockPlan<'r> {
                 state.record_written_locks(&new);
                 self.note_removed_providers();
             }
-            Ok(WriteOutcome::WouldChange) => {
-                let changes = self.describe_provider_changes(&new).join("; ");
-                let message = format!("the lock file `{LOCK_FILE_NAME}` would change: {changes}");
-                let hint = hint!(
-                    "run ",
-                    ["lock"],
-                    " with the same arguments but without `--check`, then commit the lock file"
-                );
-                state.add_difference(ExitCode::Difference.error(message).hint(hint));
-            }
+            Ok(WriteOutcome::WouldChange) => state.add_difference(self.provider_difference(&new)),
             Err(error) => {
                 state.revert_locked_outcomes();
                 state.fail(error);
@@ -180,25 +169,33 @@ impl<'r> LockPlan<'r> {
     }
 
     /// Why the dependency lock file differs from `new`.
-    fn describe_provider_changes(&self, new: &Locks) -> Vec<String> {
+    fn provider_difference(&self, new: &Locks) -> Diagnostic {
         let resolved = &self.state.resolved;
-
-        let mut changes = Vec::new();
         let file = &self.state.root.module.lock_files.providers;
-        let is_own = file.source_dir().is_none();
-        if is_own && !file.own.unchecked().exists() {
-            changes.push("it does not exist".to_owned());
-        }
-        changes.extend(self.diff.describe_providers());
-        if is_own {
-            changes.extend(describe_constraints(&resolved.locks().on_disk, new));
-        }
-        changes.extend(describe_missing_hashes(&self.state));
+        let file_fact = |problem| Fact::new(format!("`{LOCK_FILE_NAME}`"), problem);
 
-        if changes.is_empty() {
-            changes.push("its formatting differs from what the tool writes".to_owned());
+        let mut facts = self.diff.provider_facts(resolved);
+        if file.source_dir().is_none() {
+            facts.extend(constraint_facts(&resolved.locks().on_disk, new));
+            facts.extend((!file.own.unchecked().exists()).then(|| file_fact("does not exist")));
         }
-        changes
+        facts.extend(missing_hash_facts(&self.state));
+        if facts.is_empty() {
+            facts.push(file_fact("differs in its formatting"));
+        }
+
+        let changes = facts.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ");
+        outdated_lock_error(
+            format!("the lock file `{LOCK_FILE_NAME}` would change: {changes}"),
+            facts,
+        )
+    }
+
+    /// Whether it adds hashes for a platform, other than by moving a provider to another version.
+    pub(super) fn adds_platform(&self) -> bool {
+        let locks = self.state.resolved.locks();
+        let mut packages = self.state.would_lock().into_iter();
+        packages.any(|id| locks.provider_version(&id.addr).is_none_or(|old| *old == id.version))
     }
 }
 
@@ -255,7 +252,7 @@ fn kept_constraints(resolved: &ResolvedRoot, keep: &Keep) -> ProviderConstraints
 }
 
 /// The entries that keep their version but get other constraints.
-fn describe_constraints(old: &Locks, new: &Locks) -> Vec<String> {
+fn constraint_facts(old: &Locks, new: &Locks) -> Vec<Fact> {
     let mut changes = Vec::new();
     for (addr, new) in &new.providers {
         let Some(old) = old.providers.get(addr).filter(|old| old.version == new.version) else {
@@ -266,9 +263,8 @@ fn describe_constraints(old: &Locks, new: &Locks) -> Vec<String> {
         let old = old.constraints.to_string();
         let new = new.constraints.to_string();
         if old != new {
-            changes.push(format!(
-                "`{addr}` is locked with the constraints `{old}`, but `{new}` is required"
-            ));
+            let fact = Fact::new(format!("`{addr}` constraints"), "->");
+            changes.push(fact.version(&format!("`{old}`")).object(format!("`{new}`")));
         }
     }
 
@@ -277,7 +273,7 @@ fn describe_constraints(old: &Locks, new: &Locks) -> Vec<String> {
 
 /// The platforms for which the lock file has too few hashes. If a platform is new to the whole root
 /// module, it is named once.
-fn describe_missing_hashes(state: &RootState<'_>) -> Vec<String> {
+fn missing_hash_facts(state: &RootState<'_>) -> Vec<Fact> {
     let mut missing = BTreeMap::<Platform, BTreeSet<ProviderAddr>>::new();
     for id in state.would_lock() {
         if state.existing_lock(&id).is_some() {
@@ -287,11 +283,12 @@ fn describe_missing_hashes(state: &RootState<'_>) -> Vec<String> {
 
     let mut changes = Vec::new();
     for (platform, providers) in missing {
+        let platform = format!("`{platform}`");
         if providers.len() == state.providers().count() {
-            changes.push(format!("hashes for `{platform}` are missing"));
+            changes.push(Fact::new("hashes for", "are missing").version(&platform));
         } else {
-            let describe = |addr| format!("`{addr}` is missing hashes for `{platform}`");
-            changes.extend(providers.iter().map(describe));
+            let fact = |addr| Fact::new(format!("`{addr}`"), "is missing hashes for");
+            changes.extend(providers.iter().map(|addr| fact(addr).object(&platform)));
         }
     }
 

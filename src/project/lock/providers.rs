@@ -35,8 +35,8 @@ use crate::lock::plan::LockPlan;
 use crate::lock::platforms::LockedPlatforms;
 use crate::lock::request::LockOptions;
 use crate::roots::{
-    RootCommand, RootState, SourceId, detect_replaced_release, hashes_after_install,
-    replaced_error, unattributed_hashes,
+    RootState, SourceId, detect_replaced_release, hashes_after_install, replaced_error,
+    unattributed_hashes,
 };
 
 const MISSING_IN_MIRROR_HINT: &str = "on this machine the provider comes only from a mirror; add the package there, or pass `--no-mirror` to ask its registry";
@@ -211,7 +211,7 @@ impl<'a> LockRun<'a, '_> {
     ) {
         let mirror_use = states[0].root.source.mirror_use(&id.addr).await;
 
-        match hashed.map_err(|failure| package_error(RootCommand::Lock.verb(), id, failure)) {
+        match hashed.map_err(|failure| package_error(states[0].options.verb(), id, failure)) {
             Ok(hashed) => {
                 let hashed = Rc::new(hashed);
                 for &state in states {
@@ -221,7 +221,7 @@ impl<'a> LockRun<'a, '_> {
                     } else if mirror_use != MirrorUse::Never && lacks_signature(locked, &hashed) {
                         // Only a source that the user names may add such a package. An installation
                         // method can be a directory of the checkout (promise 3).
-                        state.record_failure(id, contradiction_error(id));
+                        state.record_failure(id, contradiction_error(state.options.verb(), id));
                     } else {
                         let package = (state, id.clone(), Rc::clone(&hashed));
                         self.release(state, id).unmatched.push(package);
@@ -257,10 +257,9 @@ impl<'a> LockRun<'a, '_> {
         let is_new = states.iter().any(|state| state.existing_hashes(id).is_empty());
 
         if self.write_mode == WriteMode::Write && !has_all && is_new {
-            self.fetcher.reporter.note(&format!(
-                "note: `{}` comes from a mirror, so only the requested platforms are locked; if a registry has it, `provender lock --no-mirror` adds the others",
-                id.addr
-            ));
+            self.fetcher.reporter.note(
+                "note: if a provider comes from a mirror, only the requested platforms are locked; if a registry has it, `provender lock --no-mirror` adds the others",
+            );
         }
     }
 
@@ -356,7 +355,7 @@ impl<'a> LockRun<'a, '_> {
             match check_coverage(coverage.await, owners, state, &id) {
                 Ok(()) => self.record_hashes(state, &id, &hashed, &hashed.published),
                 Err(error) => {
-                    state.record_failure(&id, package_error(RootCommand::Lock.verb(), &id, error));
+                    state.record_failure(&id, package_error(state.options.verb(), &id, error));
                 }
             }
         }
@@ -431,10 +430,10 @@ fn check_coverage(
     }
 }
 
-fn contradiction_error(id: &PackageId) -> Diagnostic {
+fn contradiction_error(verb: &str, id: &PackageId) -> Diagnostic {
     let message = "the mirror's package is unsigned, and not one of the archives in the lock file";
     let hint = "pass `--no-mirror`, or `--mirror MIRROR` if you trust the mirror";
-    package_error(RootCommand::Lock.verb(), id, ExitCode::Verification.error(message).hint(hint))
+    package_error(verb, id, ExitCode::Verification.error(message).hint(hint))
 }
 
 /// Whether a package is unsigned, although its entry has the hashes of archives, as from a signed

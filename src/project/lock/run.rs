@@ -2,13 +2,13 @@
 
 use std::path::PathBuf;
 
-use provender_foundation::address::ProviderAddr;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::address::{Platform, ProviderAddr};
+use provender_foundation::diagnostic::{CommandLine, Diagnostic, ExitCode, hint};
 use provender_foundation::fs;
 use provender_foundation::fs::RootedPath;
 use provender_foundation::task::run_blocking;
 use provender_packages::provider::ProviderFetcher;
-use provender_packages::report::Reporter;
+use provender_packages::report::{Reporter, update_locks_hint};
 
 use crate::lock::ignored::{NeededLockFiles, warn_about_ignored_lock_files};
 use crate::lock::keep::Keep;
@@ -22,7 +22,7 @@ use crate::resolve::{
     UnusedEntries,
 };
 use crate::roots::{
-    DependencyScope, RootCommand, RootContext, RootsSummary, unlocked_provider_error,
+    DependencyScope, RootCommand, RootContext, RootOptions, RootsSummary, unlocked_provider_error,
     unlocked_unit_error, warn_about_written_locks,
 };
 
@@ -46,16 +46,18 @@ pub(super) async fn lock_roots(
 
     apply_plans(&readable, request.options.write_mode).await;
     if request.options.is_check {
-        for plan in &readable {
-            plan.state.fail_on_differences();
-        }
+        fail_on_differences(&readable);
     } else {
         warn_about_moving_sources(&readable, request.options.jobs).await;
     }
     warn_about_written_locks(&readable.iter().map(|plan| &plan.state).collect::<Vec<_>>());
 
     let results = plans.into_iter().map(|plan| plan.map(LockPlan::into_summary));
-    let summary = RootsSummary::new(RootCommand::Lock.verb(), &request.roots, results.collect());
+    let summary = RootsSummary::new(
+        request.options.write_mode.verb("lock"),
+        &request.roots,
+        results.collect(),
+    );
 
     // A check that passes starts no process, and the tools' `providers lock` does not warn.
     let is_passed_check = request.options.is_check && summary.exit_code().is_none();
@@ -66,13 +68,30 @@ pub(super) async fn lock_roots(
     summary
 }
 
+/// Turns the differences of a check into errors, with the command that removes them.
+fn fail_on_differences(plans: &[&LockPlan<'_>]) {
+    let current = Platform::current();
+    let is_default = plans.iter().all(|plan| plan.state.root.platforms.iter().eq([&current]));
+
+    // The machine that runs the command may have another default.
+    let mut lock = CommandLine::repair("lock");
+    if is_default && plans.iter().any(|plan| plan.adds_platform()) {
+        lock = lock.platform(&current);
+    }
+
+    let hint = update_locks_hint(lock);
+    for plan in plans {
+        plan.state.fail_on_differences(&hint);
+    }
+}
+
 /// Resolves the root modules, but selects only the providers that `request` locks.
 async fn resolve(
     fetcher: &ProviderFetcher<'_>,
     request: &LockRequest<'_>,
 ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
     let options = ResolveOptions {
-        verb: RootCommand::Lock.verb(),
+        verb: request.options.write_mode.verb("lock"),
         scope: request.scope,
         files: ModuleFiles::Packages,
         cache: fetcher.cache,
@@ -128,9 +147,12 @@ fn plan<'r>(
     request: &LockRequest<'_>,
     reporter: &'r dyn Reporter,
 ) -> LockPlan<'r> {
+    let write_mode = request.options.write_mode;
+    let options = RootOptions { command: RootCommand::Lock, write_mode, reporter };
+
     let keep = Keep::default();
     if !locks_everything(&resolved, request) {
-        let plan = LockPlan::new(root, resolved, UnusedEntries::Ignore, &keep, reporter);
+        let plan = LockPlan::new(root, resolved, UnusedEntries::Ignore, &keep, options);
         return plan.only_selected_providers();
     }
 
@@ -139,7 +161,7 @@ fn plan<'r>(
         errors.extend(resolved.unlocked_downloads());
     }
 
-    let plan = LockPlan::new(root, resolved, request.unused_entries, &keep, reporter);
+    let plan = LockPlan::new(root, resolved, request.unused_entries, &keep, options);
     for error in errors {
         plan.state.fail(error);
     }

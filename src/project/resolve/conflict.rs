@@ -35,7 +35,12 @@ pub(super) fn explain_conflict(
     let lines = lines.chain(omitted.map(|count| format!("and {count} more")));
     let problems: Problems = lines.map(|line| (line, None)).collect();
 
+    let error = error.caused_by(&problems);
+    if error.is_outdated_lock() {
+        return error;
+    }
+
     let addr = addr.for_display(tool);
     let invert = hint!("run ", ["tree", "--invert", addr], " to see all modules that require it");
-    error.caused_by(&problems).hint(invert)
+    error.hint(invert)
 }

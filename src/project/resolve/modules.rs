@@ -250,7 +250,7 @@ impl<'t> ModuleTree<'t> {
             return CallPackage::Unread;
         }
 
-        let mismatch = error.mismatch().map(ToString::to_string);
+        let mismatch = error.mismatch().cloned().map(Box::new);
         let resolver = self.reading.supplier.resolver();
         let error =
             resolver.call_error(self.reading.verb, call, self.locks.modules.as_ref(), error);

@@ -7,19 +7,18 @@ use futures_util::{StreamExt, stream};
 use tracing::Instrument;
 
 use provender_configuration::DependencyGraph;
-use provender_foundation::address::{ProviderAddr, Tool};
-use provender_foundation::diagnostic::{
-    Citation, CommandLine, Diagnostic, ExitCode, Hint, Location, hint,
-};
+use provender_foundation::address::ProviderAddr;
+use provender_foundation::diagnostic::{Citation, CommandLine, Diagnostic, Hint, Location, hint};
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use provender_packages::provider::{
     SourceError, VersionCandidates, report_registry_warnings, versions_error,
 };
-use provender_packages::report::provider_span;
+use provender_packages::report::{outdated_lock_error, provider_span, update_locks_hint};
 use provender_protocols::registry::AvailableVersions;
 use provender_settings::ReleaseRules;
 
 use crate::resolve::conflict::explain_conflict;
+use crate::resolve::diff::ProviderChange;
 use crate::resolve::pins::{Pins, RejectedVersions};
 use crate::resolve::resolved::{ProviderConstraints, ResolvedRoot, SelectedProviders};
 use crate::roots::{RootContext, SourceId};
@@ -107,7 +106,7 @@ impl ProviderSelection<'_> {
                 constraints,
                 locations: &required.locations,
                 graph: &required.graph,
-                locked: locked_version(addr, constraints, locked, rules, self.resolved.tool),
+                locked: locked_version(addr, constraints, locked, rules),
                 previous,
                 rejected,
                 policy,
@@ -149,7 +148,6 @@ fn locked_version(
     constraints: &VersionConstraints,
     locked: Option<&Version>,
     rules: &ReleaseRules,
-    tool: Tool,
 ) -> Result<Option<Version>, Diagnostic> {
     let Some(locked) = locked else { return Ok(None) };
 
@@ -163,24 +161,20 @@ fn locked_version(
     } else {
         format!("`{constraints}`")
     };
-    let error = ExitCode::Difference.error(format!(
+    let message = format!(
         "the lock file selects `{addr}` {locked}, but the configuration requires {required}"
-    ));
+    );
 
-    let lowered = (!constraints.allows_newer_than(locked)).then(|| addr.for_display(tool));
-    let hint = lock_again_hint(lowered).text(" to select another version");
-    Err(error.hint(hint.or("change the constraint")))
+    let change =
+        ProviderChange::Rejected { locked: locked.clone(), constraints: constraints.clone() };
+    let error = outdated_lock_error(message, vec![change.fact(addr, None)]);
+    Err(error.hint(lock_again_hint(change.needs_downgrade())))
 }
 
-/// The start of a hint: plain `lock`, or `lock --upgrade` if that has to lower these providers.
-pub(crate) fn lock_again_hint(lowered: impl IntoIterator<Item = String>) -> Hint {
-    let mut lock = CommandLine::new("lock");
-    lock.args.extend(lowered);
-    if !lock.args.is_empty() {
-        lock.args.insert(0, "--upgrade".to_owned());
-    }
-
-    hint!("run ").command(lock)
+/// The hint for providers whose locked versions no longer fit.
+pub(crate) fn lock_again_hint(needs_downgrade: bool) -> Hint {
+    let lock = CommandLine::repair("lock");
+    update_locks_hint(if needs_downgrade { lock.flag("--allow-downgrade") } else { lock })
 }
 
 /// The error for a version that the source of a unit locks, and that `cause` rules out.
@@ -189,7 +183,8 @@ pub(crate) fn source_version_error(
     version: &Version,
     cause: Diagnostic,
 ) -> Diagnostic {
-    let hint = lock_again_hint([addr.to_string()]).text(" to give the unit a version of its own");
+    let lock = CommandLine::new("lock").upgrade(addr.to_string(), None);
+    let hint = hint!("run ").command(lock).text(" to give the unit a version of its own");
     cause.context(format!("the unit's source locks `{addr}` {version}")).hint(hint)
 }
 
@@ -318,11 +313,12 @@ impl VersionQuery<'_> {
         let version = candidates.select_newest(constraints).await?;
         match self.rejected {
             Some(rejected) if version < *rejected && self.policy == RejectedVersions::Raise => {
-                let error = ExitCode::Difference.error(format!(
+                let message = format!(
                     "the lock file selects `{addr}` {rejected}, but only older versions match `{constraints}`"
-                ));
-                let hint = lock_again_hint([addr.for_display(root.module.tool)]);
-                Err(error.hint(hint.text(format_args!(" to go back to {version}"))))
+                );
+                let change = ProviderChange::Move { locked: rejected.clone(), selected: version };
+                let error = outdated_lock_error(message, vec![change.fact(addr, None)]);
+                Err(error.hint(lock_again_hint(true)))
             }
             Some(_) | None => Ok(version),
         }

@@ -8,6 +8,7 @@ use provender_foundation::address::{CallKey, ProviderAddr, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::CommitId;
 use provender_foundation::version::{ModuleVersion, Version, VersionConstraints};
+use provender_packages::module::ModuleMismatch;
 
 use crate::resolve::unused::OtherUsers;
 use crate::roots::{DependencyScope, RootRequirements};
@@ -77,7 +78,7 @@ pub enum CallPackage {
     /// run, or the supplier has none.
     Unread,
     /// It is not available. `mismatch` says how it differs from the locked one, if that is why.
-    Failed { error: Diagnostic, mismatch: Option<String> },
+    Failed { error: Diagnostic, mismatch: Option<Box<ModuleMismatch>> },
 }
 
 impl CallPackage {

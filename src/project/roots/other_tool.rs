@@ -3,8 +3,8 @@
 //! The user's choice holds for all root modules, so that a pull request cannot choose what a check
 //! reads (promise 3). A repository with both tools therefore needs one run for each.
 
-use provender_configuration::{ChosenBy, RootModule, ToolChoice};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_configuration::{ChosenBy, ToolChoice};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint, shell_word};
 use provender_packages::context::RunContext;
 use provender_settings::PROJECT_FILE_NAME;
 
@@ -25,7 +25,7 @@ impl RootsSummary {
             let modules = summary.modules.iter_mut().filter_map(|module| module.error.as_mut());
 
             if let Some(error) = modules.chain(&mut summary.failures).find(is_difference)
-                && let Some(hint) = other_tool_hint(context, &root.module)
+                && let Some(hint) = other_tool_hint(context, root)
             {
                 *error = error.clone().hint_first(hint);
             }
@@ -33,7 +33,8 @@ impl RootsSummary {
     }
 }
 
-fn other_tool_hint(context: &RunContext<'_>, root: &RootModule) -> Option<String> {
+fn other_tool_hint(context: &RunContext<'_>, root: &RootContext<'_>) -> Option<Hint> {
+    let RootContext { name, module: root, .. } = root;
     if root.tool_choice().chosen_by != ChosenBy::User {
         return None;
     }
@@ -45,9 +46,17 @@ fn other_tool_hint(context: &RunContext<'_>, root: &RootModule) -> Option<String
     };
 
     let named = root.tool;
-    (own != named).then(|| {
-        format!(
-            "{evidence} `{own}`, but `--tool` or `PROVENDER_TOOL` selects `{named}`; leave it out with `--exclude GLOB`, and check it in a second run with `--tool {own}`"
-        )
-    })
+    if own == named {
+        return None;
+    }
+
+    let cause = hint!("{evidence} `{own}`, but `--tool` or `PROVENDER_TOOL` selects `{named}`");
+    Some(
+        cause.and(match name {
+            Some(name) => hint!("leave it out with ")
+                .item(format!("`--exclude {}`", shell_word(name)))
+                .text(format_args!(", and check it in a second run with `--tool {own}`")),
+            None => hint!("check it with `--tool {own}`"),
+        }),
+    )
 }

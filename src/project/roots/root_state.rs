@@ -11,7 +11,7 @@ use std::sync::Arc;
 use provender_configuration::RootKind;
 use provender_configuration::lockfile::{LOCK_FILE_NAME, Locks, ProviderLock};
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, HintTarget, Scope, hint};
+use provender_foundation::diagnostic::{Diagnostic, Hint, HintTarget, Scope, hint};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
 use provender_packages::report::{
@@ -29,22 +29,23 @@ pub(crate) enum RootCommand {
     Lock,
 }
 
-impl RootCommand {
-    /// The verb in "cannot VERB ...".
-    pub(crate) fn verb(self) -> &'static str {
-        match self {
-            Self::Install => "install",
-            Self::Lock => "lock",
-        }
-    }
-}
-
 /// How a command works on its root modules.
 #[derive(Clone, Copy)]
 pub(crate) struct RootOptions<'r> {
     /// Selects the wording and the hints of errors.
     pub(crate) command: RootCommand,
+    pub(crate) write_mode: WriteMode,
     pub(crate) reporter: &'r dyn Reporter,
+}
+
+impl RootOptions<'_> {
+    /// The verb in "cannot VERB ...".
+    pub(crate) fn verb(self) -> &'static str {
+        self.write_mode.verb(match self.command {
+            RootCommand::Install => "install",
+            RootCommand::Lock => "lock",
+        })
+    }
 }
 
 /// A root module during `install` or `lock`. Register each package with `add_pending_package`,
@@ -86,7 +87,7 @@ impl<'r> RootState<'r> {
         modules: Summary,
     ) -> Self {
         let results = RootResults {
-            summary: label_with_root(modules, options.command, root.name.as_deref()),
+            summary: label_with_root(modules, options.verb(), root.name.as_deref()),
             locks: resolved.locks().usable.clone(),
             pending: 0,
             has_failed: false,
@@ -118,7 +119,7 @@ impl<'r> RootState<'r> {
     /// Adds further results for its modules.
     pub(crate) fn add_modules(&self, modules: Summary) {
         let summary = &mut self.results.borrow_mut().summary;
-        summary.merge(label_with_root(modules, self.options.command, self.root.name.as_deref()));
+        summary.merge(label_with_root(modules, self.options.verb(), self.root.name.as_deref()));
         summary.modules.sort_by(|a, b| a.key.cmp(&b.key));
     }
 
@@ -250,7 +251,7 @@ impl<'r> RootState<'r> {
             error = error.hint("without access to the registry, use a mirror with `--mirror DIR`");
         }
 
-        error.in_root(self.options.command.verb(), self.root.name.as_deref())
+        error.in_root(self.options.verb(), self.root.name.as_deref())
     }
 
     /// Removes and returns the new locks, unless something failed or is unfinished.
@@ -314,10 +315,10 @@ impl<'r> RootState<'r> {
     }
 
     /// Records a failure for each lock file that would change.
-    pub(crate) fn fail_on_differences(&self) {
+    pub(crate) fn fail_on_differences(&self, hint: &Hint) {
         let differences = self.results.borrow().summary.differences.clone();
         for difference in differences {
-            self.fail(difference);
+            self.fail(difference.hint(hint.clone()));
         }
     }
 
@@ -388,8 +389,8 @@ impl RootResults {
 }
 
 /// Adds the root module's name to the results for its modules, if the run has several.
-fn label_with_root(modules: Summary, command: RootCommand, root: Option<&str>) -> Summary {
-    let label = |error: Diagnostic| error.in_root(command.verb(), root);
+fn label_with_root(modules: Summary, verb: &'static str, root: Option<&str>) -> Summary {
+    let label = |error: Diagnostic| error.in_root(verb, root);
     let outcome = |module: ModuleOutcome| ModuleOutcome {
         error: module.error.map(label),
         root: root.map(str::to_owned),

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use provender_foundation::address::{CallKey, PackagePattern};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Scope, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_foundation::hash::CommitId;
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::ModulesDir;
@@ -90,7 +90,7 @@ async fn build_trees(
     }
 
     if trees.is_empty() && failures.is_empty() {
-        failures.extend(request.target.map(|address| not_required(address, roots)));
+        failures.extend(request.target.map(not_required));
     }
 
     TreeReport { trees, inverted_depth: request.target.and(Some(request.depth)), failures }
@@ -114,13 +114,11 @@ fn module_commits(root: &RootContext<'_>, resolved: &ResolvedRoot) -> BTreeMap<C
     resolved.calls().iter().filter_map(commit).collect()
 }
 
-fn not_required(address: &str, roots: &[RootContext<'_>]) -> Diagnostic {
+fn not_required(address: &str) -> Diagnostic {
     if let Err(error) = PackagePattern::reject(address) {
         return error;
     }
 
     let error = ExitCode::NotFound.error(format!("the configuration does not require `{address}`"));
-    let error = error.hint(hint!("run ", ["tree"], " to see what it requires"));
-    let is_recursive = roots.iter().any(|root| root.name.is_some());
-    if is_recursive { error.with_scope(Scope::AllRoots) } else { error }
+    error.hint(hint!("run ", ["tree"], " to see what it requires"))
 }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use serde::{Serialize, Serializer};
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Scope, hint};
+use provender_foundation::diagnostic::{CommandLine, Diagnostic, ExitCode, hint};
 use provender_packages::report::{WriteMode, pluralize};
 
 use crate::candidates::{Candidates, EditedFile, HeldBack, Release};
@@ -38,14 +38,10 @@ impl UpgradeReport {
             (0, files) => pluralize(files, "file"),
             (versions, _) => pluralize(versions, "version"),
         };
-        let hint = hint!(
-            "run ",
-            ["upgrade"],
-            " with the same arguments but without `--check`, then commit the changes"
-        );
+        let hint =
+            hint!("run ").command(CommandLine::repair("upgrade")).text(" and commit the result");
 
-        let error = ExitCode::Difference.error(format!("{subject} would change")).hint(hint);
-        Some(if self.roots.only().is_none() { error.with_scope(Scope::AllRoots) } else { error })
+        Some(ExitCode::Difference.error(format!("{subject} would change")).hint(hint))
     }
 
     fn held_back_rows(&self) -> Vec<HeldBackRow<'_>> {

@@ -14,8 +14,8 @@ use crate::candidates::{Planner, UpgradeGoals, UpgradeRequest};
 use crate::lock::{LockOptions, LockPlan, hash_providers};
 use crate::resolve::{ModuleFiles, UnusedEntries};
 use crate::roots::{
-    RootsSummary, SearchMode, SelectedRoots, find_other_roots, update_copies,
-    warn_about_written_locks,
+    RootCommand, RootOptions, RootsSummary, SearchMode, SelectedRoots, find_other_roots,
+    update_copies, warn_about_written_locks,
 };
 use crate::upgrade::changes::VersionChanges;
 use crate::upgrade::report::UpgradeReport;
@@ -139,6 +139,12 @@ async fn prepare_locks<'r>(
     fetcher: &ProviderFetcher<'r>,
     options: &LockOptions,
 ) -> Option<BTreeMap<usize, LockPlan<'r>>> {
+    let root_options = RootOptions {
+        command: RootCommand::Lock,
+        write_mode: options.write_mode,
+        reporter: fetcher.reporter,
+    };
+
     let mut locks = BTreeMap::new();
     let mut has_failed = false;
     for (index, result) in planner.resolve_upgraded().await {
@@ -147,7 +153,7 @@ async fn prepare_locks<'r>(
         let errors: Vec<_> = match result {
             Ok(resolved) if keep.errors(&resolved).is_empty() => {
                 let unused = UnusedEntries::RemoveIfSafe;
-                let lock = LockPlan::new(plan.root, resolved, unused, &keep, fetcher.reporter);
+                let lock = LockPlan::new(plan.root, resolved, unused, &keep, root_options);
                 locks.insert(index, lock);
                 continue;
             }

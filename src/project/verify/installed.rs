@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use futures_util::{StreamExt, stream};
 
 use provender_configuration::lockfile::{Locks, ProviderLock};
-use provender_foundation::address::{PackageId, Platform, ProviderAddr, Tool};
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::archive::{DirectoryHashError, hash_directory};
 use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, hint, with_causes};
 use provender_foundation::fs;
@@ -27,11 +27,11 @@ use provender_packages::provider::{
 };
 use provender_packages::report::{
     CheckedDetails, CheckedPackage, Finding, FindingKind, FindingSubject, VerifyReport, Warnings,
-    package_span,
+    outdated_lock_error, package_span,
 };
 
 use crate::lock::{HashedPackage, PackageHasher};
-use crate::resolve::lock_again_hint;
+use crate::resolve::{ProviderChange, lock_again_hint};
 use crate::roots::{RootContext, root_requirements};
 use crate::verify::lock_file::{
     LockFileLocation, ParsedLockFile, comparable_hashes, format_hashes,
@@ -166,9 +166,10 @@ impl RequiredProviders {
     }
 
     /// Fails if the constraints exclude a locked version, which the tools then refuse to run.
-    fn check(&self, locks: &Locks, tool: Tool) -> Result<(), Diagnostic> {
+    fn check(&self, locks: &Locks) -> Result<(), Diagnostic> {
         let mut problems = Vec::new();
-        let mut lowered = Vec::new();
+        let mut facts = Vec::new();
+        let mut needs_downgrade = false;
         for (addr, constraints) in &self.providers {
             let Some(locked) = locks.providers.get(addr) else { continue };
             let version = &locked.version;
@@ -176,19 +177,20 @@ impl RequiredProviders {
                 continue;
             }
 
-            let name = addr.for_display(tool);
-            problems
-                .push(format!("`{name}` is locked at {version}, which `{constraints}` excludes"));
-            if !constraints.allows_newer_than(version) {
-                lowered.push(name);
-            }
+            let change = ProviderChange::Rejected {
+                locked: version.clone(),
+                constraints: constraints.clone(),
+            };
+            problems.push(change.describe(addr));
+            facts.push(change.fact(addr, None));
+            needs_downgrade |= change.needs_downgrade();
         }
 
         if problems.is_empty() {
             return Ok(());
         }
-        let hint = lock_again_hint(lowered).and(hint!("then run ", ["install"]));
-        Err(ExitCode::Difference.error(problems.join("; ")).hint(hint))
+        let hint = lock_again_hint(needs_downgrade).and(hint!("then run ", ["install"]));
+        Err(outdated_lock_error(problems.join("; "), facts).hint(hint))
     }
 }
 
@@ -242,8 +244,7 @@ fn plan_checks(
         findings.extend(addrs.map(unlocked_finding));
     }
 
-    let failure =
-        lock.locks.as_ref().and_then(|locks| required.check(locks, root.module.tool).err());
+    let failure = lock.locks.as_ref().and_then(|locks| required.check(locks).err());
     let findings = findings.into_iter().map(|finding| lock.label(finding));
     Ok(CheckPlan { checks, findings: findings.chain(lock.findings.clone()).collect(), failure })
 }

@@ -9,9 +9,11 @@ use std::path::Path;
 use futures_util::{StreamExt, stream};
 
 use provender_configuration::{PartKind, UnreadPart};
-use provender_foundation::diagnostic::{ExitCode, hint};
+use provender_foundation::diagnostic::{CommandLine, ExitCode, hint};
 use provender_packages::module::RefsCache;
-use provender_packages::report::{Action, Finding, FindingKind, ModuleOutcome, SilentReporter};
+use provender_packages::report::{
+    Action, Finding, FindingKind, ModuleOutcome, SilentReporter, update_locks_hint,
+};
 
 use crate::resolve::{
     CallPackage, LockDiff, ModuleChange, ModuleFiles, ResolveOptions, ResolvedRoot, Resolver,
@@ -67,9 +69,9 @@ fn compare_calls(verified: &mut ModuleVerification, resolved: &ResolvedRoot) {
             CallPackage::Hashed(_) if called.call.needs_lock_entry() => {
                 outcome.action = Action::Verified;
             }
-            CallPackage::Failed { mismatch: Some(mismatch), .. } => {
-                let finding = finding(FindingKind::UnpublishedHash, &outcome);
-                verified.findings.push(finding.because(mismatch));
+            CallPackage::Failed { mismatch: Some(mismatch), error } => {
+                let finding = mismatch.describe(finding(FindingKind::UnpublishedHash, &outcome));
+                verified.findings.push(Finding { hint: error.hints().pop(), ..finding });
             }
             CallPackage::Failed { error, mismatch: None } => outcome.error = Some(error.clone()),
             CallPackage::Hashed(_) | CallPackage::Installed | CallPackage::Unread => continue,
@@ -79,14 +81,17 @@ fn compare_calls(verified: &mut ModuleVerification, resolved: &ResolvedRoot) {
 
     for (key, change) in LockDiff::new(resolved, UnusedEntries::Ignore).modules {
         let outcome = ModuleOutcome::for_entry(&key, change.entry(), Action::Failed);
-        verified.findings.push(match change {
+        let finding = match change {
             ModuleChange::Add(_) | ModuleChange::Replace { .. } => {
                 finding(FindingKind::Unlocked, &outcome)
                     .because("the module lock has no complete entry that matches the call")
             }
             ModuleChange::Remove(_) => finding(FindingKind::Incomparable, &outcome)
                 .because("it is locked but no longer called, so its source is unknown"),
-        });
+        };
+
+        let hint = Some(update_locks_hint(CommandLine::repair("lock")));
+        verified.findings.push(Finding { hint, ..finding });
         outcomes.insert(key, outcome);
     }
 

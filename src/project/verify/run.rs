@@ -7,9 +7,11 @@ use std::thread;
 
 use provender_configuration::{ToolChoice, find_backend_host, find_declared_backend_host};
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{CommandLine, Diagnostic, Hint, hint};
 use provender_packages::context::{Purpose, RunContext};
-use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport};
+use provender_packages::report::{
+    FindingKind, FixState, Fixability, Reporter, VerifyReport, update_locks_hint,
+};
 use provender_protocols::registry::ModuleRegistryClient;
 
 use crate::exec::verify_unit_source;
@@ -82,9 +84,25 @@ async fn check_and_fix(
         }
     }
 
+    for finding in &mut report.findings {
+        finding.hint = repair_hint(finding.kind);
+    }
+
     let has_missing = report.remaining().any(|finding| finding.kind == FindingKind::Missing);
     report.has_nothing_installed = has_missing && !roots.iter().any(has_installed_packages);
     Ok(report)
+}
+
+/// The commands that repair a problem of this kind in an installation, if any do.
+fn repair_hint(kind: FindingKind) -> Option<Hint> {
+    if kind == FindingKind::Unlocked {
+        let lock = update_locks_hint(CommandLine::repair("lock"));
+        return Some(lock.and(hint!("then run ", ["install"])));
+    }
+
+    let fix = CommandLine::repair("verify").arg("--fix");
+    (kind.fixability() == Fixability::Automatic)
+        .then(|| hint!("after finding the cause, run ").command(fix))
 }
 
 fn has_installed_packages((_, root): &VerifyRoot) -> bool {

@@ -9,7 +9,9 @@ use futures_util::future::BoxFuture;
 use url::Url;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, ResultExt, Scope, hint};
+use provender_foundation::diagnostic::{
+    Diagnostic, ExitCode, Hint, ReasonKind, ResultExt, Scope, hint,
+};
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::{RedactedUrl, sanitize_server_text};
 
@@ -89,6 +91,7 @@ impl ApiClient {
             error
                 .with_hints(if is_unreachable { self.alternative.clone() } else { None })
                 .with_scope(Scope::Host)
+                .with_reason(ReasonKind::Host(host.to_string()).with([]))
                 .context(format!("cannot find the {kind} registry of `{host}`"))
         })?;
 

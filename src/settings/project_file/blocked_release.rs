@@ -7,7 +7,9 @@ use jiff::Timestamp;
 use jiff::tz::Offset;
 
 use provender_foundation::address::{Hostname, ModuleAddr, ProviderAddr, short_repository};
-use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{
+    Classification, Classify, CommandLine, Diagnostic, ExitCode, Fact, ReasonKind, hint,
+};
 use provender_foundation::secret::redact_url;
 use provender_foundation::version::{ModuleVersion, Version};
 
@@ -176,12 +178,10 @@ impl Classify for BlockedRelease {
 
         let hints = match &self.reason {
             BlockReason::Denied { .. } => vec![
-                hint!(
-                    "run ",
-                    ["lock", "--upgrade", addr],
-                    " to select another version if the lock file has this one"
-                ),
-                hint!("to use it anyway, add {allow} to the end of the project file"),
+                hint!("run ")
+                    .command(CommandLine::new("lock").upgrade(addr.to_string(), None))
+                    .text(" to select another version if the lock file has this one"),
+                hint!("to use it anyway, add ").item(allow).text(" to the end of the project file"),
             ],
             BlockReason::Deleted => vec![hint!(
                 "ask for another version; if a lock file has this one, run ",
@@ -196,6 +196,10 @@ impl Classify for BlockedRelease {
             }
         };
 
-        ExitCode::NotFound.hints(needed.into_iter().chain(hints))
+        let fact = Fact::new(format!("`{addr}`"), format!("is {}", self.reason)).version(version);
+        let is_shared = matches!(self.reason, BlockReason::Denied { .. }) && needed.is_none();
+        let reason = is_shared.then(|| ReasonKind::Denied.with([fact]));
+
+        ExitCode::NotFound.hints(needed.into_iter().chain(hints)).with_reason(reason)
     }
 }

@@ -41,7 +41,7 @@ fn newer_lock_stops_every_command_that_may_evaluate_the_configuration() {
 
     for command in ["plan", "apply saved", "console", "graph", "query", "not-invented-yet"] {
         let outcome = tool(&modules, command).expect_code(1);
-        assert!(outcome.stderr.contains("run `provender install --root a`"), "{outcome}");
+        assert!(outcome.stderr.contains("run `provender install --chdir a`"), "{outcome}");
         assert_eq!(outcome.stdout, "");
     }
     for command in ["force-unlock 1", "state list", "output", "fmt"] {

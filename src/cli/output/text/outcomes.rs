@@ -1,11 +1,13 @@
 //! The reports that consist of package outcomes, such as those of `install` and `lock`.
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_packages::report::Summary;
+use provender_packages::report::{Action, Summary, WriteMode};
 use provender_project::{InstallReport, LockDifference, LockReport, RootsSummary};
 
+use crate::output::reasons::{fact_lines, in_roots};
 use crate::output::text::summary::SummaryFormat;
-use crate::output::{Printer, Report};
+use crate::output::wrap::message_lines;
+use crate::output::{Lines, Printer, Report, stdout_width};
 
 impl Report for Summary {
     /// Prints nothing, because the printer has the changes.
@@ -33,11 +35,22 @@ impl Report for RootsSummary {
 }
 
 impl Report for InstallReport {
+    fn replaces_changes(&self) -> bool {
+        has_outdated_locks(&self.roots)
+    }
+
     fn print_text(&self, printer: &Printer) {
-        print_differences(&self.differences, printer);
+        for LockDifference { root, message } in &self.differences {
+            let prefix = if root.is_empty() { String::new() } else { format!("in `{root}`, ") };
+            printer.result(format!("{prefix}{message}"));
+        }
     }
 
     fn print_summary(&self, printer: &Printer) {
+        if is_explained_by_errors(&self.roots, self.write_mode) {
+            return;
+        }
+
         // Without packages, the summary would be "nothing to do".
         let has_packages =
             self.roots.summaries().any(|root| root.packages.len() + root.modules.len() > 0);
@@ -56,21 +69,32 @@ impl Report for InstallReport {
 
 impl Report for LockReport {
     fn replaces_changes(&self) -> bool {
-        self.is_up_to_date()
+        self.write_mode == WriteMode::DryRun
     }
 
     fn print_text(&self, printer: &Printer) {
-        if self.is_up_to_date() {
+        if self.is_check || self.differences.is_empty() {
             return;
         }
 
-        print_differences(&self.differences, printer);
+        let mut differences = Vec::new();
+        for root in &self.roots.roots {
+            let name = Some(root.name.as_str()).filter(|name| !name.is_empty());
+            differences
+                .extend(root.summary.differences.iter().map(|difference| (difference, name)));
+        }
+
+        let roots = in_roots(differences.iter().filter_map(|(_, root)| *root));
+        printer.result(format!("lock files would change{roots}"));
+        for line in fact_lines(&differences) {
+            printer.result(Lines::from_iter(message_lines("  ", &line, stdout_width())));
+        }
     }
 
     fn print_summary(&self, printer: &Printer) {
         if self.is_up_to_date() {
             printer.summary("lock files are up to date");
-        } else {
+        } else if !is_explained_by_errors(&self.roots, self.write_mode) {
             self.roots.print_summary(printer);
         }
     }
@@ -80,10 +104,20 @@ impl Report for LockReport {
     }
 }
 
-fn print_differences(differences: &[LockDifference], printer: &Printer) {
-    let previewed = differences.iter().filter(|difference| !difference.is_error);
-    for LockDifference { root, message, .. } in previewed {
-        let prefix = if root.is_empty() { String::new() } else { format!("in `{root}`, ") };
-        printer.result(format!("{prefix}{message}"));
+fn has_outdated_locks(roots: &RootsSummary) -> bool {
+    roots.summaries().flat_map(Summary::errors).any(Diagnostic::is_outdated_lock)
+}
+
+/// Whether a summary would add nothing: a preview has failed, or outdated lock files have kept a run
+/// from changing anything.
+fn is_explained_by_errors(roots: &RootsSummary, write_mode: WriteMode) -> bool {
+    let has_changed = |root: &Summary| {
+        let installed = root.count(Action::Installed) + root.count_modules(Action::Installed);
+        installed > 0 || !root.written_lock_files.is_empty()
+    };
+
+    match write_mode {
+        WriteMode::DryRun => roots.summaries().any(|root| root.exit_code().is_some()),
+        WriteMode::Write => has_outdated_locks(roots) && !roots.summaries().any(has_changed),
     }
 }

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use provender_configuration::lockfile::ModuleLock;
 use provender_configuration::{ModuleWalk, RootModule, UnresolvedCall};
 use provender_foundation::address::{CallKey, ModuleSource, Origin, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Location};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Fact, Location, ReasonKind};
 use provender_foundation::fs;
 
 use crate::module::error::ModuleInstallError;
@@ -295,5 +295,9 @@ fn is_at_or_below(key: &str, ancestor: &str) -> bool {
 }
 
 fn outdated_error(key: &CallKey, difference: &str) -> Diagnostic {
-    ExitCode::Verification.error(format!("module `{key}` is not installed as locked: {difference}"))
+    let predicate = format!("is not installed as locked: {difference}");
+    let error = ExitCode::Verification.error(format!("module `{key}` {predicate}"));
+
+    let fact = Fact::new("module", predicate).version(&format!("`{key}`"));
+    error.with_reason(ReasonKind::NotInstalled.with([fact]))
 }

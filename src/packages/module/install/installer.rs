@@ -352,7 +352,8 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
             Err(error) => {
                 self.walk.skip_call(&call.key);
                 let lock = Some(self.tree.finder.lock);
-                let error = self.installer.resolver().call_error("install", &call, lock, error);
+                let verb = self.tree.write_mode.verb("install");
+                let error = self.installer.resolver().call_error(verb, &call, lock, error);
                 self.outcomes.push(outcome.failed(error));
             }
         }

@@ -10,14 +10,16 @@ use provender_foundation::address::{
     CallKey, ModuleSource, RemoteModule, Tool, query_pairs, split_query,
 };
 use provender_foundation::archive::UrlFormat;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint};
+use provender_foundation::diagnostic::{CommandLine, Diagnostic, Fact};
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
 use provender_settings::ReleaseRules;
 
 use crate::module::error::ModuleInstallError;
 use crate::provider::LockMode;
-use crate::report::Reporter;
+use crate::report::{
+    Reporter, module_fact, outdated_lock_error, replacement_fact, update_locks_hint,
+};
 
 /// Why a module lock does not cover a call.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -32,7 +34,7 @@ pub enum ModuleLockGap {
 
 impl ModuleLockGap {
     /// The error under `--locked`.
-    fn error(&self) -> Diagnostic {
+    fn error(&self, call: &UnresolvedCall) -> Diagnostic {
         let problem = match self {
             Self::Absent => "has no entry for it, and `--locked` requires one".to_owned(),
             Self::Other(locked) => {
@@ -53,12 +55,29 @@ impl ModuleLockGap {
             }
         };
 
-        ExitCode::Difference.error(format!("`{MODULE_LOCK_NAME}` {problem}")).hint(lock_hint())
+        outdated_lock_error(format!("`{MODULE_LOCK_NAME}` {problem}"), vec![self.fact(call)])
+            .hint(update_locks_hint(CommandLine::repair("lock")))
     }
-}
 
-fn lock_hint() -> Hint {
-    hint!("run ", ["lock"], ", then commit the file")
+    fn fact(&self, call: &UnresolvedCall) -> Fact {
+        let called = |predicate| module_fact(call.source.id().as_str(), None, predicate);
+        let locked = match self {
+            Self::Absent => return called("is not locked"),
+            Self::Incomplete => return called("is locked without its `commit` or `archive`"),
+            Self::Other(locked) => locked,
+        };
+
+        let old = module_fact(locked.source.as_str(), locked.version.as_ref(), "does not match");
+        match call.constraints.as_ref().zip(locked.version.as_ref()) {
+            _ if old.subject != called("").subject || locked.version.is_none() => {
+                replacement_fact(old, called(""))
+            }
+            Some((constraints, version)) if !constraints.allows(version) => {
+                old.object(format!("`{constraints}`"))
+            }
+            Some(_) | None => called("is locked with another directory"),
+        }
+    }
 }
 
 /// The note for a user who asks an installation to upgrade locked modules.
@@ -66,13 +85,6 @@ pub fn locked_versions_note() -> String {
     format!(
         "note: the modules in `{MODULE_LOCK_NAME}` keep their versions; run `provender lock --upgrade` to upgrade them"
     )
-}
-
-/// The error of `install --locked` and `lock --check`.
-pub fn module_lock_differs(changes: &[String]) -> Diagnostic {
-    let changes = changes.join("; ");
-    ExitCode::Difference
-        .error(format!("the module lock `{MODULE_LOCK_NAME}` would change: {changes}"))
 }
 
 /// Reads the module lock of a root module; `None` if there is none. Blocks.
@@ -215,7 +227,8 @@ impl<'l> ModuleLockCheck<'l> {
 
             match gap {
                 Some(gap) if self.mode == LockMode::Locked => {
-                    rejected.push((call, ModuleInstallError::Call(gap.error())));
+                    let error = ModuleInstallError::Call(gap.error(&call));
+                    rejected.push((call, error));
                 }
                 Some(_) | None => allowed.push(call),
             }

@@ -1,12 +1,16 @@
 //! The difference between a module package and its lock entry, and the message for it.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::fmt;
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_foundation::address::CallKey;
-use provender_foundation::diagnostic::{CommandLine, Hint, hint};
+use provender_foundation::diagnostic::{
+    CommandLine, Diagnostic, ExitCode, Hint, Problems, ReasonKind, hint,
+};
 use provender_foundation::hash::{ModuleHash, PackageIdentity};
+
+use crate::report::{Finding, module_fact};
 
 /// A package that differs from the locked one.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,15 +32,17 @@ pub fn relock_command(
     let entries = lock.into_iter().flat_map(|lock| &lock.calls);
     let uses =
         entries.filter(|(_, entry)| entry.identity == locked.identity && entry.hash == locked.hash);
-    let mut keys: BTreeSet<_> = uses.map(|(key, _)| key).collect();
+    let mut calls: BTreeMap<_, _> = uses.collect();
 
     // A renamed call has the entry of its old name, which selects nothing.
-    if !keys.contains(key) {
-        keys = BTreeSet::from([key]);
+    if !calls.contains_key(key) {
+        calls = BTreeMap::from([(key, locked)]);
     }
 
-    let command = CommandLine::new("lock").arg("--upgrade");
-    keys.into_iter().fold(command, |command, key| command.arg(&key.address()))
+    calls.into_iter().fold(CommandLine::new("lock"), |command, (key, entry)| {
+        let is_exact = entry.version.is_none() && !entry.source.has_unknown_values();
+        command.upgrade(key.address(), is_exact.then(|| entry.source.to_string()))
+    })
 }
 
 /// The hint for a package that differs from `locked`. `relock` is `None` if the call is unknown.
@@ -47,12 +53,64 @@ pub(crate) fn changed_hint(locked: &LockedModule, relock: Option<CommandLine>) -
         hint!("ask the publisher why it changed")
     };
 
-    let command =
-        relock.unwrap_or_else(|| CommandLine::new("lock").arg("--upgrade").arg("module.NAME"));
+    let by_source = || CommandLine::new("lock").upgrade(locked.source.to_string(), None);
+    let command = relock.unwrap_or_else(by_source);
     cause.and("if the change is legitimate, run ").command(command).text(" to lock it again")
 }
 
 impl ModuleMismatch {
+    /// The error for a call, with a line for each value.
+    pub(crate) fn error(&self, relock: CommandLine) -> Diagnostic {
+        let LockedModule { source, version, .. } = &self.locked;
+        let fact = module_fact(source.as_str(), version.as_ref(), self.problem());
+
+        ExitCode::Verification
+            .error(format!("{} {}", self.locked.label(), self.problem()))
+            .caused_by(&Problems::from_messages(&self.details()))
+            .with_reason(ReasonKind::ChangedModule.with([fact]))
+            .hint(self.hint(Some(relock)))
+    }
+
+    /// Adds the problem and its first difference to `finding`.
+    pub fn describe(&self, finding: Finding) -> Finding {
+        let (actual, expected) = self.differences().into_iter().next().unzip();
+        Finding { actual, expected, ..finding }.because(format!("it {}", self.problem()))
+    }
+
+    /// What is wrong, as the predicate of a sentence about the module.
+    fn problem(&self) -> &'static str {
+        match &self.identity {
+            Some(_) => "has changed since it was locked",
+            None => "is installed, but its files differ from the locked ones",
+        }
+    }
+
+    /// The actual and the locked value of the commit or archive, then of the hash, if they differ.
+    fn differences(&self) -> Vec<(String, String)> {
+        let locked = &self.locked;
+
+        let mut differences = Vec::new();
+        if let Some(identity) = self.identity.as_ref().filter(|actual| **actual != locked.identity)
+        {
+            differences.push((describe_identity(identity), describe_identity(&locked.identity)));
+        }
+        if let Some(hash) = self.hash.as_ref().filter(|actual| **actual != locked.hash) {
+            let (actual, locked) = hash.differing_hashes(&locked.hash);
+            differences.push((format!("hash `{actual}`"), format!("hash `{locked}`")));
+        }
+        differences
+    }
+
+    fn details(&self) -> Vec<String> {
+        let lines = |(actual, locked)| [format!("got {actual}"), format!("expected {locked}")];
+        let mut details: Vec<_> = self.differences().into_iter().flat_map(lines).collect();
+
+        if self.hash.as_ref() == Some(&self.locked.hash) {
+            details.push("its files have the locked hash".to_owned());
+        }
+        details
+    }
+
     pub(crate) fn hint(&self, relock: Option<CommandLine>) -> Hint {
         match self.identity {
             Some(_) => changed_hint(&self.locked, relock),
@@ -77,38 +135,7 @@ impl ModuleMismatch {
 
 impl fmt::Display for ModuleMismatch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let locked = &self.locked;
-        write!(f, "`{}`", locked.source)?;
-        if let Some(version) = &locked.version {
-            write!(f, " {version}")?;
-        }
-
-        let problem = match &self.identity {
-            Some(_) => "has changed since it was locked",
-            None => "is installed, but its files differ from the locked ones",
-        };
-        write!(f, " {problem}: ")?;
-
-        match &self.hash {
-            None => {}
-            Some(hash) if *hash == locked.hash => {
-                write!(f, "its files have the locked hash `{}`", hash.visible)?;
-            }
-            Some(hash) => {
-                let (hash, locked) = hash.differing_hashes(&locked.hash);
-                write!(f, "its files have the hash `{hash}`, but `{locked}` is locked")?;
-            }
-        }
-
-        match &self.identity {
-            Some(identity) if *identity != locked.identity => {
-                let separator = if self.hash.is_some() { "; " } else { "" };
-                let actual = describe_identity(identity);
-                let locked = describe_identity(&locked.identity);
-                write!(f, "{separator}it is {actual}, but {locked} is locked")
-            }
-            Some(_) | None => Ok(()),
-        }
+        write!(f, "{} {}: {}", self.locked.label(), self.problem(), self.details().join("; "))
     }
 }
 
@@ -155,21 +182,25 @@ mod tests {
 
         let a = "a".repeat(40);
         let b = "b".repeat(40);
-        let moved = format!("; it is commit `{b}`, but commit `{a}` is locked");
-        let prefix = "`a.b/c/d/e` 1.0.0 has changed since it was locked: its files have the ";
-        let other = "hash `h1:new`, but `h1:old` is locked";
+        let moved = format!("got commit `{b}`; expected commit `{a}`; ");
+        let prefix = "`a.b/c/d/e` 1.0.0 has changed since it was locked: ";
+        let other = "got hash `h1:new`; expected hash `h1:old`";
 
         for (identity, hash, expected) in [
             (Some(commit("a")), &old, None),
             (None, &old, None),
-            (Some(commit("b")), &old, Some(format!("{prefix}locked hash `h1:old`{moved}"))),
-            (Some(commit("b")), &new, Some(format!("{prefix}{other}{moved}"))),
+            (
+                Some(commit("b")),
+                &old,
+                Some(format!("{prefix}{moved}its files have the locked hash")),
+            ),
+            (Some(commit("b")), &new, Some(format!("{prefix}{moved}{other}"))),
             (Some(commit("a")), &new, Some(format!("{prefix}{other}"))),
             (
                 None,
                 &new,
                 Some(format!(
-                    "`a.b/c/d/e` 1.0.0 is installed, but its files differ from the locked ones: its files have the {other}"
+                    "`a.b/c/d/e` 1.0.0 is installed, but its files differ from the locked ones: {other}"
                 )),
             ),
         ] {

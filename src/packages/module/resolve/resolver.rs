@@ -10,10 +10,10 @@ use url::Url;
 use provender_configuration::UnresolvedCall;
 use provender_configuration::lockfile::ModuleLock;
 use provender_foundation::address::{
-    Hostname, ModuleAddr, ModuleSource, Origin, PackageDir, RegistryModule, Tool,
+    Hostname, ModuleAddr, ModuleSource, Origin, PackageDir, RegistryModule, Tool, short_repository,
 };
 use provender_foundation::archive::ModuleLimits;
-use provender_foundation::diagnostic::{Citation, Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Citation, Diagnostic, ExitCode, ReasonKind, hint};
 use provender_foundation::fs::RootedPath;
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::{
@@ -33,6 +33,7 @@ use crate::module::lock::mismatch::relock_command;
 use crate::module::mirror::ModuleMirror;
 use crate::module::resolve::releases::OfflineVersions;
 use crate::provider::{ReleasePolicy, VersionSelection, select_latest, with_min_age_hint};
+use crate::report::{attribute_to_host, module_fact};
 
 /// Resolves module calls to packages. Holds the clients and the release policy of a run.
 #[derive(Debug)]
@@ -449,11 +450,8 @@ impl ModuleResolver {
         error: ModuleInstallError,
     ) -> Diagnostic {
         let mut error = match error.mismatch() {
-            Some(mismatch) => {
-                let relock = relock_command(&call.key, &mismatch.locked, lock);
-                ExitCode::Verification.error(mismatch.to_string()).hint(mismatch.hint(Some(relock)))
-            }
-            None => self.explain(error),
+            Some(mismatch) => mismatch.error(relock_command(&call.key, &mismatch.locked, lock)),
+            None => attribute_to_source(self.explain(error), &call.source),
         };
         if self.is_behind_mirror && self.mirror.is_none() && error.exit_code() == ExitCode::Remote {
             error = error.hint_first("to take modules from a mirror, pass `--mirror MIRROR`");
@@ -565,4 +563,23 @@ pub(crate) fn no_matching_module_version(
     };
 
     ModuleInstallError::Call(ExitCode::NotFound.error(message).hint(hint))
+}
+
+/// Gives `error` a reason that does not depend on the name of the call, unless it has one.
+fn attribute_to_source(error: Diagnostic, source: &ModuleSource) -> Diagnostic {
+    let id = source.id();
+    let package = module_fact(id.as_str(), None, "").subject;
+    let location = short_repository(id.as_str());
+
+    let error = match location.split_once('/') {
+        Some((host, _)) if !host.ends_with(':') => {
+            attribute_to_host(error, host.to_owned(), package.clone())
+        }
+        Some(_) | None => error,
+    };
+
+    if error.reason().is_some() {
+        return error;
+    }
+    error.clone().with_reason(ReasonKind::Module { package, error }.with([]))
 }

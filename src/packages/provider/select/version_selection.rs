@@ -11,7 +11,7 @@ use provender_settings::{BlockedRelease, ReleaseName};
 use crate::provider::select::release_policy::ReleasePolicy;
 use crate::provider::select::requirement::Necessity;
 use crate::provider::source::{PackageSource, SourceError};
-use crate::report::{Warnings, deny_hint};
+use crate::report::{Warnings, attribute_to_registry, deny_hint};
 
 /// Which of the matching versions to take.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -358,7 +358,8 @@ pub async fn check_provider_release(
 
 /// The error for a source that cannot list the versions of a provider.
 pub fn versions_error(addr: &ProviderAddr, cause: SourceError) -> Diagnostic {
-    Diagnostic::from(cause).context(format!("cannot find the versions of `{addr}`"))
+    attribute_to_registry(cause.into(), addr)
+        .context(format!("cannot find the versions of `{addr}`"))
 }
 
 /// Adds the hint for a release whose date is needed for the minimum age, but cannot be found.

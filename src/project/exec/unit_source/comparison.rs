@@ -8,7 +8,7 @@ use provender_configuration::{
 };
 use provender_foundation::address::PackageDir;
 use provender_foundation::archive::{FileChanges, FileList};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint, with_causes};
 use provender_foundation::fs;
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::{
@@ -258,11 +258,8 @@ impl Comparison<'_> {
 
     /// A mismatch that a new download may have, too.
     fn moved(&self, difference: &str) -> Diagnostic {
-        self.mismatch(difference).hint(format!(
-            "to accept a newer source, run {} in `{}`",
-            relock_command(&self.call.key, self.locked, Some(self.lock)),
-            self.unit.dir.user_display()
-        ))
+        let relock = relock_command(&self.call.key, self.locked, Some(self.lock));
+        self.mismatch(difference).hint(hint!("to accept a newer source, run ").command(relock))
     }
 }
 

@@ -2,10 +2,13 @@
 
 use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::ProviderAddr;
+use provender_foundation::diagnostic::Fact;
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::{Version, VersionConstraints};
 use provender_packages::module::describe_identity;
-use provender_packages::report::{Action, ModuleOutcome};
+use provender_packages::report::{
+    Action, ModuleOutcome, compared_revisions, module_fact, replacement_fact,
+};
 
 /// How the entry of a provider has to change.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -33,6 +36,33 @@ pub(crate) enum ModuleChange {
 impl ProviderChange {
     pub(super) fn is_removal(&self) -> bool {
         matches!(self, Self::Remove | Self::RemoveForOtherTool)
+    }
+
+    /// Whether only an older version than the locked one can fit.
+    pub(crate) fn needs_downgrade(&self) -> bool {
+        matches!(self, Self::Rejected { locked, constraints } if !constraints.allows_newer_than(locked))
+    }
+
+    /// The change for a summary of all root modules. `selected` is the new version, if it is known.
+    pub(crate) fn fact(&self, addr: &ProviderAddr, selected: Option<&Version>) -> Fact {
+        let fact = |predicate| Fact::new(format!("`{addr}`"), predicate);
+
+        match (self, selected) {
+            (Self::Add(None), _) => fact("is not locked"),
+            (Self::Add(Some(version)), _) => fact("is not locked").version(version),
+            (Self::Rejected { locked, .. }, Some(selected))
+            | (Self::Move { locked, selected }, _) => {
+                fact("->").version(locked).object(selected.to_string())
+            }
+            (Self::Rejected { locked, constraints }, None) if constraints.is_empty() => {
+                fact("is a prerelease that no constraint names").version(locked)
+            }
+            (Self::Rejected { locked, constraints }, None) => {
+                fact("does not match").version(locked).object(format!("`{constraints}`"))
+            }
+            (Self::Remove, _) => fact("is locked but no longer required"),
+            (Self::RemoveForOtherTool, _) => fact("is locked for the other tool"),
+        }
     }
 
     pub(crate) fn describe(&self, addr: &ProviderAddr) -> String {
@@ -68,6 +98,22 @@ impl ModuleChange {
         }
     }
 
+    /// The change for a summary of all calls and root modules.
+    pub(super) fn fact(&self) -> Fact {
+        let fact = |entry: &LockedModule, predicate| {
+            module_fact(entry.source.as_str(), entry.version.as_ref(), predicate)
+        };
+
+        match self {
+            Self::Add(new) => fact(new, "is not locked"),
+            Self::Replace { old, new } if old.label() == new.label() => {
+                changed_package_fact(old, new)
+            }
+            Self::Replace { old, new } => replacement_fact(fact(old, ""), fact(new, "")),
+            Self::Remove(old) => fact(old, "is locked but no longer called"),
+        }
+    }
+
     pub(super) fn describe(&self, key: &str) -> String {
         match self {
             Self::Add(new) => format!("module `{key}` from {} is not locked", new.label()),
@@ -81,6 +127,21 @@ impl ModuleChange {
             ),
             Self::Remove(_) => format!("module `{key}` is locked but no longer called"),
         }
+    }
+}
+
+/// The fact that the same source and version have another package.
+fn changed_package_fact(old: &LockedModule, new: &LockedModule) -> Fact {
+    let source = old.source.as_str();
+
+    match (&old.identity, &new.identity) {
+        (PackageIdentity::Commit(from), PackageIdentity::Commit(to))
+            if from != to && source.starts_with("git::") =>
+        {
+            let [version, object] = compared_revisions([(source, Some(from)), (source, Some(to))]);
+            Fact { version, object, ..module_fact(source, None, "->") }
+        }
+        (_, _) => module_fact(source, old.version.as_ref(), &describe_differences(old, new)),
     }
 }
 

@@ -9,6 +9,7 @@ mod tests;
 
 use provender_configuration::lockfile::ModuleLock;
 use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr};
+use provender_foundation::diagnostic::{CommandLine, Fact};
 use provender_foundation::version::Prereleases;
 use provender_packages::report::Reporter;
 
@@ -113,6 +114,17 @@ impl LockDiff {
         self.modules.iter().map(|(key, change)| change.describe(key)).collect()
     }
 
+    /// One fact for each change of the dependency lock file of `resolved`.
+    pub(crate) fn provider_facts(&self, resolved: &ResolvedRoot) -> Vec<Fact> {
+        let changes = self.providers.iter();
+        changes.map(|(addr, change)| change.fact(addr, resolved.provider_version(addr))).collect()
+    }
+
+    /// One fact for each change of the module lock.
+    pub(crate) fn module_facts(&self) -> Vec<Fact> {
+        self.modules.iter().map(|(_, change)| change.fact()).collect()
+    }
+
     /// Names the unused providers that stay locked.
     pub(crate) fn note_kept_providers(&self, reporter: &dyn Reporter) {
         for (addr, reason) in &self.kept {
@@ -122,14 +134,11 @@ impl LockDiff {
                 continue;
             }
 
-            let note = |command| {
-                format!(
-                    "note: `{addr}` is unused but stays locked, as {reason}; once nothing needs it, \
-                     run `{command}`, or `init -lockfile=readonly` will fail"
-                )
-            };
-            let for_all = note("provender lock --prune --recursive");
-            reporter.note_in_root(&note("provender lock --prune"), Some(&for_all));
+            let prune = CommandLine::new("lock").flag("--prune");
+            reporter.note(&format!(
+                "note: `{addr}` is unused but stays locked, as {reason}; once nothing needs it, \
+                 run {prune}, or `init -lockfile=readonly` will fail"
+            ));
         }
     }
 

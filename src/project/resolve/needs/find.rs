@@ -222,7 +222,7 @@ impl ModuleVisitor for LockEntries<'_> {
             Ok(Some(module)) => CallPackage::Hashed(module.entry),
             Ok(None) => CallPackage::Unread,
             Err(error) => {
-                let mismatch = error.mismatch().map(ToString::to_string);
+                let mismatch = error.mismatch().cloned().map(Box::new);
                 let context =
                     format!("cannot {} the locked module `{}`", self.reading.verb, call.key);
                 CallPackage::Failed { error: Diagnostic::from(error).context(context), mismatch }

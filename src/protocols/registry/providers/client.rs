@@ -11,7 +11,7 @@ use jiff::Timestamp;
 use url::Url;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Fact, Hint, ReasonKind, hint};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::secret::excerpt;
 use provender_foundation::task::SingleFlightCache;
@@ -321,7 +321,11 @@ fn platform_not_published(
     let mut hints = Vec::new();
     if !published.is_empty() {
         let names = published.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
-        hints.push(hint!("{version} is published for: {names}"));
+        hints.push(
+            Hint::default()
+                .item(version.to_string())
+                .text(format_args!(" is published for: {names}")),
+        );
     }
     if let Some(newest) = newest {
         hints.push(hint!("the newest version listed for `{platform}` is {newest}"));
@@ -331,7 +335,11 @@ fn platform_not_published(
     }
 
     let message = format!("`{addr}` {version} is not published for `{platform}`");
-    ProviderRegistryError::NoPlatform(ExitCode::NotFound.error(message).with_hints(hints))
+    let error = ExitCode::NotFound.error(message).with_hints(hints);
+
+    let fact = Fact::new(format!("`{addr}` {version}"), "is not published for");
+    let reason = ReasonKind::MissingPlatform.with([fact.object(format!("`{platform}`"))]);
+    ProviderRegistryError::NoPlatform(error.with_reason(reason))
 }
 
 /// The other platforms; empty if there are too many to read, since a registry may list thousands.

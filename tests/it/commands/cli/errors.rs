@@ -51,9 +51,7 @@ fn dead_host_is_discovered_once_and_reported_once() {
     );
     fixture.cx.write("main.tf", &text);
 
-    for (arguments, verb) in
-        [(&["lock"][..], ""), (&["lock", "--recursive"], "cannot lock the root modules `.`, `b`: ")]
-    {
+    for (arguments, roots) in [(&["lock"][..], ""), (&["lock", "--recursive"], " in `.`, `b`")] {
         server.clear_requests();
         let outcome = fixture.cx.run(arguments).expect_code(13);
 
@@ -61,9 +59,11 @@ fn dead_host_is_discovered_once_and_reported_once() {
         assert_eq!(causes, 1, "{outcome}");
         for name in names {
             let provider = format!("`localhost:[PORT]/acme/{name}`");
-            let message = format!("error: {verb}cannot find the versions of {provider}\n");
-            assert!(outcome.stderr.contains(&message), "{outcome}");
+            assert!(outcome.stderr.contains(&provider), "{outcome}");
         }
+        let message = format!("error: cannot get packages of `localhost:[PORT]`{roots}\n");
+        assert!(outcome.stderr.contains(&message), "{outcome}");
+
         let module = outcome.stderr.matches("cannot lock module `m`").count();
         assert_eq!(module, 1, "{outcome}");
         assert_eq!(server.requests_for(paths::DISCOVERY).len(), 2);

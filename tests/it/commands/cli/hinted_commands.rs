@@ -62,7 +62,7 @@ fn hint_locks_a_new_module() {
     let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
 
-    assert_hint_works(&fixture, "lock --check", 11, "module `far`");
+    assert_hint_works(&fixture, "lock --check", 11, "far/any` 1.0.0 is not locked");
 }
 
 #[test]
@@ -70,7 +70,7 @@ fn hint_follows_a_changed_constraint() {
     let fixture = locked();
     fixture.root([("acme/net", "~> 1.0")]);
 
-    assert_hint_works(&fixture, "install", 11, "but the configuration requires");
+    assert_hint_works(&fixture, "install", 11, "does not match `~> 1.0`");
 }
 
 #[test]

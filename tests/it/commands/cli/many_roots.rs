@@ -51,7 +51,7 @@ fn root_modules_share_rows_and_are_counted() {
     --- stderr
     error: verification found 4 problems
 
-    hint: after finding the cause, run with `--fix` to restore what is changed or missing
+    hint: after finding the cause, run `provender verify --recursive --fix --platform linux_amd64`
     ");
 
     assert_snapshot!(fixture.cx.run(["list", "--recursive"]), @"
@@ -91,7 +91,7 @@ fn errors_that_differ_only_in_the_root_module_are_printed_once() {
     error: cannot verify the root modules `accounts/production/app-1`, `accounts/production/app-2`, `accounts/production/app-3` and 2 more
       caused by: the lock file `accounts/production/app-1/.terraform.lock.hcl` does not exist
 
-    hint: create it with `provender lock --root accounts/production/app-1 --root accounts/production/app-2 --root accounts/production/app-3 --root accounts/production/app-4 --root accounts/production/app-5`, or use `--chdir DIR` to choose the root module's directory
+    hint: create it with `provender lock --recursive`, or use `--chdir DIR` to choose the root module's directory
     ");
 }
 

@@ -7,6 +7,7 @@ mod hinted_commands;
 mod hints;
 mod json;
 mod many_roots;
+mod one_cause;
 mod options;
 mod other_tools;
 mod output;

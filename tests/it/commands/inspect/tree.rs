@@ -180,12 +180,12 @@ fn locked_version_is_explained_when_a_new_module_excludes_it() {
     code: 11
     --- stdout
     --- stderr
-    error: the lock file selects `registry.example.test/acme/net` 2.0.0, but the configuration requires `>= 1.0.0, < 2.0.0`
+    error: lock files are out of date
+      `registry.example.test/acme/net` 2.0.0 does not match `>= 1.0.0, < 2.0.0`
       the root module requires `>= 1.0.0` (main.tf:3)
       module `a.far` from `registry.example.test/acme/far/any` 1.0.0 requires `< 2.0.0` (<package>/versions.tf:3)
 
-    hint: run `provender lock --upgrade registry.example.test/acme/net` to select another version, or change the constraint
-    hint: run `provender tree --invert registry.example.test/acme/net` to see all modules that require it
+    hint: run `provender lock --allow-downgrade --platform linux_amd64` and commit the result
     ");
 }
 

@@ -96,9 +96,10 @@ fn locked_refuses_a_provider_that_is_not_locked() {
     code: 11
     --- stdout
     --- stderr
-    error: the lock file `.terraform.lock.hcl` does not match the configuration: `registry.example.test/acme/net` is not locked
+    error: lock files are out of date
+      `registry.example.test/acme/net` is not locked
 
-    hint: run `provender lock`, with `--platform` if several are locked, then commit the lock files
+    hint: run `provender lock --platform linux_amd64` and commit the result
     ");
 
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
@@ -116,19 +117,20 @@ fn locked_refuses_a_version_that_the_constraints_no_longer_allow() {
     code: 11
     --- stdout
     --- stderr
-    error: the lock file `.terraform.lock.hcl` does not match the configuration: `registry.example.test/acme/net` is locked at 1.0.0, but `~> 2.0` is required
+    error: lock files are out of date
+      `registry.example.test/acme/net` 1.0.0 does not match `~> 2.0`
 
-    hint: run `provender lock`, with `--platform` if several are locked, then commit the lock files
+    hint: run `provender lock --platform linux_amd64` and commit the result
     ");
 
     assert_snapshot!(fixture.install([]), @"
     code: 11
     --- stdout
-    1 failure
     --- stderr
-    error: the lock file selects `registry.example.test/acme/net` 1.0.0, but the configuration requires `~> 2.0`
+    error: lock files are out of date
+      `registry.example.test/acme/net` 1.0.0 does not match `~> 2.0`
 
-    hint: run `provender lock` to select another version, or change the constraint
+    hint: run `provender lock --platform linux_amd64` and commit the result
     ");
     assert_eq!(fixture.lock_file(), lock_file);
 }
@@ -141,9 +143,10 @@ fn locked_refuses_an_entry_that_nothing_requires() {
     code: 11
     --- stdout
     --- stderr
-    error: the lock file `.terraform.lock.hcl` does not match the configuration: `registry.example.test/acme/net` is locked but no longer required
+    error: lock files are out of date
+      `registry.example.test/acme/net` is locked but no longer required
 
-    hint: run `provender lock`, with `--platform` if several are locked, then commit the lock files
+    hint: run `provender lock --prune --platform linux_amd64` and commit the result
     ");
 }
 

@@ -115,8 +115,8 @@ fn failed_module_does_not_stop_the_others() {
     + module far from registry.example.test/acme/far/any 1.0.0
     error: cannot install module `mercurial` (main.tf:4)
       caused by: `hg` sources are not supported yet
-
     hint: convert the repository to git, or install this module with `terraform` or `tofu`
+
     error: cannot install module `option` (main.tf:7)
       caused by: refused the git source: its ref starts with `-`
     ");

@@ -49,7 +49,7 @@ fn check_fails_until_modules_are_installed() {
     fixture.cx.write("main.tf", far());
 
     let outcome = fixture.install(["--modules-only", "--check"]).expect_code(11);
-    assert!(outcome.stderr.contains("hint: run `provender install`"), "{outcome}");
+    assert!(outcome.stderr.contains("hint: run `provender install --modules-only"), "{outcome}");
     assert_eq!(fixture.names("."), ["main.tf"]);
 
     fixture.install(["--modules-only"]).expect_code(0);

@@ -201,17 +201,17 @@ fn failing_root_module_does_not_stop_the_others() {
       caused by: cannot use the provider that is required in `b/c/main.tf:7`
       caused by: cannot find the versions of `registry.example.test/acme/none`
       caused by: the registry of `registry.example.test` has no provider `registry.example.test/acme/none` (404 from `https://localhost:[PORT]/v1/providers/acme/none/versions`)
-
     hint: check the address; a private registry may hide `registry.example.test/acme/none` from requests without a token
+
     error: cannot install the root module `d`
       caused by: the configuration in `d` is invalid
       d/main.tf:1:3: syntax error: this bracket is not closed
         |
       1 | x {
         |   ^
+
     error: cannot install the root module `e`
       caused by: no version of `registry.example.test/acme/net` matches `>= 9.0.0`
-
     hint: the newest version is 2.0.0; run `provender versions registry.example.test/acme/net` to list all versions
     ");
 
@@ -301,11 +301,11 @@ fn locked_applies_to_each_root_module() {
     --- stdout
     installed 1 provider into a in [TIME], 1 failure
     --- stderr
-    + registry.example.test/acme/net 1.1.0
-    error: cannot install the root module `b/c`
-      caused by: the lock file `.terraform.lock.hcl` does not match the configuration: `registry.example.test/acme/dns` is not locked; `registry.example.test/acme/net` is not locked
+    error: lock files are out of date in `b/c`
+      `registry.example.test/acme/dns` is not locked
+      `registry.example.test/acme/net` is not locked
 
-    hint: run `provender lock --root b/c`, with `--platform` if several are locked, then commit the lock files
+    hint: run `provender lock --root b/c --platform linux_amd64` and commit the result
     ");
     assert_eq!(lock_file_in(&fixture, "b/c"), None);
 }

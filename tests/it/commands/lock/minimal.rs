@@ -36,23 +36,30 @@ fn provider_rises_within_its_major_version_if_it_can() {
 fn install_and_providers_lock_still_refuse() {
     let fixture = edited("1.0.0", "> 1.0.0");
 
-    assert!(fixture.install([]).expect_code(11).stderr.contains("run `provender lock`"));
+    assert!(fixture.install([]).expect_code(11).stderr.contains("run `provender lock --platform"));
     assert_ne!(fixture.run(["providers", "lock"]).code, 0);
     assert!(has_version(&fixture, "1.0.0"));
 }
 
 #[test]
-fn lower_version_and_replacement_of_a_denied_one_need_upgrade() {
+fn lower_version_and_replacement_of_a_denied_one_need_an_option() {
     let denied = edited("1.0.0", "> 1.0.0");
     denied.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.0.0\" {{}}\n"));
 
-    for fixture in [edited("2.0.0", "< 2.0"), edited("2.0.0", "!= 2.0.0"), denied] {
+    for (fixture, option) in [
+        (edited("2.0.0", "< 2.0"), "--allow-downgrade"),
+        (edited("2.0.0", "!= 2.0.0"), "--allow-downgrade"),
+        (denied, "--upgrade"),
+    ] {
         let before = fixture.lock_file();
 
         let outcome = lock(&fixture, &[]);
 
-        assert!(outcome.stderr.contains(&format!("lock --upgrade {HOST}/acme/net")), "{outcome}");
+        assert!(outcome.stderr.contains(&format!("lock {option} ")), "{outcome}");
         assert_eq!(fixture.lock_file(), before);
+
+        lock(&fixture, &[option]).expect_code(0);
+        assert_ne!(fixture.lock_file(), before);
     }
 }
 

@@ -169,7 +169,7 @@ fn lock_without_nested_calls_is_completed() {
         fixture.fixture.cx.write(&path, &half);
 
         let outcome = lock_in(&fixture, "a", &["--check"]).expect_code(11);
-        assert!(outcome.stderr.contains("module `x.leaf` from `git::"), "{outcome}");
+        assert!(outcome.stderr.contains("/leaf` v1 is not locked"), "{outcome}");
         assert_eq!(fixture.fixture.cx.read(&path), half);
         fixture.install("a", ["--locked"]).expect_code(11);
 
@@ -200,7 +200,7 @@ fn locked_version_that_the_call_does_not_allow_is_resolved_again() {
     assert!(!outcome.stderr.contains("--fix"), "{outcome}");
 
     let outcome = lock(&fixture, &["--modules-only", "--check"]).expect_code(11);
-    assert!(outcome.stderr.contains("is locked from"), "{outcome}");
+    assert!(outcome.stderr.contains("1.1.0 -> 1.0.0"), "{outcome}");
 
     lock(&fixture, &["--modules-only"]).expect_code(0);
     assert_eq!(module_lock(&fixture).unwrap(), original);
@@ -242,12 +242,11 @@ fn module_that_is_no_longer_called_is_removed_and_reported() {
     assert_snapshot!(lock(&fixture, &["--modules-only", "--check"]), @"
     code: 11
     --- stdout
-    would remove 1 module, 1 failure
     --- stderr
-    - module far from registry.example.test/acme/far/any 1.0.0
-    error: the module lock `.provender.lock.hcl` would change: module `far` is locked but no longer called
+    error: lock files are out of date
+      module `registry.example.test/acme/far/any` 1.0.0 is locked but no longer called
 
-    hint: run `provender lock` with the same arguments but without `--check`, then commit the file
+    hint: run `provender lock --modules-only --platform linux_amd64` and commit the result
     ");
 
     assert_snapshot!(lock(&fixture, &["--modules-only"]), @"
@@ -292,9 +291,8 @@ fn check_accepts_a_missing_lock_file_without_providers() {
     fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
     fixture.cx.write("main.tf", module([("acme/net", "")]));
     let outcome = lock(&fixture, &["--check"]).expect_code(11);
-    let message = format!(
-        ".terraform.lock.hcl` would change: it does not exist; `{HOST}/acme/net` 1.0.0 is not locked"
-    );
+    let message =
+        format!(".terraform.lock.hcl` does not exist\n  `{HOST}/acme/net` 1.0.0 is not locked");
     assert!(outcome.stderr.contains(&message), "{outcome}");
 }
 
@@ -308,11 +306,11 @@ fn lock_that_does_not_identify_the_package_is_incomplete() {
     remove_argument(&fixture, "archive");
 
     let outcome = fixture.install(["--modules-only", "--locked"]).expect_code(11);
-    let message = "locks it without the `commit` or `archive` of its package";
+    let message = "is locked without its `commit` or `archive`";
     assert!(outcome.stderr.contains(message), "{outcome}");
 
     let outcome = fixture.install(["--modules-only"]).expect_code(0);
-    let message = "note: without `commit` or `archive` in `.provender.lock.hcl`: `far`";
+    let message = "note: some modules are not locked";
     assert!(outcome.stderr.contains(message), "{outcome}");
 
     let outcome = lock(&fixture, &["--modules-only", "--check"]).expect_code(11);
@@ -343,8 +341,8 @@ fn local_archive_is_distinguished_from_a_directory() {
 
     remove_argument(&fixture, "archive");
     let outcome = fixture.install(["--modules-only", "--locked"]).expect_code(11);
-    assert!(outcome.stderr.contains("module `a`"), "{outcome}");
-    assert!(!outcome.stderr.contains("module `d`"), "{outcome}");
+    assert!(outcome.stderr.contains("elsewhere.zip`"), "{outcome}");
+    assert!(!outcome.stderr.contains("elsewhere`"), "{outcome}");
 }
 
 #[test]
@@ -373,7 +371,7 @@ fn package_that_fails_for_many_calls_is_reported_once() {
     for outcome in [lock_in(&modules, "a", &[]), modules.install("a", [])] {
         let errors: Vec<_> =
             outcome.stderr.lines().filter(|line| line.starts_with("error")).collect();
-        assert_eq!(errors[1..], ["error: 2 more module calls failed for the same reason"]);
+        assert_eq!(errors.len(), 1, "{outcome}");
         assert!(outcome.code == 12 && outcome.stderr.contains("`v2`"), "{outcome}");
     }
 }

@@ -122,7 +122,7 @@ fn locked_directory_that_differs_from_the_source_is_rejected() {
     assert!(outcome.to_string().contains("directory in the module lock"), "{outcome}");
 
     let outcome = fixture.install(["--locked"]).expect_code(11);
-    assert!(outcome.stderr.contains("in the directory `b`"), "{outcome}");
+    assert!(outcome.stderr.contains("differs from its lock entry"), "{outcome}");
 }
 
 #[test]
@@ -143,8 +143,8 @@ fn archive_changed_under_the_same_version_is_refused_with_both_hashes() {
         for message in [
             "cannot install module `far` (main.tf:1)",
             "`registry.example.test/acme/far/any` 1.0.0 has changed since it was locked",
-            &format!("but `{old}` is locked; it is archive `sha256:"),
-            &format!("but archive `{digest}` is locked"),
+            &format!("expected hash `{old}`"),
+            &format!("expected archive `{digest}`"),
             "hint: ask the publisher why it changed",
         ] {
             assert!(outcome.stderr.contains(message), "{message}\n{outcome}");
@@ -198,8 +198,8 @@ fn moved_tag_is_refused_with_both_commits() {
     let new = git(&dir, &["rev-parse", "v1"]);
 
     let outcome = fixture.install(["--locked", "--no-cache"]).expect_code(10);
-    let message = format!("it is commit `{new}`, but commit `{old}` is locked");
-    assert_eq!(outcome.stderr.matches(&message).count(), 2, "{outcome}");
+    let message = format!("got commit `{new}`\n  expected commit `{old}`");
+    assert_eq!(outcome.stderr.matches(&message).count(), 1, "{outcome}");
     assert!(!is_installed(&fixture, "tag") && !is_installed(&fixture, "again"));
 }
 
@@ -282,12 +282,11 @@ fn check_writes_nothing_and_reports_what_would_change() {
     assert_snapshot!(lock(&fixture, &["--check", "--modules-only"]), @"
     code: 11
     --- stdout
-    would lock 1 module, 1 failure
     --- stderr
-    + module far from registry.example.test/acme/far/any 1.0.0
-    error: the module lock `.provender.lock.hcl` would change: module `far` from `registry.example.test/acme/far/any` 1.0.0 is not locked
+    error: lock files are out of date
+      module `registry.example.test/acme/far/any` 1.0.0 is not locked
 
-    hint: run `provender lock` with the same arguments but without `--check`, then commit the file
+    hint: run `provender lock --modules-only --platform linux_amd64` and commit the result
     ");
     assert_eq!(module_lock(&fixture), None);
 
@@ -297,7 +296,7 @@ fn check_writes_nothing_and_reports_what_would_change() {
 
     fixture.cx.write("main.tf", module([("acme/net", "")]));
     let outcome = lock(&fixture, &["--check"]).expect_code(11);
-    let message = "module `far` is locked but no longer called";
+    let message = "far/any` 1.0.0 is locked but no longer called";
     assert!(outcome.stderr.contains(message), "{outcome}");
 
     lock(&fixture, &[]).expect_code(0);
@@ -477,15 +476,9 @@ fn locked_rejects_calls_that_differ_from_the_module_lock() {
 
     let versioned = far().replace("}\n", "  version = \"> 1\"\n}\n");
     for (calls, message) in [
-        (
-            far() + &far().replace("\"far\"", "\"more\""),
-            "`.provender.lock.hcl` has no entry for it, and `--locked` requires one",
-        ),
-        (
-            versioned,
-            "locks it from `registry.example.test/acme/far/any` 1.0.0, which does not match the call",
-        ),
-        (String::new(), "module `far` is locked but no longer called"),
+        (far() + &far().replace("\"far\"", "\"more\""), "far/any` is not locked"),
+        (versioned, "far/any` 1.0.0 does not match"),
+        (String::new(), "far/any` 1.0.0 is locked but no longer called"),
     ] {
         fixture.cx.write("main.tf", calls + "locals {}\n");
         let outcome = fixture.install(["--modules-only", "--locked"]).expect_code(11);
@@ -509,8 +502,7 @@ fn installed_files_that_were_changed_are_fetched_again_or_refused() {
     for more in ["--modules-only", "--locked"] {
         let outcome = fixture.install(["--offline", "--no-cache", more]);
         let outcome = outcome.expect_code(10);
-        let message =
-            "is installed, but its files differ from the locked ones: its files have the hash `h1:";
+        let message = "is installed, but its files differ from the locked ones\n  got hash `h1:";
         assert!(outcome.stderr.contains(message), "{outcome}");
     }
 

@@ -97,14 +97,14 @@ fn check_writes_nothing_and_reports_what_would_change() {
 
     let missing = lock(&fixture, ["--check"]).expect_code(11);
     assert!(missing.stderr.contains("acme/net` 1.0.0 is not locked"), "{missing}");
-    assert!(missing.stdout.contains("would lock 2 packages"), "{missing}");
+    assert_eq!(missing.stdout, "");
     assert_eq!(fixture.lock_file(), None);
 
     fixture.cx.run(["lock", "--platform", LINUX]).expect_code(0);
     let locked = fixture.lock_file();
     let lacking = lock(&fixture, ["--check"]).expect_code(11);
     assert!(lacking.stderr.contains("hashes for `darwin_arm64` are missing\n"), "{lacking}");
-    assert!(lacking.stderr.contains("run `provender lock` with the same arguments"));
+    assert!(lacking.stderr.contains("run `provender lock --platform darwin_arm64,linux_amd64`"));
     assert_eq!(fixture.lock_file(), locked);
 
     lock(&fixture, []).expect_code(0);
@@ -114,7 +114,7 @@ fn check_writes_nothing_and_reports_what_would_change() {
     let commented = format!("# mine\n{}", fixture.lock_file().unwrap());
     fs::write(path, &commented).unwrap();
     let odd = lock(&fixture, ["--check"]).expect_code(11);
-    assert!(odd.stderr.contains("its formatting differs from what the tool writes"), "{odd}");
+    assert!(odd.stderr.contains("differs in its formatting"), "{odd}");
     assert_eq!(fixture.lock_file(), Some(commented));
 }
 
@@ -144,14 +144,11 @@ fn platform_that_many_root_modules_lack_is_reported_once() {
     assert_snapshot!(fixture.run(check), @"
     code: 11
     --- stdout
-    would lock 2 packages (2.7 KiB) in 3 root modules, kept 2 packages (2.7 KiB), 1 failure
     --- stderr
-    + registry.example.test/acme/dns 2.0.0 (aix_ppc64; 2 root modules)
-    + registry.example.test/acme/net 1.0.0 (aix_ppc64; 2 root modules)
-    error: cannot lock the root modules `a`, `b`, `c`
-      caused by: the lock file `.terraform.lock.hcl` would change: hashes for `aix_ppc64` are missing
+    error: lock files are out of date in `a`, `b`, `c`
+      hashes for `aix_ppc64` are missing
 
-    hint: run `provender lock --root a --root b --root c` with the same arguments but without `--check`, then commit the lock file
+    hint: run `provender lock --root a --root b --root c --platform aix_ppc64,linux_amd64` and commit the result
     ");
 }
 
@@ -249,7 +246,7 @@ fn upgrade_takes_the_newest_and_forgets_hashes_of_the_old() {
     assert!(fixture.lock_file().unwrap().contains("\"1.0.0\""));
 
     let check = lock(&fixture, ["--upgrade", "--check"]).expect_code(11);
-    assert!(check.stderr.contains("is locked at 1.0.0, but 2.0.0 is the newest"), "{check}");
+    assert!(check.stderr.contains("1.0.0 -> 2.0.0"), "{check}");
 
     lock(&fixture, ["--upgrade"]).expect_code(0);
     let expected = lock_header("terraform") + &block(&fixture, "acme/net", "2.0.0", ">= 1.0.0");
@@ -375,7 +372,9 @@ fn dry_run_shows_the_difference_that_fails_a_check() {
 
     let errors = check.errors();
     let difference = errors[0]["message"].as_str().unwrap();
-    assert_eq!(preview.stdout.lines().next().unwrap(), difference.replace('`', ""));
+    for text in [preview.stdout.as_str(), difference] {
+        assert!(text.contains("1.0.0 is not locked"), "{text}");
+    }
     assert_eq!(check.result()["differences"], json!([{ "message": difference }]));
     assert_eq!(check.result()["summary"], json!({ "would_lock": 2, "failed": 1, "bytes": 0 }));
     assert_eq!(fixture.lock_file(), None);

@@ -206,8 +206,8 @@ fn repacked_archive_with_other_hidden_files_is_refused() {
 
     let outcome = air_gapped.run(&["install", "--modules-only", "--no-cache"]);
     let outcome = outcome.expect_code(10);
-    let message = "has changed since it was locked: its files have the hash `h1:";
-    assert_eq!(outcome.stderr.matches(message).count(), 2, "{outcome}");
+    let message = "zip/any` 1.0.0 has changed since it was locked";
+    assert_eq!(outcome.stderr.matches(message).count(), 1, "{outcome}");
     assert!(!air_gapped.modules().join("zip").exists());
 
     let outcome = air_gapped.run(&["lock", "--modules-only", "--upgrade", "--check"]);

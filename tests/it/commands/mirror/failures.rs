@@ -164,11 +164,10 @@ fn one_failed_package_stops_no_other_and_the_most_serious_code_wins() {
     + registry.example.test/acme/good 1.0.0
     error: cannot mirror `registry.example.test/acme/bad` 1.0.0 for `linux_amd64`
       caused by: the archive has SHA-256 `[DIGEST]`, expected `[DIGEST]`
-
     hint: a proxy or artifact store may have changed the package; if the error persists, report it to the operator of the source
+
     error: cannot find the versions of `registry.example.test/acme/absent`
       caused by: the registry of `registry.example.test` has no provider `registry.example.test/acme/absent` (404 from `https://localhost:[PORT]/v1/providers/acme/absent/versions`)
-
     hint: check the address; a private registry may hide `registry.example.test/acme/absent` from requests without a token
     ");
 

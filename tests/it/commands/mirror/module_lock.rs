@@ -11,7 +11,7 @@ use crate::support::module::call;
 use crate::support::repository::git;
 use crate::support::{Outcome, Reply, tree};
 
-const CHANGED: &str = "has changed since it was locked: ";
+const CHANGED: &str = "has changed since it was locked\n  ";
 
 /// Writes a root module to `root`, and locks its modules.
 fn locked(fixture: &Fixture, text: &str) {
@@ -54,8 +54,8 @@ fn a_registrys_package_that_was_replaced_is_refused_and_the_rest_is_mirrored() {
     let base = format!("`{HOST}/acme/base/any`");
     for message in [
         "error: cannot mirror module `app.base` (<package>/main.tf:1)".to_owned(),
-        format!("{base} 1.1.0 {CHANGED}its files have the hash `h1:"),
-        "; it is archive `sha256:".to_owned(),
+        format!("{base} 1.1.0 {CHANGED}got archive `sha256:"),
+        "got hash `h1:".to_owned(),
         "hint: ask the publisher why it changed".to_owned(),
     ] {
         assert!(outcome.stderr.contains(&message), "{message}\n{outcome}");
@@ -129,7 +129,7 @@ fn a_tag_that_moved_before_it_was_mirrored_leaves_no_repository() {
     commit(&["tag", "--force", "v1"]);
 
     let outcome = mirror(&fixture, &[]).expect_code(10);
-    let message = format!("{CHANGED}it is commit `{}`, but commit `", commits[0]);
+    let message = format!("{CHANGED}got commit `{}`\n  expected commit `", commits[0]);
     assert!(outcome.stderr.contains(&message), "{outcome}");
     assert_eq!(modules(&fixture), [""; 0]);
 

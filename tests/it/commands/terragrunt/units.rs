@@ -217,7 +217,6 @@ fn source_with_an_environment_variable_requires_allow_env() {
     assert_snapshot!(run(&fixture, &["lock", "--check"]), @r"
     code: 11
     --- stdout
-    1 failure
     --- stderr
     error: the unit cannot be read and has no `.terraform.lock.hcl`; cannot compute the source: it depends on the environment variable `FAR`
 

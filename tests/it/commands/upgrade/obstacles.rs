@@ -178,8 +178,11 @@ fn hint_of_a_check_selects_the_same_root_modules() {
     }
 
     for (options, expected) in [
-        (&["--check", "-r", "--exclude", "leg*"][..], "upgrade --recursive --exclude 'leg*'`"),
-        (&["--check", "--root", "app"], "upgrade --root app`"),
+        (
+            &["--check", "-r", "--exclude", "leg*"][..],
+            "upgrade --recursive --exclude 'leg*' --platform",
+        ),
+        (&["--check", "--root", "app"], "upgrade --root app --platform"),
     ] {
         let outcome = upgrade(&fixture, options).expect_code(11);
         assert!(outcome.stderr.contains(expected), "{outcome}");

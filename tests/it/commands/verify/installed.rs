@@ -393,7 +393,7 @@ fn problems_show_actual_and_expected_values() {
     --- stderr
     error: verification found 1 problem
 
-    hint: after finding the cause, run with `--fix` to restore what is changed or missing
+    hint: after finding the cause, run `provender verify --fix --platform linux_amd64`
     ");
 }
 
@@ -430,7 +430,7 @@ fn every_lock_file_below_is_verified() {
     --- stderr
     error: verification found 1 problem
 
-    hint: after finding the cause, run with `--fix` to restore what is changed or missing
+    hint: after finding the cause, run `provender verify --root b/c --fix --platform linux_amd64`
     ");
 
     assert_eq!(problems(&verify(&["--fix", "--json"])), ["missing 1.0.0 linux_amd64 fixed"]);

@@ -284,7 +284,7 @@ verified 1 package, 1 problem
 --- stderr
 error: verification found 1 problem
 
-hint: after finding the cause, run with `--fix` to restore what is changed or missing
+hint: after finding the cause, run `provender verify --fix --platform linux_amd64`
 "
         )
         .replace("1.0.0    \n", "1.0.0\n")

@@ -1,0 +1,91 @@
+//! The text for errors with the same reason: a headline, and one line for each package.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use provender_foundation::diagnostic::{Diagnostic, Fact, ReasonKind};
+use provender_foundation::version::VersionSortKey;
+
+use crate::output::abbreviation::{format_list, format_long_list, format_roots};
+
+/// The values of the facts that share a line, and their root modules.
+#[derive(Default)]
+struct FactValues<'e> {
+    versions: BTreeSet<&'e String>,
+    objects: BTreeSet<&'e String>,
+    roots: BTreeSet<&'e str>,
+}
+
+pub(super) fn headline(kind: &ReasonKind) -> String {
+    match kind {
+        ReasonKind::OutdatedLocks => "lock files are out of date".to_owned(),
+        ReasonKind::NotInstalled => "the installation is out of date".to_owned(),
+        ReasonKind::ChangedModule => "modules differ from the locked ones".to_owned(),
+        ReasonKind::Denied => "denied releases are required".to_owned(),
+        ReasonKind::MissingPlatform => "providers lack a requested platform".to_owned(),
+        ReasonKind::Host(host) => format!("cannot get packages of `{host}`"),
+        ReasonKind::Module { package, .. } => format!("cannot get {package}"),
+    }
+}
+
+/// The end of a headline, which names or counts the distinct `roots`. Empty if there are none.
+pub(super) fn in_roots<'r>(roots: impl Iterator<Item = &'r str>) -> String {
+    let roots: BTreeSet<_> = roots.collect();
+    match roots.first() {
+        None => String::new(),
+        Some(only) if roots.len() == 1 => format!(" in `{only}`"),
+        Some(_) => format!(" in {}", describe_roots(&roots)),
+    }
+}
+
+fn describe_roots(roots: &BTreeSet<&str>) -> String {
+    format_roots(&roots.iter().map(|root| format!("`{root}`")).collect::<Vec<_>>())
+}
+
+/// The facts of `errors`, which come with their root modules. A line names these unless it is about
+/// all of them.
+pub(super) fn fact_lines(errors: &[(&Diagnostic, Option<&str>)]) -> Vec<String> {
+    let mut lines = BTreeMap::<_, FactValues<'_>>::new();
+    for (error, root) in errors {
+        for fact in facts(error) {
+            let values = lines.entry((&fact.subject, &fact.predicate)).or_default();
+            values.versions.extend(&fact.version);
+            values.objects.extend(&fact.object);
+            values.roots.extend(*root);
+        }
+    }
+
+    let all_roots: BTreeSet<_> = errors.iter().filter_map(|(_, root)| *root).collect();
+    let lines = lines.into_iter().map(|((subject, predicate), values)| {
+        let fact = Fact {
+            version: value_list(values.versions),
+            object: value_list(values.objects),
+            ..Fact::new(subject, predicate)
+        };
+
+        if values.roots == all_roots || values.roots.is_empty() {
+            return fact.to_string();
+        }
+        format!("{fact} (in {})", describe_roots(&values.roots))
+    });
+    lines.collect()
+}
+
+/// One line with the packages of `errors`, or the messages of those that name none.
+pub(super) fn package_list(errors: &[&Diagnostic]) -> String {
+    let name = |error: &&Diagnostic| {
+        facts(error).first().map_or_else(|| error.to_string(), ToString::to_string)
+    };
+
+    let names: BTreeSet<_> = errors.iter().map(name).collect();
+    format!("failed: {}", format_long_list(&Vec::from_iter(names)))
+}
+
+fn facts(error: &Diagnostic) -> &[Fact] {
+    error.reason().map_or(&[], |reason| &reason.facts)
+}
+
+fn value_list(values: BTreeSet<&String>) -> Option<String> {
+    let mut values: Vec<String> = values.into_iter().cloned().collect();
+    values.sort_by_cached_key(|value| VersionSortKey::new(value));
+    (!values.is_empty()).then(|| format_list(&values))
+}

@@ -1,0 +1,138 @@
+//! Finds the arguments of a run that the commands in its hints repeat.
+
+use std::path::Path;
+
+use provender_configuration::{ChosenBy, VariableArg};
+use provender_foundation::diagnostic::{RunArguments, shell_word};
+use provender_foundation::fs::to_slash_string;
+use provender_packages::context::{Recursion, RunContext, RunOptions, SourceArg};
+use provender_project::Invocation;
+use provender_settings::environment::{PROVENDER_ALLOW_ENV, PROVENDER_CONFIG};
+
+/// The arguments that only one command has.
+#[derive(Default)]
+pub(crate) struct OwnArguments {
+    subcommand: &'static str,
+    words: Vec<String>,
+    platforms: Vec<String>,
+}
+
+impl OwnArguments {
+    pub(crate) fn new(
+        subcommand: &'static str,
+        addresses: &[String],
+        platforms: &[String],
+    ) -> Self {
+        let words = addresses.iter().map(|address| shell_word(address)).collect();
+        Self { subcommand, words, platforms: platforms.to_vec() }
+    }
+
+    pub(crate) fn flag(mut self, flag: &str, is_set: bool) -> Self {
+        self.words.extend(is_set.then(|| flag.to_owned()));
+        self
+    }
+
+    pub(crate) fn values(mut self, name: &str, values: &[String]) -> Self {
+        self.words.extend(values.iter().map(|value| option(name, value)));
+        self
+    }
+}
+
+/// Variables become options, because the machine that runs a hint may not have them.
+pub(crate) fn run_arguments(
+    own: &OwnArguments,
+    options: &RunOptions<'_>,
+    context: &RunContext<'_>,
+) -> RunArguments {
+    let mut common = Vec::new();
+    if own.subcommand == "exec" {
+        // A shim runs wherever its caller starts the tool, which the lock file then shows.
+        let invocation = Invocation::from_environment(context.environment);
+        let start = invocation.as_ref().map_or(None, Invocation::dir);
+        common.extend(chdir_option(options, start.unwrap_or(options.working_dir)));
+    } else {
+        common.extend(chdir_option(options, options.working_dir));
+        common.extend(tool_option(context));
+    }
+    common.extend(config_option(options, context));
+    common.extend(variable_options(options, context));
+
+    let is_value = |variable: &VariableArg| matches!(variable, VariableArg::Value { .. });
+    let min_age = options.min_age.map(|age| format!("--min-age {}s", age.as_secs()));
+
+    RunArguments {
+        subcommand: own.subcommand,
+        own: own.words.iter().cloned().chain(min_age).collect(),
+        common,
+        source: match options.source {
+            SourceArg::Configured => None,
+            SourceArg::Mirror(location) => Some(option("mirror", location)),
+            SourceArg::NoMirror => Some("--no-mirror".to_owned()),
+        },
+        platforms: own.platforms.clone(),
+        selection: selection_options(options, context),
+        is_recursive: context.settings.is_recursive,
+        has_variables: options.variables.iter().any(is_value),
+    }
+}
+
+fn chdir_option(options: &RunOptions<'_>, start: &Path) -> Option<String> {
+    options.chdir.filter(|dir| *dir != start).map(|dir| path_option("chdir", dir, start))
+}
+
+/// `--tool`, if the user has named one that the project file does not.
+fn tool_option(context: &RunContext<'_>) -> Option<String> {
+    let choice = context.settings.default_tool;
+    let is_named = choice.chosen_by == ChosenBy::User && context.settings.second_tool.is_none();
+    let is_configured = context.project.tool().is_some_and(|(tool, _)| tool == choice.tool);
+
+    (is_named && !is_configured).then(|| option("tool", choice.tool.name()))
+}
+
+/// A file that the variable names outside of `--chdir` belongs to this machine.
+fn config_option(options: &RunOptions<'_>, context: &RunContext<'_>) -> Option<String> {
+    let dir = options.dir();
+    if let Some(file) = options.config {
+        return Some(path_option("config", file, &dir));
+    }
+
+    let file = options.working_dir.join(context.environment.non_empty(PROVENDER_CONFIG)?);
+    file.starts_with(&dir).then(|| path_option("config", &file, &dir))
+}
+
+fn variable_options(options: &RunOptions<'_>, context: &RunContext<'_>) -> Vec<String> {
+    let files = options.variables.iter().filter_map(|variable| match variable {
+        VariableArg::File(file) => Some(path_option("var-file", file, &options.dir())),
+        VariableArg::Value { .. } => None,
+    });
+
+    let variable = context.environment.get(PROVENDER_ALLOW_ENV).unwrap_or_default();
+    let names = variable.split(',').map(str::trim).filter(|name| !name.is_empty());
+    let names = names.chain(options.allowed_env.iter().map(String::as_str));
+
+    files.chain(names.map(|name| option("allow-env", name))).collect()
+}
+
+fn selection_options(options: &RunOptions<'_>, context: &RunContext<'_>) -> Vec<String> {
+    let mut words = Vec::new();
+    if context.settings.is_recursive {
+        words.push("--recursive".to_owned());
+    } else if options.recursion == Recursion::Off && context.project.is_recursive() {
+        words.push("--no-recursive".to_owned());
+    }
+
+    words.extend(options.excluded.iter().map(|pattern| option("exclude", &pattern.to_string())));
+    words.extend(options.roots.iter().map(|root| path_option("root", root, &options.dir())));
+    words
+}
+
+/// The path is relative to `base` if possible, since the checkout may be elsewhere.
+fn path_option(name: &str, path: &Path, base: &Path) -> String {
+    let path = to_slash_string(path.strip_prefix(base).unwrap_or(path));
+    let path = path.strip_prefix("./").unwrap_or(&path);
+    option(name, if path.is_empty() { "." } else { path })
+}
+
+fn option(name: &str, value: &str) -> String {
+    format!("--{name} {}", shell_word(value))
+}

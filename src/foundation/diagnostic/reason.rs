@@ -1,0 +1,79 @@
+//! What errors have in common, so that one cause is printed as one error.
+
+use std::fmt;
+
+use crate::diagnostic::value::Diagnostic;
+
+/// Why something has failed, without its root module or the name of its call.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct Reason {
+    /// Errors of the same kind are printed as one.
+    pub kind: ReasonKind,
+    pub facts: Vec<Fact>,
+}
+
+/// A cause that many packages and root modules can share.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub enum ReasonKind {
+    /// `lock` would change a lock file.
+    OutdatedLocks,
+    /// `install` would change a root module.
+    NotInstalled,
+    /// The source of a module has another package than the locked one.
+    ChangedModule,
+    /// A project file denies a release.
+    Denied,
+    /// A release has no package for a platform.
+    MissingPlatform,
+    /// This host is unreachable, or refuses the credentials.
+    Host(String),
+    /// A call of the module `package` has failed with `error`.
+    Module { package: String, error: Diagnostic },
+}
+
+/// A statement about a package or a file, e.g. `` `acme/net` 1.0.0 does not match `~> 2.0` ``.
+/// Facts that differ only in their values share a line.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
+pub struct Fact {
+    pub subject: String,
+    /// The value before the predicate, usually a version.
+    pub version: Option<String>,
+    pub predicate: String,
+    /// The value after the predicate.
+    pub object: Option<String>,
+}
+
+impl Fact {
+    /// A fact without values.
+    pub fn new(subject: impl Into<String>, predicate: impl Into<String>) -> Self {
+        Self { subject: subject.into(), predicate: predicate.into(), ..Self::default() }
+    }
+
+    /// Sets the value before the predicate.
+    #[must_use]
+    pub fn version(self, version: &(impl ToString + ?Sized)) -> Self {
+        Self { version: Some(version.to_string()), ..self }
+    }
+
+    /// Sets the value after the predicate.
+    #[must_use]
+    pub fn object(self, object: impl Into<String>) -> Self {
+        Self { object: Some(object.into()), ..self }
+    }
+}
+
+impl fmt::Display for Fact {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.subject)?;
+
+        let words = self.version.iter().chain([&self.predicate]).chain(&self.object);
+        words.filter(|word| !word.is_empty()).try_for_each(|word| write!(f, " {word}"))
+    }
+}
+
+impl ReasonKind {
+    /// A reason of this kind.
+    pub fn with(self, facts: impl IntoIterator<Item = Fact>) -> Reason {
+        Reason { kind: self, facts: facts.into_iter().collect() }
+    }
+}

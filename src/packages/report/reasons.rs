@@ -1,0 +1,61 @@
+//! The reasons and hints that the errors of several commands share.
+
+use provender_foundation::address::{ProviderAddr, short_repository, split_subdir};
+use provender_foundation::diagnostic::{
+    CommandLine, Diagnostic, ExitCode, Fact, Hint, ReasonKind, hint,
+};
+use provender_foundation::version::ModuleVersion;
+
+use crate::report::revision::git_revision;
+
+/// The error for a lock file that `lock` would change. `facts` say what `message` says, without the
+/// names of calls.
+pub fn outdated_lock_error(message: String, facts: Vec<Fact>) -> Diagnostic {
+    ExitCode::Difference.error(message).with_reason(ReasonKind::OutdatedLocks.with(facts))
+}
+
+/// The hint for lock files that are out of date. It has one wording, so that all such hints merge.
+pub fn update_locks_hint(lock: CommandLine) -> Hint {
+    hint!("run ").command(lock).text(" and commit the result")
+}
+
+/// A fact about the package of a module, with its version or git `ref`. `source` has no secrets.
+pub fn module_fact(source: &str, version: Option<&ModuleVersion>, predicate: &str) -> Fact {
+    let (address, version) = if source.starts_with("git::") {
+        (short_repository(source), git_revision(source, None))
+    } else {
+        (split_subdir(source).package, version.map(ToString::to_string))
+    };
+
+    Fact { version, ..Fact::new(format!("module `{address}`"), predicate) }
+}
+
+/// The fact that the package of `new` replaces that of `old`.
+pub fn replacement_fact(old: Fact, new: Fact) -> Fact {
+    if old.subject == new.subject && old.version == new.version {
+        return Fact { predicate: "differs from its lock entry".to_owned(), ..old };
+    }
+
+    let subject = (old.subject != new.subject || new.version.is_none()).then_some(new.subject);
+    let words: Vec<_> = subject.into_iter().chain(new.version).collect();
+    Fact { predicate: "->".to_owned(), ..old }.object(words.join(" "))
+}
+
+/// Gives `error` the reason [`ReasonKind::Host`], if the other packages of `host` may share it.
+pub(crate) fn attribute_to_host(error: Diagnostic, host: String, package: String) -> Diagnostic {
+    let is_shared = match error.reason() {
+        Some(reason) => matches!(reason.kind, ReasonKind::Host(_)),
+        None if error.exit_code() == ExitCode::Remote => !error.is_permanent(),
+        None => error.exit_code() == ExitCode::Authentication,
+    };
+
+    if !is_shared {
+        return error;
+    }
+    error.with_reason(ReasonKind::Host(host).with([Fact::new(package, "")]))
+}
+
+/// [`attribute_to_host`] for a provider.
+pub(crate) fn attribute_to_registry(error: Diagnostic, addr: &ProviderAddr) -> Diagnostic {
+    attribute_to_host(error, addr.hostname().to_string(), format!("`{addr}`"))
+}

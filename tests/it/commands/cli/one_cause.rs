@@ -1,0 +1,244 @@
+//! One cause gives one error, and its hint repairs all root modules.
+
+use insta::assert_snapshot;
+
+use crate::commands::fixture::{Fixture, HOST};
+use crate::commands::install::modules::registry_with_modules;
+use crate::commands::module_fixture::ModuleFixture;
+use crate::support::module::call;
+use crate::support::repository::git;
+use crate::support::{Outcome, ProviderSpec, TestRegistry};
+
+fn run(fixture: &Fixture, line: &str) -> Outcome {
+    fixture.cx.run(line.split(' ').map(|word| word.trim_matches('\'')))
+}
+
+/// Asserts that `line` fails with one error, and succeeds after the commands of its first hint.
+#[track_caller]
+fn repair(fixture: &Fixture, line: &str, code: i32) -> Outcome {
+    let failure = run(fixture, line).expect_code(code);
+    assert_eq!(failure.stderr.matches("error: ").count(), 1, "{failure}");
+
+    let hint = failure.stderr.lines().find(|line| line.starts_with("hint: ")).unwrap();
+    for command in hint.split('`').filter_map(|literal| literal.strip_prefix("provender ")) {
+        run(fixture, command).expect_code(0);
+    }
+
+    run(fixture, line).expect_code(0);
+    failure
+}
+
+fn locked_versions(fixture: &Fixture, dir: &str) -> String {
+    let path = fixture.cx.work_dir().join(dir).join(".terraform.lock.hcl");
+    let text = std::fs::read_to_string(path).unwrap();
+
+    let lines = text.lines().filter(|line| line.starts_with("  version"));
+    lines.filter_map(|line| line.split('"').nth(1)).collect::<Vec<_>>().join(" ")
+}
+
+fn two_providers() -> [ProviderSpec; 2] {
+    ["acme/dns", "acme/net"]
+        .map(|name| ProviderSpec::new(name).version("1.0.0").version("1.1.0").version("2.0.0"))
+}
+
+#[test]
+fn changed_ref_has_one_line_for_any_number_of_calls() {
+    let modules = ModuleFixture::new();
+    let net = modules.repository("net");
+    net.commit([("main.tf", "# one")], "v1");
+    net.commit([("main.tf", "# two")], "v2");
+
+    let fixture = &modules.fixture;
+    let write = |tag: &str| {
+        let source = net.source(&format!("?ref={tag}"));
+        for number in 0..200 {
+            let text = call(&format!("net{number}"), &source) + &call("db", &source);
+            fixture.cx.write(&format!("app{number}/main.tf"), text);
+        }
+    };
+    write("v1");
+    run(fixture, "lock -r").expect_code(0);
+    write("v2");
+
+    let json = run(fixture, "lock --check -r --json").expect_code(11);
+    assert_eq!(json.errors().as_array().unwrap().len(), 200);
+
+    let install = run(fixture, "install --locked -r").expect_code(11);
+    let check = repair(fixture, "lock --check -r", 11);
+    assert_eq!(install.to_string(), check.to_string());
+    assert_snapshot!(check, @"
+code: 11
+--- stdout
+--- stderr
+error: lock files are out of date in 200 root modules
+  module `localhost:[PORT]/net` v1 -> v2
+
+hint: run `provender lock --recursive` and commit the result
+    ");
+}
+
+#[test]
+fn hint_moves_only_the_versions_that_no_longer_fit() {
+    for command in
+        ["lock --check", "lock", "install --locked", "install --check", "install", "verify"]
+    {
+        let fixture = Fixture::with_providers(two_providers());
+        let write = |dir, dns, net| fixture.root_in(dir, [("acme/dns", dns), ("acme/net", net)]);
+        for dir in ["lower-dns", "lower-net", "raise", "loose"] {
+            write(dir, "1.1.0", "1.1.0");
+        }
+        run(&fixture, "install -r").expect_code(0);
+        write("loose", "", "");
+        run(&fixture, "lock -r").expect_code(0);
+
+        write("lower-dns", "1.0.0", "");
+        write("lower-net", "", "< 1.1");
+        write("raise", "", "~> 2.0");
+        let failure = repair(&fixture, &format!("{command} -r"), 11);
+
+        assert_eq!(failure.stderr.matches("hint: ").count(), 1, "{failure}");
+        let versions =
+            ["lower-dns", "lower-net", "raise", "loose"].map(|dir| locked_versions(&fixture, dir));
+        assert_eq!(
+            versions,
+            ["1.0.0 1.1.0", "1.1.0 1.0.0", "1.1.0 2.0.0", "1.1.0 1.1.0"],
+            "{command}"
+        );
+    }
+}
+
+#[test]
+fn hint_has_the_options_and_variables_of_the_run() {
+    let mut fixture = Fixture::standard();
+    for dir in ["production", "development", "old"] {
+        fixture.root_in(&format!("live/{dir}"), [("acme/net", "")]);
+    }
+    fixture.cx.write("live/ci.hcl", "");
+    fixture.cx.env("PROVENDER_TOOL", "terraform");
+
+    let line = "-C live --config ci.hcl lock --check -r --exclude ol* --platform linux_amd64";
+    assert_snapshot!(repair(&fixture, line, 11), @"
+code: 11
+--- stdout
+--- stderr
+error: lock files are out of date in `development`, `production`
+  `.terraform.lock.hcl` does not exist
+  `registry.example.test/acme/net` 2.0.0 is not locked
+
+hint: run `provender lock --recursive --exclude 'ol*' --platform linux_amd64 --chdir live --tool terraform --config ci.hcl` and commit the result
+    ");
+}
+
+#[test]
+fn hint_does_not_show_the_values_of_variables() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "")]);
+    fixture.cx.write("variables.tf", "variable \"token\" {}");
+
+    let outcome = run(&fixture, "lock --check --var token=hunter2").expect_code(11);
+
+    assert!(outcome.stderr.contains("`--var`") && !outcome.stderr.contains("hunter2"), "{outcome}");
+}
+
+#[test]
+fn one_command_accepts_moved_tags_under_any_names() {
+    let modules = ModuleFixture::new();
+    let repositories = ["net", "dns"].map(|name| modules.repository(name));
+    for (number, repository) in repositories.iter().enumerate() {
+        repository.commit([("main.tf", format!("# {number}").as_str())], "v1");
+    }
+
+    let [net, dns] = repositories.each_ref().map(|repository| repository.source("?ref=v1"));
+    modules.root("a", [("x", net.as_str()), ("y", dns.as_str())]);
+    modules.root("b", [("z", net.as_str())]);
+    run(&modules.fixture, "lock -r").expect_code(0);
+
+    for repository in &repositories {
+        git(&repository.work, &["update-ref", "-d", "HEAD"]);
+        repository.commit([("main.tf", "# rewritten")], "v1");
+    }
+
+    let checks = ["lock --check -r --no-cache", "verify --registry -r"];
+    for check in checks {
+        let failure = run(&modules.fixture, check).expect_code(10);
+        let commands: Vec<_> =
+            failure.stderr.split('`').filter(|text| text.starts_with("provender ")).collect();
+
+        assert_eq!(commands.len(), 1, "{failure}");
+        assert!(
+            commands[0].starts_with("provender lock --root a --root b --upgrade "),
+            "{failure}"
+        );
+        assert_eq!(commands[0].matches("?ref=v1'").count(), 2, "{failure}");
+    }
+
+    // The captured hint has a placeholder for the port.
+    run(&modules.fixture, &format!("lock --root a --root b --upgrade {dns} {net}")).expect_code(0);
+    for check in checks {
+        run(&modules.fixture, check).expect_code(0);
+    }
+}
+
+#[test]
+fn denied_versions_move_only_where_they_are_locked() {
+    let fixture = Fixture::with_providers(two_providers());
+    fixture.root_in("a", [("acme/dns", "1.0.0"), ("acme/net", "1.1.0")]);
+    fixture.root_in("b", [("acme/dns", "1.1.0"), ("acme/net", "1.0.0")]);
+    run(&fixture, "lock -r").expect_code(0);
+
+    for dir in ["a", "b"] {
+        fixture.root_in(dir, [("acme/dns", ""), ("acme/net", "")]);
+    }
+    let blocks = ["dns", "net"].map(|name| format!("deny \"{HOST}/acme/{name}@1.0.0\" {{}}\n"));
+    fixture.cx.write("provender.hcl", blocks.concat());
+    repair(&fixture, "install --locked -r", 12);
+
+    assert_eq!(
+        ["a", "b"].map(|dir| locked_versions(&fixture, dir)),
+        ["2.0.0 1.1.0", "1.1.0 2.0.0"]
+    );
+}
+
+#[test]
+fn missing_login_is_one_error() {
+    let [dns, net] = two_providers();
+    let fixture = Fixture::from_builder(
+        TestRegistry::builder().provider(dns).provider(net).bearer_token("secret"),
+    );
+    fixture.root_in("a", [("acme/dns", ""), ("acme/net", "")]);
+    fixture.root_in("b", [("acme/net", "")]);
+
+    assert_snapshot!(run(&fixture, "lock --check -r"), @"
+code: 4
+--- stdout
+--- stderr
+error: cannot get packages of `registry.example.test` in `a`, `b`
+  caused by: host `registry.example.test` requires credentials (401 from `https://localhost:[PORT]/v1/providers/acme/dns/versions`), but none were sent
+  failed: `registry.example.test/acme/dns`, `registry.example.test/acme/net`
+
+hint: log in with `provender login registry.example.test`, or set `TF_TOKEN_registry_example_test` to a token
+    ");
+}
+
+#[test]
+fn each_hint_stands_with_its_own_error() {
+    let fixture = registry_with_modules();
+    fixture.root_in("a", [("acme/net", "")]);
+    for dir in ["b", "c"] {
+        fixture.cx.write(&format!("{dir}/main.tf"), call(dir, &format!("{HOST}/acme/gone/any")));
+    }
+
+    assert_snapshot!(run(&fixture, "lock --check -r --platform linux_amd64"), @"
+code: 12
+--- stdout
+--- stderr
+error: lock files are out of date in `a`
+  `.terraform.lock.hcl` does not exist
+  `registry.example.test/acme/net` 1.0.0 is not locked
+hint: run `provender lock --root a --platform linux_amd64` and commit the result
+
+error: cannot get module `registry.example.test/acme/gone/any` in `b`, `c`
+  caused by: the registry of `registry.example.test` has no module `registry.example.test/acme/gone/any` (404 from `https://localhost:[PORT]/v1/modules/acme/gone/any/versions`)
+hint: check the address; a private registry may hide `registry.example.test/acme/gone/any` from requests without a token
+    ");
+}
