@@ -6,7 +6,7 @@ use std::os::fd::OwnedFd;
 use std::process::{Child, Command, Stdio};
 
 use rustix::pty::{OpenptFlags, ioctl_tiocgptpeer, openpt, unlockpt};
-use rustix::termios::{Winsize, tcsetwinsize};
+use rustix::termios::{LocalModes, Winsize, tcgetattr, tcsetwinsize};
 
 use super::process::Outcome;
 
@@ -30,6 +30,24 @@ pub fn run_until_shown(command: Command, text: &str, action: impl FnOnce()) -> O
     }
 
     action();
+    finish(child, screen, shown)
+}
+
+/// Types `keys` whenever the terminal shows `question`. Panics if the program leaves the echo off.
+pub fn run_answering(command: Command, question: &str, keys: &str) -> Outcome {
+    let (child, mut screen) = start(command);
+
+    let mut shown = Vec::new();
+    let mut byte = [0];
+    while screen.read_exact(&mut byte).is_ok() {
+        shown.extend(byte);
+        if shown.ends_with(question.as_bytes()) {
+            write!(screen, "{keys}").expect("type the answer");
+        }
+    }
+
+    let settings = tcgetattr(&screen).expect("read the terminal's settings");
+    assert!(settings.local_modes.contains(LocalModes::ECHO), "the echo is off");
     finish(child, screen, shown)
 }
 

@@ -142,10 +142,10 @@ fn refs_of_a_repository_are_listed_once() {
 fn ssh_prompts_come_one_at_a_time() {
     use crate::support::terminal::run_with_input;
 
-    // Needs a password, and fails if another connection that has asked for one is still open.
+    // Needs a password, and fails if another connection is asking for one.
     const SSH: &str = r#"
         [ -z "$SSH_ASKPASS_REQUIRE" ] || { echo "Permission denied (password)." >&2; exit 255; }
-        mkdir "$0.busy" && sh -c "$2" && rmdir "$0.busy"
+        mkdir "$0.busy" && sleep 0.1 && rmdir "$0.busy" && sh -c "$2"
     "#;
 
     let mut fixture = ModuleFixture::new();

@@ -4,6 +4,8 @@ mod agreement;
 mod aws_profiles;
 mod buckets;
 mod expired_urls;
+#[cfg(target_os = "linux")]
+mod git_logins;
 #[cfg(unix)]
 mod git_settings;
 mod google_logins;

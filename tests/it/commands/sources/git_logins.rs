@@ -1,0 +1,110 @@
+//! Git asks for logins on the terminal, and hints name the login that it has sent.
+
+use std::fs;
+use std::process::Command;
+
+use crate::commands::git_fixture::require_password;
+use crate::commands::module_fixture::ModuleFixture;
+use crate::support::programs;
+use crate::support::terminal::run_answering;
+
+/// Fails if another helper is asking.
+const HELPER: &str = r#"
+    [ "$1" = get ] || exit 0
+    exec </dev/tty
+    mkdir "$0.busy" && stty -echo && printf 'Code: ' >"$SCREEN" && read -r code || exit
+    rmdir "$0.busy"
+    printf 'username=ci\npassword=%s\n' "$code"
+"#;
+
+/// A root module `a` with three private repositories.
+fn private_modules() -> ModuleFixture {
+    let fixture = ModuleFixture::new();
+    let [x, y, z] = ["x", "y", "z"].map(|name| {
+        let repository = fixture.repository(name);
+        repository.commit([("main.tf", "")], "v1.0.0");
+        repository.source("?ref=v1.0.0")
+    });
+
+    fixture.root("a", [("x", &x), ("y", &y), ("z", &z)]);
+    require_password(&fixture);
+    fixture
+}
+
+/// Sets a helper that prints its question to `screen`.
+fn use_helper(fixture: &mut ModuleFixture, screen: &str) {
+    let cx = &mut fixture.fixture.cx;
+    let script = cx.write("helper", HELPER);
+    let settings = format!("[credential]\nhelper = !sh '{}'\n", script.display());
+
+    fs::write(cx.home().join(".gitconfig"), settings).unwrap();
+    cx.env("SCREEN", screen);
+}
+
+/// `setsid` makes the terminal the controlling one.
+fn in_terminal(fixture: &ModuleFixture, command: &str) -> Option<Command> {
+    let cx = &fixture.fixture.cx;
+    let start = ["--ctty", "--wait", cx.binary.to_str().unwrap(), "-C", "a"];
+    let arguments = start.into_iter().chain(command.split(' '));
+    Some(cx.isolated_command(&programs::find("setsid")?, arguments))
+}
+
+#[test]
+fn helpers_ask_one_at_a_time() {
+    let mut fixture = private_modules();
+
+    for (command, screen) in
+        [("lock", "/dev/tty"), ("outdated", "/dev/stderr"), ("mirror --to ../m", "/dev/tty")]
+    {
+        use_helper(&mut fixture, screen);
+        let Some(command) = in_terminal(&fixture, command) else { return };
+
+        let outcome = run_answering(command, "Code: ", "hunter2\n").expect_code(0);
+        assert!(outcome.stderr.matches("Code: ").count() >= 3, "{outcome}");
+    }
+}
+
+#[test]
+fn interruption_at_a_prompt_restores_the_terminal() {
+    let mut fixture = private_modules();
+    use_helper(&mut fixture, "/dev/tty");
+    let Some(command) = in_terminal(&fixture, "install") else { return };
+
+    let outcome = run_answering(command, "Code: ", "\u{3}");
+    assert!(outcome.stderr.contains("interrupted"), "{outcome}");
+}
+
+#[test]
+fn server_that_is_silent_after_the_prompt_is_a_stall() {
+    const SSH: &str = "printf 'Code: ' >/dev/tty && read -r code </dev/tty && tail -f /dev/null #";
+
+    let mut fixture = ModuleFixture::new();
+    fixture.root("a", [("x", "git::ssh://git.example.test/x.git")]);
+    fixture.fixture.cx.env("GIT_SSH_COMMAND", SSH);
+    fixture.fixture.cx.env("GIT_SSH_VARIANT", "simple");
+    fixture.fixture.cx.env("PROVENDER_STALL_TIMEOUT", "3s");
+    let Some(command) = in_terminal(&fixture, "install") else { return };
+
+    run_answering(command, "Code: ", "hunter2\n").expect_code(13);
+}
+
+#[test]
+fn hint_names_the_login_that_was_refused() {
+    let fixture = private_modules();
+    let home = fixture.fixture.cx.home();
+    let inline = "[credential]\nhelper = \"!echo username=ci; echo password=outdated; :\"\n";
+
+    for (file, text, expected) in [
+        (".netrc", "", "git has no login"),
+        (".netrc", "machine localhost login ci password outdated\n", "from `~/.netrc`"),
+        (".gitconfig", "[http]\nextraHeader = Authorization: Bearer outdated\n", "extraHeader"),
+        (".gitconfig", inline, "from git's `credential.helper`"),
+    ] {
+        fs::write(home.join(file), text).unwrap();
+        let outcome = fixture.install("a", []).expect_code(4);
+        fs::remove_file(home.join(file)).unwrap();
+
+        assert!(outcome.stderr.contains(expected), "{outcome}");
+        assert!(!outcome.stderr.contains("outdated"), "{outcome}");
+    }
+}
