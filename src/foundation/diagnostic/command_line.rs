@@ -50,6 +50,8 @@ pub struct CommandLine {
     flags: BTreeSet<&'static str>,
     platforms: BTreeSet<String>,
     upgrades: BTreeSet<Upgrade>,
+    /// See [`Self::prune`].
+    prunes: bool,
     /// See [`Self::repair`].
     is_repair: bool,
     /// The root modules that the command is for; `None` for those of the run.
@@ -114,6 +116,13 @@ impl CommandLine {
         self
     }
 
+    /// Adds `--prune`, only for the root module of this hint. The states of others may still need
+    /// their unused providers.
+    #[must_use]
+    pub fn prune(self) -> Self {
+        Self { prunes: true, ..self }
+    }
+
     /// Sets the root modules, unless it has some.
     pub(super) fn set_roots(&mut self, roots: &HintTarget) {
         self.roots.get_or_insert_with(|| roots.clone());
@@ -125,15 +134,18 @@ impl CommandLine {
             flags: BTreeSet::new(),
             platforms: BTreeSet::new(),
             upgrades: BTreeSet::new(),
+            prunes: false,
             ..self.clone()
         }
     }
 
     /// Combines `commands` of this shape, each with its root module. The result is one command,
-    /// unless that would upgrade something in a root module that does not need it.
+    /// unless that would upgrade or prune something in a root module that does not need it.
     pub(super) fn merge(mut self, commands: &[(&Self, Option<&str>)]) -> Vec<Self> {
         let mut by_root = BTreeMap::<_, BTreeSet<Upgrade>>::new();
+        let mut pruned = BTreeSet::new();
         for (command, root) in commands {
+            pruned.extend(command.prunes.then_some(*root));
             self.flags.extend(&command.flags);
             self.platforms.extend(command.platforms.iter().cloned());
             by_root.entry(*root).or_default().extend(command.upgrades.iter().cloned());
@@ -146,14 +158,15 @@ impl CommandLine {
             by_root.values().flatten().map(Upgrade::by_source).collect()
         };
 
-        let mut by_upgrades = BTreeMap::<_, Vec<String>>::new();
+        let mut by_changes = BTreeMap::<_, Vec<String>>::new();
         for (root, upgrades) in by_root {
             let upgrades = sources.clone().unwrap_or(upgrades);
-            by_upgrades.entry(upgrades).or_default().extend(root.map(str::to_owned));
+            let changes = (upgrades, pruned.contains(&root));
+            by_changes.entry(changes).or_default().extend(root.map(str::to_owned));
         }
 
-        let merged = by_upgrades.into_iter().map(|(upgrades, dirs)| {
-            let mut command = Self { upgrades, ..self.clone() };
+        let merged = by_changes.into_iter().map(|((upgrades, prunes), dirs)| {
+            let mut command = Self { upgrades, prunes, ..self.clone() };
             if !dirs.is_empty() {
                 command.set_roots(&HintTarget::Found(dirs));
             }
@@ -174,6 +187,7 @@ impl CommandLine {
     /// Whether it also changes root modules whose lock files fit.
     fn changes_every_root(&self) -> bool {
         self.subcommand == "upgrade"
+            || self.prunes
             || !self.upgrades.is_empty()
             || self.has_any(&["--upgrade", "--prune", "--platform"])
     }
@@ -210,6 +224,9 @@ impl CommandLine {
         if self.is_repair && self.subcommand == run.subcommand {
             let own = run.own.iter().filter(|word| !self.flags.contains(word.as_str()));
             words.extend(own.cloned());
+        }
+        if self.prunes && !words.iter().any(|word| word == "--prune") {
+            words.push("--prune".to_owned());
         }
 
         let mut platforms = self.platforms.clone();
@@ -279,6 +296,7 @@ mod tests {
             (lock(), HintTarget::Found(dirs.clone()), true),
             (lock(), HintTarget::Found(dirs[1..].to_vec()), false),
             (lock(), HintTarget::Named(dirs.clone()), false),
+            (lock().prune(), HintTarget::Found(dirs.clone()), false),
             (lock().arg("--upgrade"), HintTarget::Found(dirs.clone()), false),
             (lock().upgrade("a/b".to_owned(), None), HintTarget::Found(dirs.clone()), false),
             (CommandLine::new("upgrade"), HintTarget::Found(dirs), false),

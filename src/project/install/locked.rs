@@ -1,9 +1,9 @@
 //! `install --locked`: refuses a root module whose lock files `lock` would change.
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_packages::report::{Reporter, Summary, outdated_lock_error};
+use provender_packages::report::{Reporter, Summary, outdated_lock_error, update_locks_hint};
 
-use crate::resolve::{LockDiff, ResolvedRoot, UnusedEntries, lock_again_hint};
+use crate::resolve::{LockDiff, ResolvedRoot, UnusedEntries, lock_again};
 use crate::roots::RootContext;
 
 /// Fails unless the diff of `resolved` is empty, which needs no request. `modules` are the results
@@ -46,5 +46,6 @@ fn mismatch_error(diff: &LockDiff, resolved: &ResolvedRoot, modules: &Summary) -
 
     let message = format!("the lock files do not match the configuration: {}", changes.join("; "));
     let needs_downgrade = diff.providers.iter().any(|(_, change)| change.needs_downgrade());
-    outdated_lock_error(message, facts).hint(lock_again_hint(needs_downgrade))
+    let lock = diff.repair_command(lock_again(needs_downgrade));
+    outdated_lock_error(message, facts).hint(update_locks_hint(lock))
 }

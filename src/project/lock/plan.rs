@@ -20,7 +20,7 @@ use crate::roots::{
 /// What `lock` does to one root module. Pass it to `hash_providers`, then apply it.
 pub(crate) struct LockPlan<'r> {
     pub(crate) state: RootState<'r>,
-    diff: LockDiff,
+    pub(super) diff: LockDiff,
     /// The calls whose packages have failed. Unless this is empty, the module lock does not change.
     failed_calls: BTreeSet<CallKey>,
     /// Whether the module lock is written or compared.

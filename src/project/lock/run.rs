@@ -79,8 +79,8 @@ fn fail_on_differences(plans: &[&LockPlan<'_>]) {
         lock = lock.platform(&current);
     }
 
-    let hint = update_locks_hint(lock);
     for plan in plans {
+        let hint = update_locks_hint(plan.diff.repair_command(lock.clone()));
         plan.state.fail_on_differences(&hint);
     }
 }

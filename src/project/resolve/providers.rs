@@ -8,7 +8,7 @@ use tracing::Instrument;
 
 use provender_configuration::DependencyGraph;
 use provender_foundation::address::ProviderAddr;
-use provender_foundation::diagnostic::{Citation, CommandLine, Diagnostic, Hint, Location, hint};
+use provender_foundation::diagnostic::{Citation, CommandLine, Diagnostic, Location, hint};
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use provender_packages::provider::{
     SourceError, VersionCandidates, report_registry_warnings, versions_error,
@@ -168,13 +168,13 @@ fn locked_version(
     let change =
         ProviderChange::Rejected { locked: locked.clone(), constraints: constraints.clone() };
     let error = outdated_lock_error(message, vec![change.fact(addr, None)]);
-    Err(error.hint(lock_again_hint(change.needs_downgrade())))
+    Err(error.hint(update_locks_hint(lock_again(change.needs_downgrade()))))
 }
 
-/// The hint for providers whose locked versions no longer fit.
-pub(crate) fn lock_again_hint(needs_downgrade: bool) -> Hint {
+/// The command for providers whose locked versions no longer fit.
+pub(crate) fn lock_again(needs_downgrade: bool) -> CommandLine {
     let lock = CommandLine::repair("lock");
-    update_locks_hint(if needs_downgrade { lock.flag("--allow-downgrade") } else { lock })
+    if needs_downgrade { lock.flag("--allow-downgrade") } else { lock }
 }
 
 /// The error for a version that the source of a unit locks, and that `cause` rules out.
@@ -318,7 +318,7 @@ impl VersionQuery<'_> {
                 );
                 let change = ProviderChange::Move { locked: rejected.clone(), selected: version };
                 let error = outdated_lock_error(message, vec![change.fact(addr, None)]);
-                Err(error.hint(lock_again_hint(true)))
+                Err(error.hint(update_locks_hint(lock_again(true))))
             }
             Some(_) | None => Ok(version),
         }

@@ -27,11 +27,11 @@ use provender_packages::provider::{
 };
 use provender_packages::report::{
     CheckedDetails, CheckedPackage, Finding, FindingKind, FindingSubject, VerifyReport, Warnings,
-    outdated_lock_error, package_span,
+    outdated_lock_error, package_span, update_locks_hint,
 };
 
 use crate::lock::{HashedPackage, PackageHasher};
-use crate::resolve::{ProviderChange, lock_again_hint};
+use crate::resolve::{ProviderChange, lock_again};
 use crate::roots::{RootContext, root_requirements};
 use crate::verify::lock_file::{
     LockFileLocation, ParsedLockFile, comparable_hashes, format_hashes,
@@ -189,7 +189,8 @@ impl RequiredProviders {
         if problems.is_empty() {
             return Ok(());
         }
-        let hint = lock_again_hint(needs_downgrade).and(hint!("then run ", ["install"]));
+        let hint =
+            update_locks_hint(lock_again(needs_downgrade)).and(hint!("then run ", ["install"]));
         Err(outdated_lock_error(problems.join("; "), facts).hint(hint))
     }
 }

@@ -104,6 +104,13 @@ impl LockDiff {
         self.providers.iter().filter(|(_, change)| change.is_removal()).map(|(addr, _)| addr)
     }
 
+    /// Completes a `lock` command so that it makes these changes in any checkout. Another one may
+    /// have files that git ignores, such as a generated backend, and would keep an unused provider.
+    pub(crate) fn repair_command(&self, lock: CommandLine) -> CommandLine {
+        let has_unused = self.providers.iter().any(|(_, change)| *change == ProviderChange::Remove);
+        if has_unused { lock.prune() } else { lock }
+    }
+
     /// One clause for each change of the dependency lock file.
     pub(crate) fn describe_providers(&self) -> Vec<String> {
         self.providers.iter().map(|(addr, change)| change.describe(addr)).collect()

@@ -72,6 +72,30 @@ fn only_prune_removes_a_provider_that_may_be_needed() {
 }
 
 #[test]
+fn hint_prunes_only_the_root_modules_whose_unused_provider_fails_the_check() {
+    let fixture = fixture_with_unused_provider();
+    for dir in ["dev", "prod"] {
+        fixture.cx.write(&format!("envs/{dir}/.terraform.lock.hcl"), fixture.lock_file().unwrap());
+        fixture.cx.write(&format!("envs/{dir}/main.tf"), fixture.cx.read("main.tf"));
+    }
+
+    // `prod` keeps `acme/dns` for its state, and fails for another reason.
+    let without_net = fixture.lock_file().unwrap().replace("acme/net", "acme/old");
+    fixture.cx.write("envs/prod/.terraform.lock.hcl", without_net);
+    fixture.cx.write("envs/prod/backend.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+
+    for [command, option] in [["lock", "--check"], ["install", "--locked"]] {
+        let outcome = fixture.run([command, option, "-r", "-C", "envs"]).expect_code(11);
+        let hint = outcome.stderr.lines().find(|line| line.starts_with("hint: ")).unwrap();
+
+        let pruning: Vec<_> = hint.split('`').filter(|span| span.contains("--prune")).collect();
+        assert!(hint.contains("--root prod"), "{outcome}");
+        assert_eq!(pruning.len(), 1, "{outcome}");
+        assert!(pruning[0].starts_with("provender lock --root dev --prune"), "{outcome}");
+    }
+}
+
+#[test]
 fn lock_adds_a_provider_that_only_the_selected_state_needs() {
     let fixture = fixture_with_unused_provider();
     fixture.cx.write("terraform.tfstate", state());
