@@ -53,7 +53,9 @@ pub(super) async fn prepare_unit(
 
     let file = &unit.lock_files.providers;
     if file.copy.is_some() && file.exists() {
-        copy_lock_file(context, unit, file, &dir.path.join(LOCK_FILE_NAME), WriteMode::Write)?;
+        copy_lock_file(unit, file, &dir.path.join(LOCK_FILE_NAME), WriteMode::Write, |note| {
+            context.note(&note);
+        })?;
 
         if call.command == ToolCommand::Init && call.upgrades() {
             tracing::warn!(

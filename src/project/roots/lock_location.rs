@@ -225,6 +225,7 @@ pub(crate) async fn update_copies<'r>(
     locate_lock_files(context, &mut units).await;
 
     let mut outdated = Vec::new();
+    let mut notes = Vec::new();
     for unit in &units {
         for file in unit.lock_files.both() {
             // Terragrunt takes the file of a source by itself, unless the unit has one.
@@ -232,7 +233,7 @@ pub(crate) async fn update_copies<'r>(
 
             let Some(copy) = file.copy.as_ref().filter(is_needed) else { continue };
 
-            match copy_lock_file(context, unit, file, copy, write_mode) {
+            match copy_lock_file(unit, file, copy, write_mode, |note| notes.push(note)) {
                 Ok(WriteOutcome::WouldChange) => outdated.push((unit.dir.clone(), copy.clone())),
                 Ok(WriteOutcome::Written | WriteOutcome::Unchanged) => {}
                 Err(error) => tracing::warn!("{}", with_causes(&error)),
@@ -240,17 +241,33 @@ pub(crate) async fn update_copies<'r>(
         }
     }
 
+    print_replacements(context, &notes);
     outdated
 }
 
-/// Writes the lock file that applies to `destination`, if it exists. Names the providers that get
-/// another version than in the file in the unit's directory. Blocks.
+/// Prints a single note in full, and only the number of several.
+fn print_replacements(context: &RunContext<'_>, notes: &[String]) {
+    match notes {
+        [] => {}
+        [note] => context.note(note),
+        _ => {
+            let count = notes.len();
+            context.note(&format!(
+                "note: updated the versions in {count} units' copies of lock files"
+            ));
+            tracing::info!("{}", notes.join("; "));
+        }
+    }
+}
+
+/// Writes the lock file that applies to `destination`, if it exists. Calls `on_note` if providers
+/// get another version than in the file in the unit's directory. Blocks.
 pub(crate) fn copy_lock_file(
-    context: &RunContext<'_>,
     unit: &RootModule,
     file: &LockFilePath,
     destination: &Path,
     write_mode: WriteMode,
+    on_note: impl FnOnce(String),
 ) -> Result<WriteOutcome, Diagnostic> {
     let Some(LockFileText { text, outside_error }) =
         LockFileText::read(&file.current, Some(&unit.repository))?
@@ -268,7 +285,7 @@ pub(crate) fn copy_lock_file(
     let changes = describe_version_changes(unit, file);
     let outcome = write_if_changed(&RootedPath::from_file(destination), &text, write_mode)?;
     if let (WriteOutcome::Written, Some(note)) = (outcome, changes) {
-        context.note(&note);
+        on_note(note);
     }
 
     Ok(outcome)

@@ -185,3 +185,22 @@ fn registry_check_fails_for_kept_files_that_it_cannot_verify() {
     std::os::unix::fs::symlink("us", link).unwrap();
     run(&fixture, excluding).expect_code(1);
 }
+
+#[test]
+fn upgrade_of_several_units_prints_one_note_about_their_copies() {
+    let fixture = repository();
+    generate(&fixture, "");
+    let other = "prod/.terragrunt-stack/db";
+    fixture.cx.write(&format!("{other}/terragrunt.hcl"), "");
+    let run_with = |constraint, line| {
+        for dir in [UNIT, other] {
+            fixture.root_in(dir, [("acme/net", constraint)]);
+        }
+        run(&fixture, line).expect_code(0).stderr
+    };
+
+    run_with("1.0.0", "lock -r");
+
+    let expected = "note: updated the versions in 2 units' copies of lock files\n";
+    assert_eq!(run_with("", "upgrade -r"), expected);
+}
