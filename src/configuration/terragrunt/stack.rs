@@ -25,11 +25,21 @@ pub const STACK_LOCKS_DIR: &str = ".provender-locks";
 /// The directory for the lock files of the unit in `dir`, if a stack has generated that. Blocks.
 pub fn stack_lock_dir(dir: &Path) -> Option<RootedPath> {
     let dir = fs::canonicalize(dir).ok()?;
-    let generated = dir.ancestors().filter(|dir| dir.ends_with(GENERATED_UNITS_DIR));
-    let stack = generated.filter_map(Path::parent).filter(|dir| has_stack_file(dir)).last()?;
+    let stack = generating_stacks(&dir).last()?;
 
     let names = dir.strip_prefix(stack).ok()?.iter().filter(|name| *name != GENERATED_UNITS_DIR);
     Some(RootedPath::new(stack).join(STACK_LOCKS_DIR).join(names.collect::<PathBuf>()))
+}
+
+/// The stacks that have generated the real path `dir`, innermost first. Blocks.
+pub fn generating_stacks(dir: &Path) -> impl Iterator<Item = &Path> {
+    let generated = dir.ancestors().filter(|dir| dir.ends_with(GENERATED_UNITS_DIR));
+    generated.filter_map(Path::parent).filter(|dir| has_stack_file(dir))
+}
+
+/// Whether the stack in the real path `dir` has to be generated again. Blocks.
+pub fn has_stack_changed(dir: &Path, repository: ReadRoot, environment: &UnitEnvironment) -> bool {
+    Stack::read(dir, dir, repository, environment).generation() != Generation::Current
 }
 
 /// Whether `dir` is a Terragrunt stack.

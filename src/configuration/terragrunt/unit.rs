@@ -256,6 +256,11 @@ fn with_scope<T: Send>(
 }
 
 impl UnknownPart {
+    /// Whether the part looks wrong where the unit is, e.g. because a file is missing.
+    pub fn is_invalid(&self) -> bool {
+        matches!(self.reason, EvalError::Invalid(_))
+    }
+
     pub(crate) fn block(kind: &str, label: &str, reason: EvalError) -> Self {
         let part = match label {
             "" => format!("`{kind}`"),

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 
 use provender_configuration::{
-    DirectoryRole, DiscoveredRootModule, DiscoveredRootModules, RootSearchError, ToolChoice,
+    DirectoryRole, DiscoveredRootModule, DiscoveredRootModules, GENERATED_UNITS_DIR,
+    RootSearchError, ToolChoice, generating_stacks, has_stack_changed,
 };
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, UserDisplay, hint, shell_word};
 use provender_foundation::fs::{self, RootedPath};
@@ -158,6 +159,7 @@ pub(crate) async fn select_root_modules(
         return Ok(find_root_modules(context, mode).await?);
     }
 
+    check_generating_stacks(context, &[PathBuf::from(".")]);
     Ok(vec![DiscoveredRootModule {
         name: String::new(),
         dir: context.dir.clone(),
@@ -189,6 +191,7 @@ pub fn add_root_dirs(
     for dir in dirs {
         roots.push(named_root_module(context, &context.resolve_path(dir))?);
     }
+    check_generating_stacks(context, dirs);
 
     let mut seen = BTreeSet::new();
     roots.retain(|root| {
@@ -199,12 +202,38 @@ pub fn add_root_dirs(
     Ok(roots)
 }
 
+/// Warns about the changed stacks that have generated any of `dirs`, as a search would.
+fn check_generating_stacks(context: &RunContext<'_>, dirs: &[PathBuf]) {
+    let real: Vec<_> =
+        dirs.iter().flat_map(|dir| fs::canonicalize(context.resolve_path(dir))).collect();
+    let stacks: BTreeSet<_> = real.iter().flat_map(|dir| generating_stacks(dir)).collect();
+
+    for stack in stacks {
+        let repository = context.root_module(stack.to_owned(), context.tool_choice()).repository;
+        if has_stack_changed(stack, repository, &context.settings.unit_environment) {
+            warn_about_changed_stack(&stack.user_display().to_string());
+        }
+    }
+}
+
+fn warn_about_changed_stack(name: &str) {
+    tracing::warn!(
+        "the Terragrunt stack in `{name}` has changed since it was generated; run `terragrunt stack generate` first"
+    );
+}
+
 fn named_root_module(
     context: &RunContext<'_>,
     dir: &Path,
 ) -> Result<DiscoveredRootModule, Diagnostic> {
     if !dir.is_dir() {
-        return Err(not_a_directory(dir));
+        let error = not_a_directory(dir);
+        let is_generated = dir.iter().any(|name| name == GENERATED_UNITS_DIR);
+        return Err(if is_generated {
+            error.hint("run `terragrunt stack generate` first")
+        } else {
+            error
+        });
     }
 
     let relative = fs::normalize_path(dir.strip_prefix(&context.dir).unwrap_or(dir));
@@ -327,9 +356,7 @@ pub(super) fn finish_search(
         tracing::warn!("{warning}");
     }
     for name in &discovered.stale_stacks {
-        tracing::warn!(
-            "the Terragrunt stack in `{name}` has changed since it was generated; run `terragrunt stack generate` first"
-        );
+        warn_about_changed_stack(name);
     }
     check_nested_project_files(context, &discovered.roots)?;
 

@@ -16,7 +16,7 @@ const TERRAGRUNT_LOCK_HINT: &str = "let Terragrunt write it: `terragrunt run -- 
 pub(super) fn unreadable_unit_error(parts: &[UnknownPart]) -> Diagnostic {
     let reason = parts.first().map(|part| format!("; cannot compute {part}")).unwrap_or_default();
     let message = format!("the unit cannot be read and has no `{LOCK_FILE_NAME}`{reason}");
-    ExitCode::Difference.error(message).hint(missing_lock_hint(parts))
+    missing_lock_error(message, parts)
 }
 
 /// The error of `lock` for a unit that cannot be read completely, and whose lock file is missing or
@@ -24,7 +24,7 @@ pub(super) fn unreadable_unit_error(parts: &[UnknownPart]) -> Diagnostic {
 pub(crate) fn unlocked_unit_error(parts: &[UnknownPart], unlocked: Vec<String>) -> Diagnostic {
     let problem = if unlocked.is_empty() { "has no" } else { "requires providers that are not in" };
     let message = format!("the unit cannot be read completely and {problem} `{LOCK_FILE_NAME}`");
-    let error = ExitCode::Difference.error(message).hint(missing_lock_hint(parts));
+    let error = missing_lock_error(message, parts);
     if unlocked.is_empty() {
         return error;
     }
@@ -32,6 +32,14 @@ pub(crate) fn unlocked_unit_error(parts: &[UnknownPart], unlocked: Vec<String>) 
     let mut lock = CommandLine::new("lock");
     lock.args.extend(unlocked);
     error.hint(hint!("if the unread parts have no version constraints, run ").command(lock))
+}
+
+fn missing_lock_error(message: String, parts: &[UnknownPart]) -> Diagnostic {
+    let mut error = ExitCode::Difference.error(message);
+    if parts.iter().any(UnknownPart::is_invalid) {
+        error = error.hint("if it is only a template, add it to `exclude` in `provender.hcl`");
+    }
+    error.hint(missing_lock_hint(parts))
 }
 
 /// The error of `verify --registry` for a locked module whose call may be in one of the unknown

@@ -110,8 +110,8 @@ fn change_of_a_template_causes_a_warning() {
             file.set_modified(SystemTime::UNIX_EPOCH).unwrap();
         }
 
-        let is_stale = || run(&fixture, "lock -r").expect_code(0).stderr.contains(STALE);
-        assert!(!is_stale());
+        let is_stale = |line: &str| run(&fixture, line).expect_code(0).stderr.contains(STALE);
+        assert!(!is_stale("lock -r"));
 
         let path = format!("units/app/{name}");
         if let Some(text) = text {
@@ -119,6 +119,18 @@ fn change_of_a_template_causes_a_warning() {
         } else {
             fs::remove_file(fixture.cx.work_dir().join(path)).unwrap();
         }
-        assert!(is_stale(), "{name}");
+        assert!(is_stale("lock -r"), "{name}");
+        assert!(is_stale(&format!("lock --root {UNIT}")), "{name}");
     }
+}
+
+#[test]
+fn hints_cover_unused_templates_and_missing_units() {
+    let fixture = repository("");
+
+    let outcome = run(&fixture, "lock -r").expect_code(11);
+    assert!(outcome.stderr.contains("only a template, add it to `exclude`"), "{outcome}");
+
+    let outcome = run(&fixture, &format!("lock --root {UNIT}")).expect_code(1);
+    assert!(outcome.stderr.contains("hint: run `terragrunt stack generate`"), "{outcome}");
 }
