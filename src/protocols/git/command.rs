@@ -454,6 +454,15 @@ impl GitWorkspace {
             return ExitCode::Verification.error(error).hint(hint).into();
         }
 
+        // A script that cannot open the terminal may silently return an empty password.
+        let can_retry = kind == CommandKind::Remote && is_terminal_shared() && !self.may_prompt();
+        if can_retry
+            && message.contains("Authentication failed")
+            && self.trace().helpers().may_have_prompted()
+        {
+            return GitError::needs_prompt(&subcommand_name);
+        }
+
         let login_hint = match kind {
             CommandKind::Local => None,
             CommandKind::Remote => self.trace().login_hint(LoginFacts {

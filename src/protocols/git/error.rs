@@ -87,7 +87,7 @@ impl GitError {
         Diagnostic::from(error).hint(format!("git's temporary files are in `{dir}`")).into()
     }
 
-    /// The error for a command that was stopped, so that it can run again with the terminal.
+    /// The error for a command that should run again with the terminal.
     pub(super) fn needs_prompt(subcommand: &str) -> Self {
         Self::Failed {
             subcommand: subcommand.to_owned(),

@@ -16,6 +16,9 @@ use crate::git::command::write_private;
 /// Git logs in during its first few requests.
 const MAX_TRACE_LEN: u64 = 4 << 20;
 
+/// Git's own helpers, which never use the terminal.
+const STORES: [&str; 5] = ["cache", "libsecret", "osxkeychain", "store", "wincred"];
+
 const PROXY_SETTINGS: &str = "git's `http.proxy`, `HTTPS_PROXY` or `http_proxy`";
 
 /// The traces of the last command in a workspace.
@@ -32,6 +35,8 @@ pub(super) struct Helpers {
     running: BTreeSet<(String, u64)>,
     /// The last one that was asked for a login, for messages.
     last_asked: Option<String>,
+    /// Whether that one only returns stored logins.
+    is_store: bool,
     /// Whether one was told that the server has accepted the login.
     pub(super) is_accepted: bool,
 }
@@ -140,6 +145,11 @@ impl Helpers {
         !self.running.is_empty()
     }
 
+    /// Whether the login came from a program that may have tried to use the terminal.
+    pub(super) fn may_have_prompted(&self) -> bool {
+        self.last_asked.is_some() && !self.is_store
+    }
+
     fn record(&mut self, event: ChildEvent) {
         let id = (event.sid, event.child_id);
         let Some(arguments) = event.argv else {
@@ -149,7 +159,11 @@ impl Helpers {
 
         match arguments.as_slice() {
             [script] => match script.rsplit_once(' ') {
-                Some((helper, "get")) => self.last_asked = Some(describe_helper(helper)),
+                Some((helper, "get")) => {
+                    let name = helper.trim_start_matches("git credential-").split(' ').next();
+                    self.is_store = name.is_some_and(|name| STORES.contains(&name));
+                    self.last_asked = Some(describe_helper(helper));
+                }
                 Some((_, "store")) => self.is_accepted = true,
                 Some((_, "erase")) => {}
                 _ => return,
@@ -157,6 +171,7 @@ impl Helpers {
             [_, question]
                 if matches!(question.split_once(" for "), Some(("Username" | "Password", _))) =>
             {
+                self.is_store = false;
                 self.last_asked = Some("`GIT_ASKPASS` or `core.askPass`".to_owned());
             }
             _ => return,

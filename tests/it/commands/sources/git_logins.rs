@@ -65,6 +65,21 @@ fn helpers_ask_one_at_a_time() {
 }
 
 #[test]
+fn helper_that_ignores_a_missing_terminal_still_gets_it() {
+    const SCRIPT: &str = r#"
+        [ "$1" = get ] && { printf 'Code: ' >/dev/tty; read -r code </dev/tty; } 2>/dev/null
+        printf 'username=ci\npassword=%s\n' "$code"
+    "#;
+
+    let mut fixture = private_modules();
+    use_helper(&mut fixture, "/dev/tty");
+    fixture.fixture.cx.write("helper", SCRIPT);
+    let Some(command) = in_terminal(&fixture, "install") else { return };
+
+    run_answering(command, "Code: ", "hunter2\n").expect_code(0);
+}
+
+#[test]
 fn interruption_at_a_prompt_restores_the_terminal() {
     let mut fixture = private_modules();
     use_helper(&mut fixture, "/dev/tty");
