@@ -20,14 +20,7 @@ pub fn run_with_input(command: Command, line: &str) -> Outcome {
 /// Calls `action` as soon as the terminal has shown `text`. Panics if the program ends first.
 pub fn run_until_shown(command: Command, text: &str, action: impl FnOnce()) -> Outcome {
     let (child, mut screen) = start(command);
-
-    let mut shown = Vec::new();
-    let mut buffer = [0; 4096];
-    while !String::from_utf8_lossy(&shown).contains(text) {
-        let count = screen.read(&mut buffer).unwrap_or_default();
-        assert!(count > 0, "no `{text}` in {}", String::from_utf8_lossy(&shown));
-        shown.extend(&buffer[..count]);
-    }
+    let shown = read_until(&mut screen, text);
 
     action();
     finish(child, screen, shown)
@@ -52,16 +45,38 @@ pub fn run_answering(command: Command, question: &str, keys: &str) -> Outcome {
 }
 
 /// What a terminal of this width shows of standard output and standard error.
-pub fn screen(mut command: Command, width: u16) -> String {
+pub fn screen(command: Command, width: u16) -> String {
+    let (child, screen) = start_with_width(command, width);
+    finish(child, screen, Vec::new()).stderr.replace('\r', "")
+}
+
+/// Like [`screen`], for a program that is killed once it has shown `text`.
+pub fn screen_until(command: Command, width: u16, text: &str) -> String {
+    let (mut child, mut screen) = start_with_width(command, width);
+    let shown = read_until(&mut screen, text);
+
+    child.kill().expect("kill the program");
+    finish(child, screen, shown).stderr.replace('\r', "")
+}
+
+fn read_until(screen: &mut File, text: &str) -> Vec<u8> {
+    let mut shown = Vec::new();
+    let mut buffer = [0; 4096];
+    while !String::from_utf8_lossy(&shown).contains(text) {
+        let count = screen.read(&mut buffer).unwrap_or_default();
+        assert!(count > 0, "no `{text}` in {}", String::from_utf8_lossy(&shown));
+        shown.extend(&buffer[..count]);
+    }
+    shown
+}
+
+fn start_with_width(mut command: Command, width: u16) -> (Child, File) {
     let (screen, terminal) = open();
     let size = Winsize { ws_row: 40, ws_col: width, ws_xpixel: 0, ws_ypixel: 0 };
     tcsetwinsize(&screen, size).expect("set the size of the terminal");
 
     command.env("NO_COLOR", "1").stdout(terminal.try_clone().expect("clone the terminal"));
-    let child = command.stderr(terminal).spawn().expect("start the program");
-    drop(command);
-
-    finish(child, screen, Vec::new()).stderr.replace('\r', "")
+    (command.stderr(terminal).spawn().expect("start the program"), screen)
 }
 
 /// Returns our end of a new terminal, and that of the program.

@@ -36,6 +36,22 @@ fn commands_in_the_help_can_be_pasted_from_a_narrow_terminal() {
 }
 
 #[test]
+fn commands_of_serve_can_be_pasted_from_a_narrow_terminal() {
+    let fixture = Fixture::standard();
+    fixture.mirror(["registry.example.test/acme/net"]).expect_code(0);
+
+    for width in [40, 80] {
+        let command = fixture.cx.command(["serve", "mirror", "--listen", "127.0.0.1:0"]);
+        let shown = terminal::screen_until(command, width, "needs no settings");
+
+        let mut commands = pasted(&shown);
+        commands.retain(|line| line.starts_with("curl ") || line.starts_with("git config "));
+        let complete = commands.iter().filter(|line| line.contains(" ~/.terraform.d/provender."));
+        assert_eq!(complete.count(), 5, "{shown}");
+    }
+}
+
+#[test]
 fn git_modules_show_their_tag_or_commit_within_80_columns() {
     let modules = ModuleFixture::new();
     let long = modules.repository("terraform-azurerm-operationalinsights-workspace");
@@ -53,7 +69,7 @@ fn git_modules_show_their_tag_or_commit_within_80_columns() {
     };
 
     let branch = format!(" main@{}", &old[..7]);
-    for line in ["install", "lock", "list", "tree", "cache info", "mirror --to mirror"] {
+    for line in ["install", "tree", "lock", "list", "tree", "cache info", "mirror --to mirror"] {
         assert_shows(line, &[" v1.2.0", &branch]);
     }
     assert_shows("mirror list --mirror mirror", &[" v1.2.0"]);
@@ -64,4 +80,5 @@ fn git_modules_show_their_tag_or_commit_within_80_columns() {
 
     let new = net.commit([("main.tf", "# two\n")], "second");
     assert_shows("lock --upgrade", &[&format!("{branch} -> main@{}", &new[..7])]);
+    assert_shows("mirror verify --root . --mirror mirror", &[&format!(" main@{}", &new[..7])]);
 }
