@@ -16,7 +16,7 @@ use crate::support::{Dialect, ProviderSpec, Reply, TestContext, TestRegistry, tr
 /// Only this registry is asked for the release dates of modules.
 const HOST: &str = "registry.terraform.io";
 
-const YEAR: Duration = Duration::from_secs(365 * 86_400);
+const RELEASE_AGE: Duration = Duration::from_secs(3 * 365 * 86_400);
 
 const PROJECT_FILE: &str = r#"tool      = "terraform"
 platforms = ["linux_amd64"]
@@ -76,9 +76,10 @@ pub(super) fn samples() -> TempDir {
 fn start_registry() -> TestRegistry {
     let mut net = ProviderSpec::new("acme/net");
     for version in ["0.9.0", "1.0.0", "1.1.0", "2.0.0"] {
-        net = net.version(version).platforms(FIXED_PLATFORMS).age(YEAR);
+        net = net.version(version).platforms(FIXED_PLATFORMS).age(RELEASE_AGE);
     }
-    let dns = ProviderSpec::new("acme/dns").version("1.0.0").platforms(FIXED_PLATFORMS).age(YEAR);
+    let dns =
+        ProviderSpec::new("acme/dns").version("1.0.0").platforms(FIXED_PLATFORMS).age(RELEASE_AGE);
     let dns = dns.version("1.1.0").platforms(FIXED_PLATFORMS).age(Duration::ZERO);
 
     let builder = TestRegistry::builder().dialect(Dialect::OpenTofu);

@@ -25,6 +25,10 @@ pub struct Signer {
 impl Signer {
     /// Makes a key.
     pub fn generate(user: &str) -> Self {
+        Self::with_lifetime(user, None)
+    }
+
+    fn with_lifetime(user: &str, lifetime: Option<Duration>) -> Self {
         let mut params = SecretKeyParamsBuilder::default();
         params
             .key_type(KeyType::Ed25519Legacy)
@@ -34,7 +38,8 @@ impl Signer {
             .created_at(Timestamp::from_secs(CREATED_AT))
             .primary_user_id(format!("{user} <{user}@example.test>"));
         let params = params.build().expect("the parameters are complete");
-        let secret = params.generate(rand::thread_rng()).expect("an Ed25519 key can be made");
+        let mut secret = params.generate(rand::thread_rng()).expect("an Ed25519 key can be made");
+        backdate_self_signature(&mut secret, lifetime);
 
         let public = SignedPublicKey::from(secret.clone());
         let armor =
@@ -58,40 +63,7 @@ impl Signer {
     /// A publisher whose key was made in 2020 and expired a day later.
     pub fn expired() -> &'static Self {
         static EXPIRED: OnceLock<Signer> = OnceLock::new();
-        EXPIRED.get_or_init(|| Self::generate("expired").expiring_after_one_day())
-    }
-
-    /// Replaces the key's self-signature by one with an expiry time.
-    fn expiring_after_one_day(mut self) -> Self {
-        let key = &self.secret.primary_key;
-        let mut config = SignatureConfig::v4(
-            SignatureType::CertPositive,
-            key.algorithm(),
-            HashAlgorithm::Sha256,
-        );
-
-        let mut flags = KeyFlags::default();
-        flags.set_sign(true);
-        flags.set_certify(true);
-        config.hashed_subpackets = [
-            SubpacketData::SignatureCreationTime(Timestamp::from_secs(CREATED_AT)),
-            SubpacketData::IssuerFingerprint(key.fingerprint()),
-            SubpacketData::KeyFlags(flags),
-            SubpacketData::KeyExpirationTime(Duration::from_secs(86_400)),
-        ]
-        .map(|data| Subpacket::regular(data).expect("the data are short"))
-        .to_vec();
-
-        let mut public = SignedPublicKey::from(self.secret.clone());
-        let user = public.details.users.first_mut().expect("there is a user id");
-        let signature = config
-            .sign_certification(key, key.public_key(), &Password::empty(), Tag::UserId, &user.id)
-            .expect("the key signs");
-        user.signatures = vec![signature];
-
-        self.armor =
-            public.to_armored_string(ArmorOptions::default()).expect("a key can be armored");
-        self
+        EXPIRED.get_or_init(|| Self::with_lifetime("expired", Some(Duration::from_secs(86_400))))
     }
 
     /// The public key, ASCII-armored.
@@ -177,4 +149,33 @@ impl Signer {
         )
         .expect("the key signs")
     }
+}
+
+/// Replaces the self-signature by one as old as the key, so that a recorded key is also valid on a
+/// machine whose clock is behind.
+fn backdate_self_signature(secret: &mut SignedSecretKey, lifetime: Option<Duration>) {
+    let key = &secret.primary_key;
+    let mut flags = KeyFlags::default();
+    flags.set_sign(true);
+    flags.set_certify(true);
+
+    let mut subpackets = vec![
+        SubpacketData::SignatureCreationTime(Timestamp::from_secs(CREATED_AT)),
+        SubpacketData::IssuerFingerprint(key.fingerprint()),
+        SubpacketData::KeyFlags(flags),
+    ];
+    subpackets.extend(lifetime.map(SubpacketData::KeyExpirationTime));
+
+    let mut config =
+        SignatureConfig::v4(SignatureType::CertPositive, key.algorithm(), HashAlgorithm::Sha256);
+    config.hashed_subpackets = subpackets
+        .into_iter()
+        .map(|data| Subpacket::regular(data).expect("the data are short"))
+        .collect();
+
+    let user = secret.details.users.first_mut().expect("there is a user id");
+    let signature = config
+        .sign_certification(key, key.public_key(), &Password::empty(), Tag::UserId, &user.id)
+        .expect("the key signs");
+    user.signatures = vec![signature];
 }
