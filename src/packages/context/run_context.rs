@@ -109,7 +109,8 @@ impl<'e> RunContext<'e> {
 
     /// Shows the progress of a run until it is dropped.
     pub fn reporter(&self) -> Box<dyn Reporter> {
-        self.console.reporter(self.tool, self.settings.is_recursive)
+        let has_several_roots = self.settings.is_recursive || self.settings.roots.len() > 1;
+        self.console.reporter(self.tool, has_several_roots)
     }
 
     /// Shows a message at normal verbosity.
