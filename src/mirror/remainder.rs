@@ -140,12 +140,11 @@ impl Remainder {
         Some(error)
     }
 
-    /// An address is only excused as a whole if its source offers no matching version.
     fn lacks_release(&self, address: &str) -> bool {
-        let whole = self.packages.get(&PackageName::new(address));
+        let excuses = self.excuses(address);
+        let of_source = BTreeSet::from([Excuse::NoRelease, Excuse::Unknown, Excuse::Unrunnable]);
 
-        matches!(whole, Some(Explanation::Excused { .. }))
-            || self.excuses(address) == BTreeSet::from([Excuse::Unrunnable])
+        !excuses.is_empty() && excuses.is_subset(&of_source)
     }
 
     fn excuses(&self, address: &str) -> BTreeSet<Excuse> {

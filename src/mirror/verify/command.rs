@@ -21,6 +21,7 @@ use crate::verify::repairs::Repairs;
 use crate::verify::request::VerifyMirrorRequest;
 use crate::verify::roots::{CheckedNeeds, WantedCheck};
 use crate::verify::run::verify_mirror;
+use crate::verify::unusable::unrunnable_errors;
 use crate::{
     AddRequest, Destination, LockFileRule, Mirror, MirrorContext, Overwrite, Targets, UpdateMode,
     UpdateReport, existing_mirror,
@@ -157,6 +158,7 @@ impl<'a> Verifier<'a> {
                 if report.remaining().next().is_some() {
                     let mut failures: Vec<_> =
                         summary.errors().chain(remainder.errors()).cloned().collect();
+                    failures.extend(unrunnable_errors(&report, &remainder, self.context.tool));
 
                     let known: BTreeSet<_> =
                         report.summary.errors().filter_map(innermost_message).collect();

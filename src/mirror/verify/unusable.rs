@@ -1,14 +1,20 @@
 //! Recognises the named packages that `mirror` leaves out without failing, so that `mirror verify`
 //! does not require them.
 
+use std::collections::BTreeSet;
+
 use jiff::Timestamp;
 
 use provender_configuration::UnresolvedCall;
-use provender_foundation::address::{Getter, ModuleAddr, ModuleSource, ProviderAddr};
+use provender_foundation::address::{
+    Getter, ModuleAddr, ModuleSource, PackagePattern, ProviderAddr, Tool,
+};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::version::{
     ModuleConstraints, ModuleVersion, Prereleases, VersionConstraints,
 };
 use provender_packages::context::RunContext;
+use provender_packages::report::{Finding, FindingKind, VerifyReport};
 use provender_protocols::git::GitSource;
 use provender_protocols::registry::SpecifiedModule;
 use provender_settings::{ReleaseRules, RuleAction};
@@ -18,7 +24,7 @@ use crate::git::source_id;
 use crate::modules::archive_id;
 use crate::policy::{find_rule, is_old_enough};
 use crate::source::MirrorReader;
-use crate::{Catalog, CatalogId, Entry, EntryId, Status};
+use crate::{Catalog, CatalogId, Entry, EntryId, Excuse, PackageName, Remainder, Status};
 
 /// The entries of which a block, a requirement or a call needs one.
 pub(super) enum Candidates<'a> {
@@ -184,6 +190,45 @@ fn is_held_back_or_deleted(catalog: &Catalog, id: &EntryId) -> bool {
 pub(super) fn exact_version(constraints: Option<&ModuleConstraints>) -> Option<ModuleVersion> {
     let exact = constraints.filter(|constraints| constraints.is_exact())?;
     exact.to_string().trim_start_matches(['=', ' ']).parse().ok()
+}
+
+/// Explains the problems that remain because `mirror` has skipped releases that neither tool can
+/// run. The mirror has no record of these, so only the `remainder` of `--fix` shows them.
+pub(super) fn unrunnable_errors(
+    report: &VerifyReport,
+    remainder: &Remainder,
+    tool: Tool,
+) -> Vec<Diagnostic> {
+    let unrunnable = remainder.excused().filter(|group| group.excuse == Excuse::Unrunnable);
+
+    let mut names = BTreeSet::new();
+    for (release, _) in unrunnable.flat_map(|group| group.packages) {
+        let findings = report.remaining().filter(|finding| lacks_release(finding, release, tool));
+        names.extend(findings.filter_map(|finding| finding.subject.address()));
+    }
+
+    let error = |name| {
+        ExitCode::Difference
+            .error(format!("`{name}` has matching versions that neither tool can run"))
+            .hint("change `versions` in its block of the project file, or remove the block")
+    };
+    names.into_iter().map(error).collect()
+}
+
+fn lacks_release(
+    Finding { kind, subject, .. }: &Finding,
+    release: &PackageName,
+    tool: Tool,
+) -> bool {
+    let has_address = match (&subject.pattern, ProviderAddr::parse(&release.address, tool)) {
+        (Some(text), Ok(addr)) => {
+            PackagePattern::parse(text, tool).is_ok_and(|pattern| pattern.matches_provider(&addr))
+        }
+        (_, _) => subject.address().as_ref() == Some(&release.address),
+    };
+    let has_version = subject.version.is_none() || subject.version_text() == release.version;
+
+    *kind == FindingKind::Missing && has_address && has_version
 }
 
 /// Says that a package is not required.

@@ -206,15 +206,13 @@ impl Collector<'_> {
 
         let Matches { providers, modules, blocked, built_in, errors } =
             self.names.expand(self.context, &request.pattern).await;
-
-        let mut addresses: Vec<_> = providers.iter().map(ToString::to_string).collect();
-        addresses.extend(modules.iter().map(ToString::to_string));
-        addresses.extend(blocked.iter().chain(&built_in).cloned());
-        self.named.patterns.push((request.pattern.clone(), addresses));
-
         self.named.blocked.extend(blocked);
         self.named.built_in.extend(built_in);
         self.named.errors.extend(errors);
+
+        let mut addresses: Vec<_> = providers.iter().map(ToString::to_string).collect();
+        addresses.extend(modules.iter().map(ToString::to_string));
+        self.named.patterns.push((request.pattern.clone(), addresses));
 
         let providers = providers.into_iter().map(CatalogId::Provider);
         let all = providers.chain(modules.into_iter().map(CatalogId::Module));

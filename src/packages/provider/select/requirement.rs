@@ -30,7 +30,6 @@ pub struct ProviderRequirement {
 pub enum Necessity {
     Required,
     /// It is left out if each matching version is denied, too new, or runs in neither tool.
-    /// A block of a project file fails if the last is true of all.
     IfUsable,
     /// A pattern has matched it, so it may have no usable release at all.
     Matched,

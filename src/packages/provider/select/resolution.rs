@@ -187,10 +187,6 @@ async fn resolve_provider(
         match candidates.select(constraints, choice, prereleases, necessity).await {
             Ok(chosen) => {
                 if let Some(name) = &requirement.by {
-                    if chosen.are_all_unsupported && *necessity == Necessity::IfUsable {
-                        resolution.failures.push(no_runnable_version(addr, name));
-                    }
-
                     let retained = resolution.by.entry(name.clone()).or_default();
                     retained
                         .entry(addr.clone())
@@ -322,13 +318,6 @@ impl Resolution {
             self.packages.insert(id);
         }
     }
-}
-
-/// A mirror has no record of such releases, so `mirror verify` reports the provider as missing.
-fn no_runnable_version(addr: &ProviderAddr, required_by: &str) -> Diagnostic {
-    ExitCode::NotFound
-        .error(format!("`{required_by}` selects no version of `{addr}` that a tool can run"))
-        .hint("change `versions` in its block of the project file, or leave it out")
 }
 
 fn no_platforms(

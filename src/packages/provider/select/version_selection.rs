@@ -69,8 +69,6 @@ pub(crate) struct ChosenVersions {
     pub(crate) versions: Vec<Version>,
     /// The releases that were passed over because neither tool can run them.
     pub(crate) unsupported: Vec<Version>,
-    /// Whether these are all the matching releases.
-    pub(crate) are_all_unsupported: bool,
 }
 
 /// Why no version can be chosen.
@@ -233,17 +231,13 @@ impl<'a> VersionCandidates<'a> {
         };
 
         if *necessity != Necessity::Required && selection.has_only_unusable() {
-            return Ok(ChosenVersions {
-                versions: Vec::new(),
-                unsupported: selection.unsupported,
-                are_all_unsupported: selection.rejected.is_empty(),
-            });
+            return Ok(ChosenVersions { versions: Vec::new(), unsupported: selection.unsupported });
         }
 
         let unsupported = std::mem::take(&mut selection.unsupported);
         let versions = selection.into_versions(self.policy.warnings())?;
         if !versions.is_empty() {
-            return Ok(ChosenVersions { versions, unsupported, are_all_unsupported: false });
+            return Ok(ChosenVersions { versions, unsupported });
         }
 
         Err(match unsupported.first() {
@@ -260,11 +254,7 @@ impl<'a> VersionCandidates<'a> {
 
         match denial.map_err(|error| versions_error(self.addr, error))? {
             Some(denied) => Err(denied.into()),
-            None => Ok(ChosenVersions {
-                versions: vec![version.clone()],
-                unsupported: Vec::new(),
-                are_all_unsupported: false,
-            }),
+            None => Ok(ChosenVersions { versions: vec![version.clone()], unsupported: Vec::new() }),
         }
     }
 

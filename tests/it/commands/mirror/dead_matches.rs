@@ -104,9 +104,6 @@ fn built_in_provider_is_skipped() {
     let outcome = fixture.mirror(["hashicorp/*", "--tool=terraform", "--json"]).expect_code(0);
 
     assert_eq!(reasons(&outcome), ["terraform built_in"]);
-
-    list(&fixture.registry, "providers", &["hashicorp/terraform"]);
-    fixture.mirror(["hashicorp/*", "--tool=terraform"]).expect_code(12);
 }
 
 #[test]
@@ -198,35 +195,4 @@ fn dry_run_takes_a_size_from_every_provider() {
     let outcome = fixture.mirror([&format!("{HOST}/acme/*"), "--all-versions", "--dry-run"]);
 
     assert!(outcome.stdout.contains("would fetch 111 packages (about "), "{outcome}");
-}
-
-#[test]
-fn mirror_and_verify_agree_on_a_block_without_a_usable_match() {
-    let fixture = listing(&["bad/x", "gone/x", "lost/x", "old/x"], &["bad/x/any", "lost/x/any"]);
-    fixture.registry.publish(&release("bad/x"));
-    fixture.registry.publish(&release("old/x").protocols(["4"]));
-    for (address, provider) in [("bad/x/any", "acme/net"), ("old/x/any", "old/x")] {
-        publish(&fixture, address, &["1.0.0"], &[file("main.tf", &module([(provider, "")]))]);
-    }
-    fixture.mirror([&format!("{HOST}/acme/net")]).expect_code(0);
-
-    let denied = ["bad/x", "bad/x/any", "lost/x", "lost/x/any"];
-    let denials = denied.map(|name| format!("deny \"{HOST}/{name}\" {{}}\n")).concat();
-    for (kind, name, passes) in [
-        ("provider", "bad/*", true),
-        ("provider", "gone/*", false),
-        ("provider", "lost/*", false),
-        ("provider", "old/*", false),
-        ("provider", "old/x", false),
-        ("module", "bad/*/*", true),
-        ("module", "lost/*/*", false),
-        ("module", "old/x/any", false),
-    ] {
-        fixture.cx.write("provender.hcl", format!("{denials}{kind} \"{HOST}/{name}\" {{}}\n"));
-
-        let verify = ["mirror", "verify", "--mirror=mirror", "--recursive", "--platform", LINUX];
-        for outcome in [fixture.mirror([]), fixture.run(verify)] {
-            assert_eq!(outcome.code == 0, passes, "{name}: {outcome}");
-        }
-    }
 }

@@ -107,22 +107,20 @@ fn unsupported_release_that_is_named_is_an_error() {
 }
 
 #[test]
-fn block_that_matches_only_unsupported_releases_fails_with_a_hint() {
+fn fix_says_to_change_a_block_that_matches_only_unsupported_releases() {
     let fixture = with_unsupported_releases();
     fixture.mirror([NET, "--latest", "1"]).expect_code(0);
 
-    for (versions, code) in [("1.0.0", 12), (">= 4.0.0", 12), ("< 3.0.0", 0)] {
+    for (versions, code) in [("1.0.0", 11), (">= 4.0.0", 11), ("< 3.0.0", 0)] {
         fixture.cx.write(
             "provender.hcl",
             format!("provider \"{NET}\" {{ versions = \"{versions}\" }}\n"),
         );
 
-        let fixed = fixture.cx.run(["mirror", "verify", "mirror", "-r", "--fix"]);
+        let outcome =
+            fixture.cx.run(["mirror", "verify", "mirror", "-r", "--fix"]).expect_code(code);
 
-        for outcome in [fixed, fixture.mirror([]).expect_code(code)] {
-            assert_eq!(outcome.code == 0, code == 0, "{outcome}");
-            assert_eq!(outcome.stderr.contains("hint: change `versions`"), code != 0, "{outcome}");
-        }
+        assert_eq!(outcome.stderr.contains("hint: change `versions`"), code != 0, "{outcome}");
     }
 }
 
