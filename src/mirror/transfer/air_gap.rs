@@ -102,9 +102,9 @@ pub async fn export(
     let mirror = existing_mirror(context, &location).await?;
     let mirror = SourceMirror::open(mirror, CopyFilter::default(), context).await?;
 
-    if since.as_ref().is_some_and(|receipt| receipt.assumes_same_bucket(&mirror)) {
+    if since.as_ref().is_some_and(|receipt| receipt.counts_unindexed(&mirror)) {
         context.note(
-            "note: the receipt's unindexed packages count as sent; if it is of another bucket with this name, export once without `--since`",
+            "note: the receipt's unindexed packages count as sent if their files are unchanged; if it is of a clone of this mirror, export once without `--since`",
         );
     }
 

@@ -149,7 +149,7 @@ impl Receipt {
     /// What an export of `source` can assume that the other side has of `catalog`.
     pub(super) fn inventory(&self, source: &SourceMirror, catalog: &Catalog) -> CatalogReceipt {
         let mut inventory = self.catalogs.get(&catalog.id).cloned().unwrap_or_default();
-        if self.unindexed.is_empty() || !self.describes(source) {
+        if !self.counts_unindexed(source) {
             return inventory;
         }
 
@@ -170,12 +170,10 @@ impl Receipt {
         inventory
     }
 
-    /// Whether unindexed packages count as sent only because `source` has the receipt's address.
-    /// Buckets on two servers may have the same one.
-    pub(super) fn assumes_same_bucket(&self, source: &Mirror) -> bool {
-        !self.unindexed.is_empty()
-            && source.backend().local_dir().is_none()
-            && self.describes(source)
+    /// Whether unindexed packages can count as sent, because `source` has the receipt's address.
+    /// Nothing tells it from a bucket on another server, or from a clone of its disk.
+    pub(super) fn counts_unindexed(&self, source: &Mirror) -> bool {
+        !self.unindexed.is_empty() && self.describes(source)
     }
 
     fn describes(&self, mirror: &Mirror) -> bool {
