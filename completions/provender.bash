@@ -299,7 +299,7 @@ _provender() {
 
     case "${cmd}" in
         provender)
-            opts="-C -q -v -h -V --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help"
+            opts="-C -q -v -h -V --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 1 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1227,7 +1227,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__help)
-            opts="install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help"
+            opts="install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1991,7 +1991,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__lock)
-            opts="-r -j -C -q -v -h -V --platform --upgrade --prune --like-tool --test-directory --oci-mirror --dry-run --recursive --no-recursive --root --exclude --missing-platform --providers-only --modules-only --mirror --no-mirror --expired-keys --var --var-file --allow-env --check --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
+            opts="-r -j -C -q -v -h -V --platform --upgrade --allow-downgrade --prune --like-tool --test-directory --oci-mirror --dry-run --recursive --no-recursive --root --exclude --missing-platform --providers-only --modules-only --mirror --no-mirror --expired-keys --var --var-file --allow-env --check --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

@@ -42,20 +42,20 @@ complete -c provender -n "__fish_provender_needs_command" -l no-progress -d 'Do 
 complete -c provender -n "__fish_provender_needs_command" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_needs_command" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_needs_command" -f -a "install" -d 'Install providers and modules, as `terraform init` does'
-complete -c provender -n "__fish_provender_needs_command" -f -a "exec" -d 'Run a command whose `terraform init` uses `provender`'
+complete -c provender -n "__fish_provender_needs_command" -f -a "lock" -d 'Lock providers, for several platforms at once, and modules'
 complete -c provender -n "__fish_provender_needs_command" -f -a "mirror" -d 'Add providers and modules to a mirror'
+complete -c provender -n "__fish_provender_needs_command" -f -a "login" -d 'Log in to a registry, also for `terraform` and `tofu`'
+complete -c provender -n "__fish_provender_needs_command" -f -a "verify" -d 'Verify lock files and installed packages'
+complete -c provender -n "__fish_provender_needs_command" -f -a "exec" -d 'Run a command whose `terraform init` uses `provender`'
 complete -c provender -n "__fish_provender_needs_command" -f -a "serve" -d 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
 complete -c provender -n "__fish_provender_needs_command" -f -a "publish" -d 'Publish your own module or provider'
-complete -c provender -n "__fish_provender_needs_command" -f -a "lock" -d 'Lock providers, for several platforms at once, and modules'
 complete -c provender -n "__fish_provender_needs_command" -f -a "outdated" -d 'Show which providers and modules have newer versions'
 complete -c provender -n "__fish_provender_needs_command" -f -a "upgrade" -d 'Upgrade the versions in the configuration, and lock them'
 complete -c provender -n "__fish_provender_needs_command" -f -a "tree" -d 'Show the modules and providers of a root module as a tree'
 complete -c provender -n "__fish_provender_needs_command" -f -a "list" -d 'List what is locked and installed, or print an SBOM'
-complete -c provender -n "__fish_provender_needs_command" -f -a "verify" -d 'Verify lock files and installed packages'
 complete -c provender -n "__fish_provender_needs_command" -f -a "versions" -d 'List the available versions of a provider or module'
 complete -c provender -n "__fish_provender_needs_command" -f -a "explain" -d 'Show where a provider would be downloaded from, and why'
 complete -c provender -n "__fish_provender_needs_command" -f -a "cache" -d 'Manage the cache: `info`, `dir`, `verify`, `gc`, `clean`'
-complete -c provender -n "__fish_provender_needs_command" -f -a "login" -d 'Log in to a registry, also for `terraform` and `tofu`'
 complete -c provender -n "__fish_provender_needs_command" -f -a "logout" -d 'Remove the stored token of a host'
 complete -c provender -n "__fish_provender_needs_command" -f -a "auth" -d 'Manage credentials: `status`, `token`, `install-helper`'
 complete -c provender -n "__fish_provender_needs_command" -f -a "completions" -d 'Print the completion script for a shell'
@@ -64,7 +64,7 @@ complete -c provender -n "__fish_provender_needs_command" -f -a "help" -d 'Print
 complete -c provender -n "__fish_provender_using_subcommand install" -l dir -d 'Target directory; required with addresses' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l platform -d 'Platform, e.g. `linux_amd64`; with addresses also several, separated by commas [default: the current one]' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -l root -d 'Use the root module in DIR; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand install" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand install" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
 warn\t'Accept them with a warning'
@@ -108,39 +108,57 @@ complete -c provender -n "__fish_provender_using_subcommand install" -l json -d 
 complete -c provender -n "__fish_provender_using_subcommand install" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand install" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand install" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand exec" -l shims -d 'Write the shims into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand exec" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand exec" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file, or else the current one]' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -l test-directory -d 'The `-test-directory` of `providers lock`' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -l oci-mirror -d 'The `-oci-mirror` of `providers lock`' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -l root -d 'Use the root module in DIR; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand lock" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -l missing-platform -d 'What to do if a version is not published for a platform' -r -f -a "error\t'Continue with the other platforms and exit with 12'
+skip\t'Continue with the other platforms and print a note'"
+complete -c provender -n "__fish_provender_using_subcommand lock" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
 warn\t'Accept them with a warning'
 reject\t'Reject them'"
-complete -c provender -n "__fish_provender_using_subcommand exec" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
-json\t'One JSON document, even if the command fails'"
-complete -c provender -n "__fish_provender_using_subcommand exec" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand exec" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand exec" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand exec" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
-complete -c provender -n "__fish_provender_using_subcommand exec" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand exec" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand exec" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand exec" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand exec" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand exec" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand exec" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l var -d 'Set a variable that is used in module sources; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand lock" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand lock" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand lock" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand lock" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand lock" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand lock" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand lock" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
 tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand exec" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
+complete -c provender -n "__fish_provender_using_subcommand lock" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand exec" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
-complete -c provender -n "__fish_provender_using_subcommand exec" -l json
-complete -c provender -n "__fish_provender_using_subcommand exec" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand exec" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
-complete -c provender -n "__fish_provender_using_subcommand exec" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand exec" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
-complete -c provender -n "__fish_provender_using_subcommand exec" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand exec" -l no-progress -d 'Do not show progress bars'
-complete -c provender -n "__fish_provender_using_subcommand exec" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c provender -n "__fish_provender_using_subcommand exec" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l upgrade -d 'Select the newest versions that the constraints allow, instead of the locked ones'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l allow-downgrade -d 'Let a provider go back to an older version, if its constraints allow no other'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l prune -d 'Remove unused providers, even if a backend\'s state or another workspace may need them'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l like-tool -d 'Set for `providers lock`, which follows the rules of the tools\' command'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l dry-run -d 'Show what would change, and change nothing'
+complete -c provender -n "__fish_provender_using_subcommand lock" -s r -l recursive -d 'Use all root modules in this directory and below'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l providers-only -d 'Lock only providers, using the modules that are already installed'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l modules-only -d 'Lock only modules, leaving the providers\' lock file alone'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l check -d 'Write nothing, and exit with 11 if a lock file would change'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l no-cache -d 'Do not read or write the package cache'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand lock" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand lock" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l json -d 'Short for `--format json`'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand lock" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand lock" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l to -l mirror -d 'Mirror to add to: a directory, created if it does not exist, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX` [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l keys -d 'File that lists the signing keys of providers; those of further providers are added' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
@@ -148,7 +166,7 @@ warn\t'Accept them with a warning'
 reject\t'Reject them'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l root -d 'Mirror what the root modules in these directories require, at their locked versions' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l lock -d 'Mirror exactly the providers in these lock files, but no modules' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`, or `all` for every published one; repeatable [default: those of the project file, or else those that the mirror already has, or else the current one]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l missing-platform -d 'What to do if a version is not published for a platform [default: `skip` for the platforms that the mirror already has, otherwise `error`]' -r -f -a "error\t'Continue with the other platforms and exit with 12'
 skip\t'Continue with the other platforms and print a note'"
@@ -237,7 +255,7 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`, or `all` for every published one; repeatable [default: those of the project file, or else those that the mirror already has, or else the current one]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l missing-platform -d 'What to do if a version is not published for a platform [default: `skip` for the platforms that the mirror already has, otherwise `error`]' -r -f -a "error\t'Continue with the other platforms and exit with 12'
 skip\t'Continue with the other platforms and print a note'"
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
@@ -268,7 +286,7 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l mirror -d 'Same as LOCATION' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
@@ -469,6 +487,105 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand login" -l timeout -d 'How long to wait for the browser, e.g. `90s`' -r
+complete -c provender -n "__fish_provender_using_subcommand login" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand login" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand login" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand login" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand login" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand login" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand login" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
+complete -c provender -n "__fish_provender_using_subcommand login" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+always\t'Always'
+never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand login" -l no-browser -d 'Print the login URL instead of opening a browser'
+complete -c provender -n "__fish_provender_using_subcommand login" -l token-stdin -d 'Read a token from the first line of standard input'
+complete -c provender -n "__fish_provender_using_subcommand login" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand login" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand login" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand login" -l json -d 'Short for `--format json`'
+complete -c provender -n "__fish_provender_using_subcommand login" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand login" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand login" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l lock -d 'With `--registry`, verify this lock file instead of a root module\'s; takes several files' -r -F
+complete -c provender -n "__fish_provender_using_subcommand verify" -l root -d 'Use the root module in DIR; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand verify" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: the current one, or for `--registry` those of the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
+warn\t'Accept them with a warning'
+reject\t'Reject them'"
+complete -c provender -n "__fish_provender_using_subcommand verify" -l var -d 'Set a variable that is used in module sources; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand verify" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand verify" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand verify" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand verify" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand verify" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand verify" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand verify" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand verify" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
+complete -c provender -n "__fish_provender_using_subcommand verify" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+always\t'Always'
+never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand verify" -l registry -d 'Check that every locked hash belongs to a published package; use this for pull requests'
+complete -c provender -n "__fish_provender_using_subcommand verify" -s r -l recursive -d 'Use all root modules in this directory and below'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l fix -d 'Repair what can be repaired, then verify again; lock files are never changed'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l no-cache -d 'Do not read or write the package cache'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand verify" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand verify" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l json -d 'Short for `--format json`'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand verify" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand verify" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand exec" -l shims -d 'Write the shims into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand exec" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
+warn\t'Accept them with a warning'
+reject\t'Reject them'"
+complete -c provender -n "__fish_provender_using_subcommand exec" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
+complete -c provender -n "__fish_provender_using_subcommand exec" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
+complete -c provender -n "__fish_provender_using_subcommand exec" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand exec" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
+complete -c provender -n "__fish_provender_using_subcommand exec" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand exec" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand exec" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+always\t'Always'
+never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand exec" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
+complete -c provender -n "__fish_provender_using_subcommand exec" -l json
+complete -c provender -n "__fish_provender_using_subcommand exec" -l no-cache -d 'Do not read or write the package cache'
+complete -c provender -n "__fish_provender_using_subcommand exec" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand exec" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand exec" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand exec" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand exec" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand exec" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand exec" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand serve" -l mirror -d 'Mirror to serve, instead of the argument' -r
 complete -c provender -n "__fish_provender_using_subcommand serve" -l listen -d 'Address and port to listen on; `0.0.0.0:8080` accepts other machines, and port 0 picks a free one' -r
 complete -c provender -n "__fish_provender_using_subcommand serve" -l tls-cert -d 'PEM file with the server\'s certificate chain, to serve https' -r -F
@@ -544,59 +661,9 @@ complete -c provender -n "__fish_provender_using_subcommand publish" -l json -d 
 complete -c provender -n "__fish_provender_using_subcommand publish" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand publish" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand publish" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand lock" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file, or else the current one]' -r
-complete -c provender -n "__fish_provender_using_subcommand lock" -l test-directory -d 'The `-test-directory` of `providers lock`' -r
-complete -c provender -n "__fish_provender_using_subcommand lock" -l oci-mirror -d 'The `-oci-mirror` of `providers lock`' -r
-complete -c provender -n "__fish_provender_using_subcommand lock" -l root -d 'Use the root module in DIR; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand lock" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand lock" -l missing-platform -d 'What to do if a version is not published for a platform' -r -f -a "error\t'Continue with the other platforms and exit with 12'
-skip\t'Continue with the other platforms and print a note'"
-complete -c provender -n "__fish_provender_using_subcommand lock" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand lock" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
-warn\t'Accept them with a warning'
-reject\t'Reject them'"
-complete -c provender -n "__fish_provender_using_subcommand lock" -l var -d 'Set a variable that is used in module sources; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand lock" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand lock" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
-complete -c provender -n "__fish_provender_using_subcommand lock" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand lock" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand lock" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand lock" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand lock" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand lock" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand lock" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand lock" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand lock" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand lock" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
-tofu\t'OpenTofu'
-both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand lock" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
-json\t'One JSON document, even if the command fails'"
-complete -c provender -n "__fish_provender_using_subcommand lock" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
-always\t'Always'
-never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand lock" -l upgrade -d 'Select the newest versions that the constraints allow, instead of the locked ones'
-complete -c provender -n "__fish_provender_using_subcommand lock" -l prune -d 'Remove unused providers, even if a backend\'s state or another workspace may need them'
-complete -c provender -n "__fish_provender_using_subcommand lock" -l like-tool -d 'Set for `providers lock`, which follows the rules of the tools\' command'
-complete -c provender -n "__fish_provender_using_subcommand lock" -l dry-run -d 'Show what would change, and change nothing'
-complete -c provender -n "__fish_provender_using_subcommand lock" -s r -l recursive -d 'Use all root modules in this directory and below'
-complete -c provender -n "__fish_provender_using_subcommand lock" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
-complete -c provender -n "__fish_provender_using_subcommand lock" -l providers-only -d 'Lock only providers, using the modules that are already installed'
-complete -c provender -n "__fish_provender_using_subcommand lock" -l modules-only -d 'Lock only modules, leaving the providers\' lock file alone'
-complete -c provender -n "__fish_provender_using_subcommand lock" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
-complete -c provender -n "__fish_provender_using_subcommand lock" -l check -d 'Write nothing, and exit with 11 if a lock file would change'
-complete -c provender -n "__fish_provender_using_subcommand lock" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand lock" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
-complete -c provender -n "__fish_provender_using_subcommand lock" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand lock" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
-complete -c provender -n "__fish_provender_using_subcommand lock" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand lock" -l json -d 'Short for `--format json`'
-complete -c provender -n "__fish_provender_using_subcommand lock" -l no-progress -d 'Do not show progress bars'
-complete -c provender -n "__fish_provender_using_subcommand lock" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c provender -n "__fish_provender_using_subcommand lock" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l platform -d 'Platforms that a new version needs, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as for `lock`]' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l root -d 'Use the root module in DIR; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand outdated" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
@@ -637,7 +704,7 @@ complete -c provender -n "__fish_provender_using_subcommand upgrade" -l platform
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l missing-platform -d 'What to do if a version is not published for a platform; `error` holds a new one back' -r -f -a "error\t'Continue with the other platforms and exit with 12'
 skip\t'Continue with the other platforms and print a note'"
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l root -d 'Use the root module in DIR; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
 warn\t'Accept them with a warning'
@@ -681,7 +748,7 @@ complete -c provender -n "__fish_provender_using_subcommand upgrade" -s V -l ver
 complete -c provender -n "__fish_provender_using_subcommand tree" -s i -l invert -d 'Show who requires this provider or module, and what holds it back' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l depth -d 'Show only this many levels below the root module, or with `--invert` above the package' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l root -d 'Use the root module in DIR; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand tree" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand tree" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
@@ -716,7 +783,7 @@ complete -c provender -n "__fish_provender_using_subcommand tree" -l no-progress
 complete -c provender -n "__fish_provender_using_subcommand tree" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand tree" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand list" -l root -d 'Use the root module in DIR; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand list" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand list" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand list" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand list" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand list" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
@@ -750,49 +817,6 @@ complete -c provender -n "__fish_provender_using_subcommand list" -l json -d 'Sh
 complete -c provender -n "__fish_provender_using_subcommand list" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand list" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand list" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l lock -d 'With `--registry`, verify this lock file instead of a root module\'s; takes several files' -r -F
-complete -c provender -n "__fish_provender_using_subcommand verify" -l root -d 'Use the root module in DIR; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand verify" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand verify" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: the current one, or for `--registry` those of the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand verify" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand verify" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
-warn\t'Accept them with a warning'
-reject\t'Reject them'"
-complete -c provender -n "__fish_provender_using_subcommand verify" -l var -d 'Set a variable that is used in module sources; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand verify" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand verify" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
-complete -c provender -n "__fish_provender_using_subcommand verify" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand verify" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand verify" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand verify" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
-complete -c provender -n "__fish_provender_using_subcommand verify" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand verify" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand verify" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand verify" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand verify" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand verify" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand verify" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
-tofu\t'OpenTofu'
-both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand verify" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
-json\t'One JSON document, even if the command fails'"
-complete -c provender -n "__fish_provender_using_subcommand verify" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
-always\t'Always'
-never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand verify" -l registry -d 'Check that every locked hash belongs to a published package; use this for pull requests'
-complete -c provender -n "__fish_provender_using_subcommand verify" -s r -l recursive -d 'Use all root modules in this directory and below'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l fix -d 'Repair what can be repaired, then verify again; lock files are never changed'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand verify" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
-complete -c provender -n "__fish_provender_using_subcommand verify" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l json -d 'Short for `--format json`'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l no-progress -d 'Do not show progress bars'
-complete -c provender -n "__fish_provender_using_subcommand verify" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c provender -n "__fish_provender_using_subcommand verify" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand versions" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand versions" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand versions" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
@@ -963,29 +987,6 @@ complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_se
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from help" -f -a "gc" -d 'Delete packages from the cache'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from help" -f -a "clean" -d 'Delete all packages from the cache'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c provender -n "__fish_provender_using_subcommand login" -l timeout -d 'How long to wait for the browser, e.g. `90s`' -r
-complete -c provender -n "__fish_provender_using_subcommand login" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand login" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand login" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand login" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand login" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand login" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
-tofu\t'OpenTofu'
-both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand login" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
-json\t'One JSON document, even if the command fails'"
-complete -c provender -n "__fish_provender_using_subcommand login" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
-always\t'Always'
-never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand login" -l no-browser -d 'Print the login URL instead of opening a browser'
-complete -c provender -n "__fish_provender_using_subcommand login" -l token-stdin -d 'Read a token from the first line of standard input'
-complete -c provender -n "__fish_provender_using_subcommand login" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand login" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
-complete -c provender -n "__fish_provender_using_subcommand login" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand login" -l json -d 'Short for `--format json`'
-complete -c provender -n "__fish_provender_using_subcommand login" -l no-progress -d 'Do not show progress bars'
-complete -c provender -n "__fish_provender_using_subcommand login" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c provender -n "__fish_provender_using_subcommand login" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand logout" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand logout" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand logout" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
@@ -1157,26 +1158,26 @@ complete -c provender -n "__fish_provender_using_subcommand man" -s v -l verbose
 complete -c provender -n "__fish_provender_using_subcommand man" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand man" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand man" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "install" -d 'Install providers and modules, as `terraform init` does'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "exec" -d 'Run a command whose `terraform init` uses `provender`'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "mirror" -d 'Add providers and modules to a mirror'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "serve" -d 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "publish" -d 'Publish your own module or provider'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "lock" -d 'Lock providers, for several platforms at once, and modules'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "outdated" -d 'Show which providers and modules have newer versions'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "upgrade" -d 'Upgrade the versions in the configuration, and lock them'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "tree" -d 'Show the modules and providers of a root module as a tree'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "list" -d 'List what is locked and installed, or print an SBOM'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "verify" -d 'Verify lock files and installed packages'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "versions" -d 'List the available versions of a provider or module'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "explain" -d 'Show where a provider would be downloaded from, and why'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "cache" -d 'Manage the cache: `info`, `dir`, `verify`, `gc`, `clean`'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "login" -d 'Log in to a registry, also for `terraform` and `tofu`'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "logout" -d 'Remove the stored token of a host'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "auth" -d 'Manage credentials: `status`, `token`, `install-helper`'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "completions" -d 'Print the completion script for a shell'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "man" -d 'Print the manual page, or write all pages into a directory'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "install" -d 'Install providers and modules, as `terraform init` does'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "lock" -d 'Lock providers, for several platforms at once, and modules'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "mirror" -d 'Add providers and modules to a mirror'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "login" -d 'Log in to a registry, also for `terraform` and `tofu`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "verify" -d 'Verify lock files and installed packages'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "exec" -d 'Run a command whose `terraform init` uses `provender`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "serve" -d 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "publish" -d 'Publish your own module or provider'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "outdated" -d 'Show which providers and modules have newer versions'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "upgrade" -d 'Upgrade the versions in the configuration, and lock them'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "tree" -d 'Show the modules and providers of a root module as a tree'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "list" -d 'List what is locked and installed, or print an SBOM'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "versions" -d 'List the available versions of a provider or module'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "explain" -d 'Show where a provider would be downloaded from, and why'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "cache" -d 'Manage the cache: `info`, `dir`, `verify`, `gc`, `clean`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "logout" -d 'Remove the stored token of a host'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "auth" -d 'Manage credentials: `status`, `token`, `install-helper`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "completions" -d 'Print the completion script for a shell'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "man" -d 'Print the manual page, or write all pages into a directory'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "list" -d 'List the providers and modules in a mirror'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "verify" -d 'Verify a mirror, or check that it has what lock files need'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "prune" -d 'Remove unused versions from a mirror'
