@@ -90,7 +90,7 @@ pub(super) fn with_session<T>(
     raise_open_file_limit();
     // A server must not wait for a password while its clients wait for it.
     let is_server = matches!(cli.command, Command::Serve(_));
-    if (is_interactive() || is_in_foreground()) && !is_server {
+    if can_prompt(environment) && !is_server {
         let printer = printer.clone();
         share_terminal(move |show| printer.show_bars(show));
     }
@@ -125,6 +125,15 @@ pub(super) fn with_session<T>(
     result
 }
 
+/// A CI job may have a terminal that nobody watches, as with `docker run -t`.
+fn can_prompt(environment: &Environment) -> bool {
+    is_interactive() || (is_in_foreground() && !is_ci(environment))
+}
+
+fn is_ci(environment: &Environment) -> bool {
+    environment.non_empty(environment::CI).is_some()
+}
+
 /// A printer with default settings, for when there are no parsed options.
 pub(super) fn plain_printer(format: Format) -> Printer {
     Printer::new(PrinterOptions {
@@ -146,7 +155,6 @@ pub(super) fn printer_options(args: &GlobalArgs, environment: &Environment) -> P
 
     let is_terminal = std::io::stderr().is_terminal();
     let is_dumb = environment.get(environment::TERM) == Some("dumb");
-    let in_ci = environment.non_empty(environment::CI).is_some();
 
     let colour = |is_terminal: bool| {
         let is_on = match args.color {
@@ -167,7 +175,7 @@ pub(super) fn printer_options(args: &GlobalArgs, environment: &Environment) -> P
         verbosity,
         colour: colour(is_terminal),
         stdout_colour: colour(io::stdout().is_terminal()),
-        bars: is_terminal && !is_dumb && !in_ci && !args.no_progress,
+        bars: is_terminal && !is_dumb && !is_ci(environment) && !args.no_progress,
         format: args.format,
     }
 }

@@ -49,6 +49,26 @@ fn in_terminal(fixture: &ModuleFixture, command: &str) -> Option<Command> {
     Some(cx.isolated_command(&programs::find("setsid")?, arguments))
 }
 
+/// Like [`in_terminal`], for a script that has the program as `$0`.
+fn script_in_terminal(fixture: &ModuleFixture, script: &str) -> Option<Command> {
+    let cx = &fixture.fixture.cx;
+    let arguments = ["--ctty", "--wait", "sh", "-c", script, cx.binary.to_str().unwrap()];
+    Some(cx.isolated_command(&programs::find("setsid")?, arguments))
+}
+
+#[test]
+fn ci_job_is_asked_only_if_its_streams_are_the_terminal() {
+    for (ci, redirect, code) in [("true", "</dev/null", 4), ("true", "", 0), ("", "</dev/null", 0)]
+    {
+        let mut fixture = private_modules();
+        use_helper(&mut fixture, "/dev/tty");
+        let script = format!("CI={ci} \"$0\" -C a install {redirect}");
+        let Some(command) = script_in_terminal(&fixture, &script) else { return };
+
+        run_answering(command, "Code: ", "hunter2\n").expect_code(code);
+    }
+}
+
 #[test]
 fn helpers_ask_one_at_a_time() {
     let mut fixture = private_modules();
