@@ -4,6 +4,7 @@
 //! meanwhile.
 
 use std::io::Write as _;
+use std::process::ExitStatus;
 use std::sync::OnceLock;
 
 use parking_lot::Mutex as SyncMutex;
@@ -16,7 +17,8 @@ static TERMINAL: OnceLock<Mutex<ShowProgress>> = OnceLock::new();
 /// Set while a prompt may be open.
 static RESTORE: SyncMutex<Option<Restore>> = SyncMutex::new(None);
 
-/// Exclusive use of the terminal. Progress bars are hidden until it is dropped.
+/// Exclusive use of the terminal. Progress bars are hidden until it is dropped. Dropping it also
+/// restores the terminal's settings, for a child process that was killed at its prompt.
 pub struct TerminalGuard {
     _settings: SavedTerminal,
     show_progress: MutexGuard<'static, ShowProgress>,
@@ -107,6 +109,23 @@ pub fn write_to_terminal(text: &str) {
 
     if let Err(error) = terminal.and_then(|mut terminal| terminal.write_all(text.as_bytes())) {
         tracing::debug!("cannot write to the terminal: {error}");
+    }
+}
+
+impl TerminalGuard {
+    /// Releases the terminal without restoring its settings, which another program may have changed
+    /// in the meantime.
+    pub fn release(self) {
+        *RESTORE.lock() = None;
+        drop(self);
+    }
+
+    /// Like [`Self::release`], but restores the settings if a signal has ended the child process.
+    pub fn release_after(self, status: ExitStatus) {
+        // Shells report a signal as 128 plus its number.
+        if !matches!(status.code(), None | Some(129..160)) {
+            self.release();
+        }
     }
 }
 

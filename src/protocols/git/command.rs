@@ -409,13 +409,17 @@ impl GitWorkspace {
             error = self.wait_for_limit(&last_activity, &subcommand_name), if is_remote => return Err(error),
             error = Box::pin(prompts.run(&subcommand_name)), if is_remote => return Err(error),
         };
-        if status.success() {
-            return Ok(());
-        }
 
         // Ctrl-C may end git before it ends this program. No other prompt must start meanwhile.
         if self.may_prompt() && status.code().is_none() {
             tokio::time::sleep(POLL_INTERVAL).await;
+        }
+        if let Some(terminal) = terminal {
+            terminal.release_after(status);
+        }
+
+        if status.success() {
+            return Ok(());
         }
         Err(self.failure(kind, subcommand_name, status, stderr.into_inner()))
     }

@@ -42,7 +42,9 @@ impl PromptMonitor<'_> {
             return error;
         }
 
-        *self.terminal = None;
+        if let Some(terminal) = self.terminal.take() {
+            terminal.release();
+        }
         std::future::pending().await
     }
 

@@ -38,13 +38,18 @@ pub(crate) async fn run_helper(
     command.args(arguments);
 
     // A helper may ask for a passphrase. In a process group of its own, the system would stop it.
-    let _terminal = acquire_terminal().await;
+    let terminal = acquire_terminal().await;
     let spawn = if has_controlling_terminal() {
         ProcessTree::spawn_in_foreground
     } else {
         ProcessTree::spawn
     };
-    with_timeout(HELPER_TIMEOUT, collect_output(spawn, &mut command, input)).await
+    let output = with_timeout(HELPER_TIMEOUT, collect_output(spawn, &mut command, input)).await?;
+
+    if let Some(terminal) = terminal {
+        terminal.release_after(output.status);
+    }
+    Ok(output)
 }
 
 async fn with_timeout(

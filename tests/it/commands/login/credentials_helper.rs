@@ -385,3 +385,23 @@ fn helper_can_ask_on_the_terminal() {
 
     assert_eq!(terminal::run_with_input(command, "typed").expect_code(0).stdout, "typed\n");
 }
+
+#[cfg(target_os = "linux")]
+#[test]
+fn terminal_is_restored_only_after_a_killed_helper() {
+    use crate::support::{programs, terminal};
+
+    const SCRIPT: &str = r#"stty -echo; "$0" auth token example.test; stty -a"#;
+
+    let Some(setsid) = programs::find("setsid") else { return };
+    for (end, expected) in [("echo {}", "echo"), ("exit 1", "echo"), ("kill -9 $$", "-echo")] {
+        let fixture = LoginFixture::new();
+        install(&fixture, &format!("#!/bin/sh\nstty echo </dev/tty\n{end}\n"));
+
+        let binary = fixture.cx.binary.to_str().unwrap();
+        let arguments = ["--ctty", "--wait", "sh", "-c", SCRIPT, binary];
+        let outcome = terminal::run_with_input(fixture.cx.isolated_command(&setsid, arguments), "");
+
+        assert!(outcome.stdout.split_whitespace().any(|word| word == expected), "{outcome}");
+    }
+}

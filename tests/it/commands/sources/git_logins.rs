@@ -13,7 +13,7 @@ const HELPER: &str = r#"
     [ "$1" = get ] || exit 0
     exec </dev/tty
     mkdir "$0.busy" && stty -echo && printf 'Code: ' >"$SCREEN" && read -r code || exit
-    rmdir "$0.busy"
+    stty echo && rmdir "$0.busy"
     printf 'username=ci\npassword=%s\n' "$code"
 "#;
 
