@@ -249,13 +249,7 @@ impl GitClient {
         let _ = url.set_password(None);
 
         let workspace = self.create_workspace(Some(remote)).await?;
-        let arguments = ["ls-remote", "--", workspace.address(), "HEAD"];
-        if let Err(error) = workspace.git(CommandKind::Remote, &arguments, GitInput::Nothing).await
-        {
-            tracing::debug!("{error}");
-        }
-
-        let location = workspace.trace().last_exchange().location;
+        let location = workspace.redirect_location().await?;
         let next = location.and_then(|location| url.join(&location).ok());
         let Some(mut next) = next.filter(|next| next.path().ends_with(INFO_REFS_PATH)) else {
             return Ok(None);

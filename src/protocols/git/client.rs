@@ -127,6 +127,7 @@ impl GitClient {
         workspace.access =
             run_blocking(move || client.write_server_access(&remote, config, &dir)).await?;
         workspace.access.secrets.extend(user_config.secrets());
+        workspace.access.has_custom_headers = user_config.has_custom_headers();
         Ok(())
     }
 
@@ -198,6 +199,7 @@ impl GitClient {
 
         Ok(ServerAccess {
             secrets: [self.secrets.clone(), secrets_in_address(address.expose())].concat(),
+            has_custom_headers: false,
             address: Some(address),
             credentials: Some(remote.credentials),
             config_file: Some(file.unchecked().to_owned()),

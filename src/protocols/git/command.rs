@@ -134,6 +134,8 @@ pub(super) struct ServerAccess {
     pub(super) environment: Vec<(&'static str, OsString)>,
     /// The secrets to redact from git's messages.
     pub(super) secrets: Vec<Secret>,
+    /// Whether git may send a secret in a header that its trace does not mask.
+    pub(super) has_custom_headers: bool,
 }
 
 /// The standard input of a git command.
@@ -233,9 +235,22 @@ impl GitWorkspace {
         self.run(&mut command, CommandKind::Local, GitInput::Nothing, sink).await
     }
 
-    /// The traces of the last command that has talked to a server.
+    /// The traces of the command that is talking to a server.
     pub(super) fn trace(&self) -> Trace {
         Trace::new(self.dir.path())
+    }
+
+    /// The `Location` with which the server responds to git's first request.
+    pub(super) async fn redirect_location(&self) -> Result<Option<String>, GitError> {
+        let mut command = self.command(&["ls-remote", "--", self.address(), "HEAD"]);
+        // Only the trace has the location, so it is needed with custom headers, too.
+        let _trace = self.trace().start(&mut command, false)?;
+
+        let listing = self.capture_output(&mut command, CommandKind::Remote, GitInput::Nothing);
+        if let Err(error) = listing.await {
+            tracing::debug!("{error}");
+        }
+        Ok(self.trace().last_exchange().location)
     }
 
     /// Writes the files of `commit` to the directory `work_tree`.
@@ -362,7 +377,6 @@ impl GitWorkspace {
         let may_log_in = is_remote || !self.lfs_config.is_empty();
         if is_remote {
             command.current_dir(&self.working_dir);
-            self.trace().start(command)?;
         }
 
         // Declared before git, so that git has ended when the terminal's settings are restored.
@@ -371,6 +385,11 @@ impl GitWorkspace {
         // The semaphore is never closed.
         let _connection = if is_remote { CONNECTIONS.acquire().await.ok() } else { None };
         let _waiting = Waiting::new(self.activity(kind));
+        let _trace = if is_remote && !Trace::is_started(command) {
+            Some(self.trace().start(command, self.access.has_custom_headers)?)
+        } else {
+            None
+        };
 
         let (stdin, text) = match input {
             GitInput::Nothing => (Stdio::null(), None),

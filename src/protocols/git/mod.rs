@@ -42,6 +42,7 @@ pub mod source_errors;
 mod stderr;
 mod submodules;
 mod trace;
+mod trace_file;
 mod upload_pack;
 mod user_config;
 mod work_tree;

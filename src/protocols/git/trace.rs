@@ -11,7 +11,7 @@ use tokio::process::Command;
 
 use provender_foundation::fs::{DiskError, RootedPath, open_file};
 
-use crate::git::command::write_private;
+use crate::git::trace_file::TraceFile;
 
 /// Git logs in during its first few requests.
 const MAX_TRACE_LEN: u64 = 4 << 20;
@@ -21,7 +21,7 @@ const STORES: [&str; 5] = ["cache", "libsecret", "osxkeychain", "store", "wincre
 
 const PROXY_SETTINGS: &str = "git's `http.proxy`, `HTTPS_PROXY` or `http_proxy`";
 
-/// The traces of the last command in a workspace.
+/// The traces of the running command in a workspace.
 #[derive(Clone)]
 pub(super) struct Trace {
     events: RootedPath,
@@ -66,16 +66,27 @@ impl Trace {
         Self { events: workspace.join("events"), http: workspace.join("trace") }
     }
 
-    /// Empties the traces, and makes `command` write them.
-    pub(super) fn start(&self, command: &mut Command) -> Result<(), DiskError> {
-        for (variable, file) in [("GIT_TRACE2_EVENT", &self.events), ("GIT_TRACE_CURL", &self.http)]
-        {
-            write_private(file, "")?;
-            command.env(variable, file.unchecked());
-        }
+    /// Makes `command` write the traces, which exist until the result is dropped. Git does not mask
+    /// custom headers, so these never go to a file with a name.
+    pub(super) fn start(
+        &self,
+        command: &mut Command,
+        has_custom_headers: bool,
+    ) -> Result<[TraceFile; 2], DiskError> {
+        let events = TraceFile::create(&self.events)?;
+        command.env("GIT_TRACE2_EVENT", self.events.unchecked());
 
-        command.env("GIT_TRACE_CURL_NO_DATA", "1").env("GIT_TRACE_REDACT", "1");
-        Ok(())
+        let http = TraceFile::create(&self.http)?;
+        if http.is_unnamed() || !has_custom_headers {
+            command.env("GIT_TRACE_CURL", self.http.unchecked());
+            command.env("GIT_TRACE_CURL_NO_DATA", "1").env("GIT_TRACE_REDACT", "1");
+        }
+        Ok([events, http])
+    }
+
+    /// Whether [`Self::start`] was called for `command`.
+    pub(super) fn is_started(command: &Command) -> bool {
+        command.as_std().get_envs().any(|(name, _)| name == "GIT_TRACE2_EVENT")
     }
 
     /// The size of the trace that a server can fill, in bytes.

@@ -96,10 +96,20 @@ impl GitUserConfig {
             (_, _) => None,
         });
 
-        let headers =
-            self.all.iter().filter(|(key, _)| key.rsplit('.').next() == Some("extraheader"));
-        let in_headers = headers.flat_map(|(_, header)| secrets_in_header(header.expose()));
+        let in_headers = self.extra_headers().flat_map(secrets_in_header);
         addresses.flat_map(secrets_in_address).chain(in_headers)
+    }
+
+    /// Whether there are extra headers other than `Authorization`.
+    pub(crate) fn has_custom_headers(&self) -> bool {
+        let mut headers = self.extra_headers().filter_map(|header| header.split_once(':'));
+        headers.any(|(name, _)| !name.eq_ignore_ascii_case("authorization"))
+    }
+
+    fn extra_headers(&self) -> impl Iterator<Item = &str> {
+        let entries =
+            self.all.iter().filter(|(key, _)| key.rsplit('.').next() == Some("extraheader"));
+        entries.map(|(_, header)| header.expose())
     }
 }
 

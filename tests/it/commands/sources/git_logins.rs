@@ -143,3 +143,24 @@ fn hint_names_the_login_that_was_refused() {
         assert!(!outcome.stderr.contains("outdated"), "{outcome}");
     }
 }
+
+#[test]
+fn no_file_has_a_secret_while_git_runs() {
+    // The helper runs after the first request. The trace of events is in git's workspace.
+    const SETTINGS: &str = r#"
+        [http]
+        extraHeader = PRIVATE-TOKEN: hunter2
+        [credential]
+        helper = "!grep -rc hunter2 \"${GIT_TRACE2_EVENT%/*}\" >>~/counts; echo username=ci; echo password=hunter2; :"
+    "#;
+
+    let fixture = private_modules();
+    let home = fixture.fixture.cx.home();
+    fs::write(home.join(".gitconfig"), SETTINGS).unwrap();
+
+    fixture.install("a", []).expect_code(0);
+
+    let counts = fs::read_to_string(home.join("counts")).unwrap();
+    assert!(counts.contains("/settings:0"), "{counts}");
+    assert!(counts.lines().all(|line| line.ends_with(":0")), "{counts}");
+}

@@ -1,0 +1,70 @@
+//! A file that git writes a trace to.
+//!
+//! Traces have passwords in headers, addresses and the arguments of helpers (promise 5). On Linux,
+//! the file has no name, so that not even a killed run leaves it behind. Its path is then a symlink
+//! to a descriptor of this process.
+
+use std::fs::{self, File};
+
+use provender_foundation::fs::{DiskError, RootedPath};
+
+use crate::git::command::write_private;
+
+/// Removed when it is dropped.
+pub(super) struct TraceFile {
+    path: RootedPath,
+    unnamed: Option<File>,
+}
+
+impl TraceFile {
+    /// Creates an empty file at `path`, which is in a private directory.
+    pub(super) fn create(path: &RootedPath) -> Result<Self, DiskError> {
+        let unnamed = link_to_unnamed_file(path);
+        if unnamed.is_none() {
+            write_private(path, "")?;
+        }
+        Ok(Self { path: path.clone(), unnamed })
+    }
+
+    pub(super) fn is_unnamed(&self) -> bool {
+        self.unnamed.is_some()
+    }
+}
+
+impl Drop for TraceFile {
+    // The link must go before the descriptor, whose number the next file gets.
+    fn drop(&mut self) {
+        if let Err(error) = fs::remove_file(self.path.unchecked()) {
+            tracing::debug!("cannot remove `{}`: {error}", self.path.display());
+        }
+    }
+}
+
+/// `None` if a child process could not write through such a link.
+#[cfg(unix)]
+fn link_to_unnamed_file(link: &RootedPath) -> Option<File> {
+    use std::os::fd::AsRawFd as _;
+    use std::os::unix::fs::{MetadataExt as _, symlink};
+    use std::path::Path;
+
+    let descriptors = provender_foundation::fs::canonicalize(Path::new("/proc/self/fd")).ok()?;
+    let file = link.create_new().ok()?;
+    fs::remove_file(link.unchecked()).ok()?;
+
+    // The descriptors of a program with extra privileges belong to root.
+    if descriptors.metadata().ok()?.uid() != file.metadata().ok()?.uid() {
+        return None;
+    }
+
+    // Some file systems cannot open a removed file again.
+    let target = descriptors.join(file.as_raw_fd().to_string());
+    File::options().append(true).open(&target).ok()?;
+
+    symlink(target, link.unchecked()).ok()?;
+    Some(file)
+}
+
+#[cfg(not(unix))]
+fn link_to_unnamed_file(_link: &RootedPath) -> Option<File> {
+    None
+}
