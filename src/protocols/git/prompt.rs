@@ -66,16 +66,17 @@ impl PromptMonitor<'_> {
 
             if prompt_start.elapsed() > PROMPT_TIMEOUT.max(self.workspace.stall_timeout) {
                 let error = format!("stopped `git {subcommand}`: the login did not finish");
-                let hint = "run the command again, and answer the prompt";
+                let hint = "try again and answer the prompt; if you did, check the server";
                 return Err(ExitCode::Authentication.error(error).hint(hint).into());
             }
             self.last_activity.touch();
         }
     }
 
-    /// For git's own prompt and those of ssh, which no trace shows.
+    /// For git's own prompt and those of ssh. A trace can only rule them out, and only for HTTP.
     fn may_be_prompting(&self) -> bool {
-        self.terminal.is_some() && self.process.and_then(has_terminal_open).unwrap_or(true)
+        let by_trace = || !self.workspace.trace().last_exchange().waits_for_server;
+        self.terminal.is_some() && self.process.and_then(has_terminal_open).unwrap_or_else(by_trace)
     }
 
     /// Some helpers print their question, or a code for the browser, to standard error.

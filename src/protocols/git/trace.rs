@@ -52,6 +52,7 @@ struct ChildEvent {
 
 /// What git has sent over HTTP, and the last response.
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub(super) struct Exchange {
     status: Option<u16>,
     pub(super) location: Option<String>,
@@ -59,6 +60,8 @@ pub(super) struct Exchange {
     /// Whether curl has made that header from a login.
     has_login: bool,
     has_proxy_login: bool,
+    /// Whether git has sent a request, and the server has not asked for a login since.
+    pub(super) waits_for_server: bool,
 }
 
 impl Trace {
@@ -197,15 +200,19 @@ impl Exchange {
             let (name, value) = header.split_once([':', ' ']).unwrap_or_default();
             if name.starts_with("HTTP/") {
                 self.status = value.split_whitespace().next().and_then(|code| code.parse().ok());
+                self.waits_for_server = self.status != Some(401);
             } else if name.eq_ignore_ascii_case("location") {
                 self.location = Some(value.trim().to_owned());
             }
         } else if let Some((_, header)) = line.split_once("=> Send header: ") {
             let (name, _) = header.split_once(':').unwrap_or_default();
+            self.waits_for_server = true;
             self.has_authorization |= name.eq_ignore_ascii_case("authorization");
             self.has_proxy_login |= name.eq_ignore_ascii_case("proxy-authorization");
         } else {
             self.has_login |= line.contains("== Info: Server auth using");
+            // The first connection may still ask for the PIN of a client certificate.
+            self.waits_for_server |= self.status.is_some() && line.contains("== Info:   Trying ");
         }
     }
 }
@@ -228,4 +235,25 @@ fn read_lines(file: &RootedPath) -> impl Iterator<Item = String> {
         .map(|file| BufReader::new(file.take(MAX_TRACE_LEN)));
     let lines = readers.flat_map(|reader| reader.split(b'\n').map_while(Result::ok));
     lines.map(|line| String::from_utf8_lossy(&line).into_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn git_waits_for_the_server_unless_that_has_asked_for_a_login() {
+        let mut exchange = Exchange::default();
+        for (line, expected) in [
+            ("== Info:   Trying 127.0.0.1:443...", false),
+            ("=> Send header: GET /a.git/info/refs HTTP/1.1", true),
+            ("<= Recv header: HTTP/1.1 401 Unauthorized", false),
+            ("== Info: Closing connection 0", false),
+            ("== Info:   Trying 127.0.0.1:443...", true),
+            ("<= Recv header: HTTP/2 200", true),
+        ] {
+            exchange.record(line);
+            assert_eq!(exchange.waits_for_server, expected, "{line}");
+        }
+    }
 }
