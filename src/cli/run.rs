@@ -30,11 +30,11 @@ pub fn run(
     args: impl IntoIterator<Item = OsString>,
     environment: &Environment,
 ) -> process::ExitCode {
-    let args: Vec<OsString> = args.into_iter().collect();
-    if let Err(error) = run_if_detaching(&args) {
+    if let Err(error) = run_if_detaching() {
         return finish(&plain_printer(Format::Text), "", Err(error));
     }
 
+    let args: Vec<OsString> = args.into_iter().collect();
     if is_helper_call(&args) {
         let printer = plain_printer(Format::Text);
         install_logger(&printer);

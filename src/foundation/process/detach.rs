@@ -3,7 +3,6 @@
 //! That takes a new session, which the standard library starts only with `unsafe`. So this program
 //! runs under another name, starts the session, and replaces itself with the command.
 
-use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::OnceLock;
 
@@ -17,12 +16,14 @@ const NAME: &str = "provender-detach";
 /// Unset in programs that only use the library.
 static PROGRAM: OnceLock<PathBuf> = OnceLock::new();
 
-/// Runs the command in `args` if this process was started for that. Otherwise records that this
-/// program can do so. Call it first.
+/// Runs the command in the arguments of this process if it was started for that. Otherwise records
+/// that this program can do so. Call it first.
 ///
 /// Fails if the command cannot start.
-pub fn run_if_detaching(args: &[OsString]) -> Result<(), Diagnostic> {
-    if let [name, program, arguments @ ..] = args
+pub fn run_if_detaching() -> Result<(), Diagnostic> {
+    // A program that embeds this one may pass it other arguments.
+    let args: Vec<_> = std::env::args_os().collect();
+    if let [name, program, arguments @ ..] = args.as_slice()
         && name == NAME
     {
         // Fails only for the leader of a process group, which this process is not.
@@ -34,10 +35,20 @@ pub fn run_if_detaching(args: &[OsString]) -> Result<(), Diagnostic> {
         return Err(replace_with(command));
     }
 
-    if let Ok(program) = std::env::current_exe() {
+    if let Ok(program) = own_program() {
         PROGRAM.get_or_init(|| program);
     }
     Ok(())
+}
+
+/// On Linux, this path still works after the program's file was replaced or removed.
+fn own_program() -> std::io::Result<PathBuf> {
+    if cfg!(target_os = "linux") {
+        return Ok(PathBuf::from("/proc/self/exe"));
+    }
+
+    // The command may have another working directory.
+    crate::fs::canonicalize(&std::env::current_exe()?)
 }
 
 /// A copy of `command`, apart from its streams, that leaves the terminal. Start it with

@@ -164,3 +164,20 @@ fn no_file_has_a_secret_while_git_runs() {
     assert!(counts.contains("/settings:0"), "{counts}");
     assert!(counts.lines().all(|line| line.ends_with(":0")), "{counts}");
 }
+
+#[test]
+fn renamed_program_can_be_replaced_while_it_runs() {
+    // The program reads git's settings before it fetches.
+    const SCRIPT: &str = r#"
+        mkdir ~/bin && cp "$0" ~/bin/renamed
+        printf '#!/bin/sh\nln -sf /bin/false ~/bin/renamed\nexec %s "$@"' "$(command -v git)" >~/bin/git
+        chmod +x ~/bin/git
+        PATH=~/bin:$PATH renamed -C a install && test -L ~/bin/renamed
+    "#;
+
+    let mut fixture = private_modules();
+    use_helper(&mut fixture, "/dev/tty");
+    let Some(command) = script_in_terminal(&fixture, SCRIPT) else { return };
+
+    run_answering(command, "Code: ", "hunter2\n").expect_code(0);
+}
