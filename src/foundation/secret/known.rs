@@ -4,6 +4,7 @@
 //! The data stays as it is. These secrets are masked when a text is printed or recorded.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use parking_lot::RwLock;
 use url::Url;
@@ -42,19 +43,33 @@ pub fn sent_path_tokens(url: &Url) -> Vec<Secret> {
 
 /// Masks the known secrets in a text, and the possible tokens in its URLs.
 pub fn redact_known_secrets(text: &str) -> String {
+    redact_ranges(text, known_ranges(text))
+}
+
+/// Like [`redact_known_secrets`], but masks random tokens outside of URLs, too. A server's text
+/// does not name the user's directories.
+fn redact_server_text(text: &str) -> String {
+    let mut ranges = known_ranges(text);
+    for token in PATH_TOKENS.read().iter().filter(|token| token.is_random()) {
+        ranges.extend(Secret::new(&token.text).find_ranges(text));
+    }
+
+    redact_ranges(text, ranges)
+}
+
+fn known_ranges(text: &str) -> Vec<Range<usize>> {
     let mut ranges = Vec::new();
     ranges.extend(
         KNOWN_SECRETS.read().iter().flat_map(|secret| Secret::new(secret).find_ranges(text)),
     );
     ranges.extend(PATH_TOKENS.read().iter().flat_map(|token| token.find_ranges(text)));
-
-    redact_ranges(text, ranges)
+    ranges
 }
 
 /// At most `length` characters of untrusted text, for a message. A secret is masked before the cut,
 /// since its start alone would not be recognised.
 pub fn excerpt(text: &str, length: usize) -> String {
-    let text = redact_known_secrets(text);
+    let text = redact_server_text(text);
     match text.char_indices().nth(length) {
         Some((end, _)) => format!("{}…", &text[..end]),
         None => text,

@@ -1,7 +1,7 @@
 //! Segments in the path of a configured URL that may be tokens (promise 5).
 //!
 //! Such a segment may also be the name of a team, which directories and addresses share. So it is
-//! masked only in URLs.
+//! masked only in URLs and in text from a server.
 
 use std::ops::Range;
 

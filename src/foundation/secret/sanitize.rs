@@ -1,19 +1,14 @@
 //! Makes text from a server or a helper program safe to print.
 
+use crate::secret::known::excerpt;
+
 /// The maximum number of characters that are kept.
 const MAX_LEN: usize = 300;
 
 /// Removes control characters, which could forge lines in a terminal, and truncates the text to 300
-/// characters followed by `…`. It does not mask secrets.
+/// characters followed by `…`. It masks only the secrets that [`excerpt`] does.
 pub fn sanitize_server_text(text: &str) -> String {
-    let printable = text.chars().filter(|c| !c.is_control());
-    let mut sanitized: String = printable.take(MAX_LEN + 1).collect();
-
-    if let Some((end, _)) = sanitized.char_indices().nth(MAX_LEN) {
-        sanitized.truncate(end);
-        sanitized.push('…');
-    }
-    sanitized
+    excerpt(&text.replace(char::is_control, ""), MAX_LEN)
 }
 
 #[cfg(test)]

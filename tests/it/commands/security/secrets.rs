@@ -409,6 +409,36 @@ fn token_in_the_path_of_a_host_block_is_not_shown() {
 }
 
 #[test]
+fn path_token_in_a_successful_response_is_masked_but_a_directory_is_not() {
+    const ID: &str = "0f8fad5b-d9cb-469f-a165-70867728950e";
+
+    let mut fixture = Fixture::with_providers([net()]);
+    let url = fixture.registry.url(&format!("/{ID}/"));
+    fixture.cx.config(&format!(
+        "host \"a.example.test\" {{\n services = {{ \"providers.v1\" = \"{url}\", \"modules.v1\" = \"{url}\" }}\n}}\n"
+    ));
+
+    let versions = json!([{"version": "1.0.0"}]);
+    let warnings = [format!("token {ID} expires")];
+    let list =
+        json!({"versions": versions, "modules": [{"versions": versions}], "warnings": warnings});
+
+    for (name, start, end) in [
+        ("acme/net", "terraform {\nrequired_providers {\nnet = {", "}\n}\n}"),
+        ("acme/vpc/aws", "module \"vpc\" {", "}"),
+    ] {
+        fixture.registry.route(&format!("/{ID}/{name}/versions"), Reply::json(&list));
+        let text = format!("{start} source = \"a.example.test/{name}\" {end}\n");
+        fixture.cx.write(&format!("envs/{ID}/main.tf"), &text);
+
+        let shown = fixture.run(["lock", "--json", "--root", &format!("envs/{ID}")]).to_string();
+
+        assert!(shown.contains("token *** expires"), "{shown}");
+        assert!(shown.contains(&format!("envs/{ID}")), "{shown}");
+    }
+}
+
+#[test]
 fn name_in_the_path_of_a_host_block_is_shown_outside_of_its_url() {
     let mut fixture = Fixture::with_providers([net()]);
     let url = fixture.registry.url("/k8s-platform/providers/");
