@@ -13,7 +13,7 @@
 
 use std::fmt;
 
-use provender_foundation::secret::redact;
+use provender_foundation::secret::{is_deceptive, redact};
 
 /// The maximum number of characters in a line.
 const MAX_LINE_CHARS: usize = 16 << 10;
@@ -154,22 +154,6 @@ fn escape_unsafe(text: &str, escape: impl Fn(char) -> String) -> String {
     }
 
     output
-}
-
-/// Whether the character breaks a line, controls a terminal, is invisible, or reorders text, which
-/// could make one address look like another.
-fn is_deceptive(c: char) -> bool {
-    if c.is_ascii() {
-        return c.is_ascii_control();
-    }
-
-    c.is_control()
-        || matches!(c,
-            '\u{ad}' | '\u{34f}' | '\u{61c}' | '\u{115f}'..='\u{1160}' | '\u{17b4}'..='\u{17b5}'
-            | '\u{180b}'..='\u{180f}' | '\u{200b}' | '\u{200e}'..='\u{200f}' | '\u{2028}'..='\u{202e}'
-            | '\u{2060}'..='\u{206f}' | '\u{2800}' | '\u{3164}' | '\u{feff}' | '\u{ffa0}'
-            | '\u{fff0}'..='\u{fffb}' | '\u{1d173}'..='\u{1d17a}' | '\u{e0000}'..='\u{e0fff}'
-        )
 }
 
 #[cfg(test)]

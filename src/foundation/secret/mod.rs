@@ -15,5 +15,5 @@ pub use known::{excerpt, redact_known_secrets, register_path_tokens, sent_path_t
 pub(crate) use redact::without_credentials;
 pub use redact::{Redacted, may_have_secrets, redact, redact_url};
 pub use redacted_url::RedactedUrl;
-pub use sanitize::sanitize_server_text;
+pub use sanitize::{is_deceptive, sanitize_server_text};
 pub use value::{Secret, looks_like_token, redact_ranges};
