@@ -7,7 +7,7 @@ use std::path::{Component, Path};
 
 use clap::{Arg, Command, CommandFactory as _};
 
-use provender_foundation::diagnostic::{Hint, hint, shell_word};
+use provender_foundation::diagnostic::{Hint, hint};
 use provender_project::directory_hint;
 
 use crate::definition::Cli;
@@ -67,7 +67,7 @@ pub(crate) fn operand_hint(words: &[OsString]) -> Option<Hint> {
         return Some(for_root);
     }
 
-    let for_mirror = hint!("for a mirror, run ", ["mirror", "verify", shell_word(&operand)]);
+    let for_mirror = hint!("for a mirror, run ", ["mirror", "verify", operand]);
     Some(if operand.contains("://") { for_mirror } else { for_root.and(for_mirror) })
 }
 

@@ -162,6 +162,8 @@ pub(super) fn length(text: &str) -> usize {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::diagnostic::hint;
+
     use super::*;
 
     #[test]
@@ -192,5 +194,33 @@ mod tests {
 
         let lines = command_lines("  curl -u \"a b\" -o some/file", Some(20));
         assert_eq!(lines, ["  curl -u \"a b\" \\", "    -o some/file"]);
+    }
+
+    #[test]
+    fn usual_values_are_quoted_in_commands() {
+        for value in ["my app (old)", "R&D", "git::https://h.test/a.git//b?ref=v1&depth=1"] {
+            let text = hint!(["mirror", value]).to_string();
+            assert_eq!(message_lines("", &text, None), [format!("`provender mirror '{value}'`")]);
+        }
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn printing_does_not_change_the_words_of_a_command() {
+        let parts =
+            ["", " ", "'", "\"", "`", "\\", "\t", "#", "?x=", "?ref=a", "u:p", "@", "https://h"];
+        let extend = |start: String| parts.map(|part| format!("{start}{part}"));
+
+        for value in extend(String::new()).into_iter().flat_map(extend).flat_map(extend) {
+            let text = hint!(["mirror", value], " or ", ["mirror", value, "b=\";id;#"]).to_string();
+            assert_eq!(text.matches('`').count(), 4, "{text}");
+
+            for width in [None, Some(20)] {
+                let lines = message_lines("", &text, width);
+                let lines =
+                    lines.iter().map(|line| line.trim_start().trim_end_matches(CONTINUATION));
+                assert_eq!(lines.collect::<Vec<_>>().join(" "), text);
+            }
+        }
     }
 }

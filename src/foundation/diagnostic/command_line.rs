@@ -8,6 +8,8 @@ use std::fmt;
 
 use parking_lot::RwLock;
 
+use crate::secret::{is_deceptive, is_unmasked_in_quotes};
+
 /// The length of the `--root` options that fit into the line of a hint.
 const MAX_ROOT_OPTIONS_LEN: usize = 30;
 
@@ -45,7 +47,7 @@ pub struct CommandLine {
     /// E.g. `lock`.
     subcommand: &'static str,
     /// One word each, without the options that select root modules.
-    pub args: Vec<String>,
+    args: Vec<String>,
     /// Options that may apply to all root modules of the run.
     flags: BTreeSet<&'static str>,
     platforms: BTreeSet<String>,
@@ -88,10 +90,13 @@ impl CommandLine {
         Self { is_repair: true, ..Self::new(subcommand) }
     }
 
-    /// Appends one word.
+    /// Appends an option, or a value, which it quotes.
     #[must_use]
     pub fn arg(mut self, word: &(impl ToString + ?Sized)) -> Self {
-        self.args.push(word.to_string());
+        let word = word.to_string();
+        let is_option = word.starts_with("--") && is_plain_word(&word);
+
+        self.args.push(if is_option { word } else { shell_word(&word) });
         self
     }
 
@@ -270,15 +275,30 @@ impl fmt::Display for CommandLine {
     }
 }
 
-/// `text` as one word for a shell. A path that looks like an option gets `./`.
+/// `text` as one word for a shell, or `VALUE` unless it [is printable](is_printable_word). A path
+/// that looks like an option gets `./`.
 pub fn shell_word(text: &str) -> String {
-    let prefix = if text.starts_with('-') { "./" } else { "" };
+    let text = if text.starts_with('-') { &format!("./{text}") } else { text };
 
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "._/-:@".contains(c);
-    if text.chars().all(is_plain) {
-        return format!("{prefix}{text}");
+    if !is_printable_word(text) {
+        "VALUE".to_owned()
+    } else if is_plain_word(text) {
+        text.to_owned()
+    } else {
+        format!("'{}'", text.replace('\'', r"'\''"))
     }
-    format!("'{prefix}{}'", text.replace('\'', r"'\''"))
+}
+
+/// Whether `text` reaches the screen unchanged as a word of a command. Masking and escaping could
+/// change how a shell splits the command, and a backtick would end it early (promise 1).
+pub fn is_printable_word(text: &str) -> bool {
+    let is_escaped = text.contains(is_deceptive) || text.contains("##");
+    !is_escaped && !text.contains('`') && is_unmasked_in_quotes(text)
+}
+
+fn is_plain_word(text: &str) -> bool {
+    let punctuation = if cfg!(windows) { r"._/-:@+\~" } else { "._/-:@+" };
+    !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || punctuation.contains(c))
 }
 
 #[cfg(test)]

@@ -21,7 +21,7 @@ mod value;
 
 pub use causes::with_causes;
 pub use classify::{Classification, Classify};
-pub use command_line::{CommandLine, HintTarget, RunArguments, shell_word};
+pub use command_line::{CommandLine, HintTarget, RunArguments, is_printable_word, shell_word};
 pub use exit_code::ExitCode;
 pub use hint::{Hint, hint};
 pub use problems::{Problem, Problems};

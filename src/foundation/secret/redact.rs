@@ -115,6 +115,17 @@ pub fn may_have_secrets(url: &str) -> bool {
     redact_url(url).0 != url
 }
 
+/// Whether [`redact`] leaves `word` unchanged in single quotes, whatever words follow it.
+pub(crate) fn is_unmasked_in_quotes(word: &str) -> bool {
+    let quoted = format!("'{word}'");
+
+    // Otherwise a URL would not end at the closing quote, and its mask could replace that.
+    let ends_at_quote = next_url(&quoted).is_none_or(|(start, _)| {
+        !word.contains(['\'', '"', '`']) && quote_before(&quoted[..start]).is_some()
+    });
+    ends_at_quote && redact(&quoted) == quoted
+}
+
 /// The URL without its login and its known credentials. Other values that may be secrets are masked.
 pub(crate) fn without_credentials(url: &str) -> String {
     remove_secrets(url, "", &CREDENTIAL_QUERY_KEYS)
@@ -217,8 +228,13 @@ fn url_length(text: &str, quote: Option<char>) -> usize {
         let mut marks = marks.take(MAX_QUOTES);
         // A quotation mark inside a password is followed by the rest of the password.
         marks.find(|at| {
-            let after = text[at + 1..].chars().next();
-            after.is_none_or(|c| c.is_whitespace() || ",;:.)]}".contains(c))
+            let mut after = text[at + 1..].chars().peekable();
+
+            // The last word of a command stands before the closing backtick.
+            if quote == '\'' {
+                after.next_if_eq(&'`');
+            }
+            after.next().is_none_or(|c| c.is_whitespace() || ",;:.)]}".contains(c))
         })
     });
 

@@ -56,7 +56,7 @@ pub async fn reject_mirrors_as_roots(context: &RunContext<'_>) -> Result<(), Dia
             let dir = dir.user_display().to_string();
             return Err(ExitCode::Usage
                 .error(format!("`{dir}` is a mirror, not a root module"))
-                .hint(hint!("run ", ["mirror", "verify", shell_word(&dir)])));
+                .hint(hint!("run ", ["mirror", "verify", dir])));
         }
     }
 

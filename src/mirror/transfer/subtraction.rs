@@ -115,19 +115,7 @@ fn has_other_refs(entry: &Entry, stored: &Entry) -> bool {
 
 /// Says how to bring pruned versions back, by repeating `mirror` with these arguments.
 pub(super) fn restore_hint(arguments: &[&str]) -> Hint {
-    let words = arguments.iter().map(|word| quote(word));
-    let command = words.fold(CommandLine::new("mirror"), |command, word| command.arg(&word));
+    let command = arguments.iter().fold(CommandLine::new("mirror"), CommandLine::arg);
 
     hint!("to undo that, run ").command(command.arg("--restore-pruned"))
-}
-
-fn quote(word: &str) -> String {
-    let is_plain =
-        |character: char| character.is_alphanumeric() || "-_./\\:,=@+~".contains(character);
-
-    if word.chars().all(is_plain) {
-        word.to_owned()
-    } else {
-        format!("'{}'", word.replace('\'', r"'\''"))
-    }
 }

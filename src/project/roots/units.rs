@@ -29,8 +29,7 @@ pub(crate) fn unlocked_unit_error(parts: &[UnknownPart], unlocked: Vec<String>) 
         return error;
     }
 
-    let mut lock = CommandLine::new("lock");
-    lock.args.extend(unlocked);
+    let lock = unlocked.into_iter().fold(CommandLine::new("lock"), |lock, addr| lock.arg(&addr));
     error.hint(hint!("if the unread parts have no version constraints, run ").command(lock))
 }
 
