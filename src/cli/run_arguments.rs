@@ -2,9 +2,12 @@
 
 use std::path::Path;
 
+use url::Url;
+
 use provender_configuration::{ChosenBy, VariableArg};
-use provender_foundation::diagnostic::{RunArguments, shell_word};
+use provender_foundation::diagnostic::{RunArguments, is_printable_word, shell_word};
 use provender_foundation::fs::to_slash_string;
+use provender_foundation::secret::register_path_tokens;
 use provender_packages::context::{Recursion, RunContext, RunOptions, SourceArg};
 use provender_project::Invocation;
 use provender_settings::environment::{PROVENDER_ALLOW_ENV, PROVENDER_CONFIG};
@@ -59,6 +62,8 @@ pub(crate) fn run_arguments(
 
     let is_value = |variable: &VariableArg| matches!(variable, VariableArg::Value { .. });
     let min_age = options.min_age.map(|age| format!("--min-age {}s", age.as_secs()));
+    let has_secret_mirror =
+        matches!(options.source, SourceArg::Mirror(location) if !is_printable_mirror(location));
 
     RunArguments {
         subcommand: own.subcommand,
@@ -66,14 +71,24 @@ pub(crate) fn run_arguments(
         common,
         source: match options.source {
             SourceArg::Configured => None,
-            SourceArg::Mirror(location) => Some(option("mirror", location)),
+            SourceArg::Mirror(location) => (!has_secret_mirror).then(|| option("mirror", location)),
             SourceArg::NoMirror => Some("--no-mirror".to_owned()),
         },
         platforms: own.platforms.clone(),
         selection: selection_options(options, context),
         is_recursive: context.settings.is_recursive,
         has_variables: options.variables.iter().any(is_value),
+        has_secret_mirror,
     }
+}
+
+/// Also registers the tokens in the path of a URL, since the run may never contact the mirror.
+fn is_printable_mirror(location: &str) -> bool {
+    let url = Url::parse(location).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
+    let Some(url) = url else { return is_printable_word(location) };
+
+    register_path_tokens(&url);
+    is_printable_word(location) && is_printable_word(url.as_str())
 }
 
 fn chdir_option(options: &RunOptions<'_>, start: &Path) -> Option<String> {
@@ -110,6 +125,8 @@ fn variable_options(options: &RunOptions<'_>, context: &RunContext<'_>) -> Vec<S
     let names = variable.split(',').map(str::trim).filter(|name| !name.is_empty());
     let names = names.chain(options.allowed_env.iter().map(String::as_str));
 
+    // `NAME=VALUE` allows nothing, and may hold a secret.
+    let names = names.filter(|name| !name.contains('='));
     files.chain(names.map(|name| option("allow-env", name))).collect()
 }
 

@@ -32,6 +32,8 @@ pub struct RunArguments {
     pub is_recursive: bool,
     /// Whether the run has `--var`. Its values may be secrets, so they are not printed.
     pub has_variables: bool,
+    /// Whether the run has a `--mirror` that may hold a secret, and so is not in `source`.
+    pub has_secret_mirror: bool,
 }
 
 impl RunArguments {
@@ -197,6 +199,10 @@ impl CommandLine {
             || self.has_any(&["--upgrade", "--prune", "--platform"])
     }
 
+    fn needs_source(&self) -> bool {
+        !self.has_any(&["--registry", "--mirror", "--no-mirror"])
+    }
+
     fn has_any(&self, options: &[&str]) -> bool {
         self.args.iter().any(|word| options.contains(&word.as_str()))
     }
@@ -243,7 +249,7 @@ impl CommandLine {
         }
 
         words.extend_from_slice(&run.common);
-        if !self.has_any(&["--registry", "--mirror", "--no-mirror"]) {
+        if self.needs_source() {
             words.extend(run.source.clone());
         }
         words
@@ -258,7 +264,13 @@ impl CommandLine {
         });
 
         let needs_variables = self.works_on_roots() && run.has_variables;
-        let suffix = if needs_variables { " with your `--var` options" } else { "" };
+        let needs_mirror = self.works_on_roots() && self.needs_source() && run.has_secret_mirror;
+        let suffix = match (needs_mirror, needs_variables) {
+            (true, true) => " with your `--mirror` and `--var` options",
+            (true, false) => " with your `--mirror`",
+            (false, true) => " with your `--var` options",
+            (false, false) => "",
+        };
         format!("`provender {}`{suffix}", words.join(" "))
     }
 }

@@ -242,3 +242,24 @@ error: cannot get module `registry.example.test/acme/gone/any` in `b`, `c`
 hint: check the address; a private registry may hide `registry.example.test/acme/gone/any` from requests without a token
     ");
 }
+
+#[test]
+fn hint_repeats_no_option_with_a_secret() {
+    let fixture = Fixture::standard();
+    fixture.root_in(".", [("acme/net", "")]);
+    run(&fixture, "lock").expect_code(0);
+    fixture.root_in(".", [("acme/net", "9.0.0")]);
+
+    for (mirror, expected) in [
+        ("https://m.test/t/aW52ZW50s3cretdG9rZW4xMjM/", "` with your `--mirror`"),
+        ("https://u:a'2 s3cret@m.test/", "` with your `--mirror`"),
+        ("https://u:s3cret@m.test/", "` with your `--mirror`"),
+        ("https://m.test/a/", " --mirror https://m.test/a/`"),
+    ] {
+        let words = "install --locked --offline --allow-env A=s3cret --mirror".split(' ');
+        let outcome = fixture.cx.run(words.chain([mirror])).expect_code(11);
+
+        assert!(outcome.stderr.contains(expected), "{outcome}");
+        assert!(!outcome.stderr.contains("s3cret"), "{outcome}");
+    }
+}
