@@ -12,7 +12,7 @@ use provender_foundation::diagnostic::{
 };
 
 use crate::output::abbreviation::{format_list, is_verbose, root_module_dir};
-use crate::output::reasons::{fact_lines, headline, in_roots, package_list};
+use crate::output::reasons::{HostFailure, fact_lines, headline, in_roots, package_list};
 
 #[derive(Default)]
 pub(super) struct ErrorReport {
@@ -29,7 +29,7 @@ pub(super) struct ErrorReport {
 /// Equal for the errors that are printed as one.
 #[derive(PartialEq, Eq, Hash)]
 enum GroupKey<'e> {
-    Reason(&'e ReasonKind, ExitCode),
+    Reason(&'e ReasonKind, ExitCode, Option<HostFailure>),
     /// The messages of an error in one of several root modules, without its paths and locations.
     Messages(Vec<String>),
     Error(&'e Diagnostic),
@@ -38,7 +38,14 @@ enum GroupKey<'e> {
 impl<'e> GroupKey<'e> {
     fn new(error: &'e Diagnostic) -> Self {
         match error.reason() {
-            Some(reason) if !is_verbose() => Self::Reason(&reason.kind, error.exit_code()),
+            Some(reason) if !is_verbose() => {
+                let is_host = matches!(reason.kind, ReasonKind::Host(_));
+                Self::Reason(
+                    &reason.kind,
+                    error.exit_code(),
+                    is_host.then(|| HostFailure::new(error)),
+                )
+            }
             Some(_) | None => Self::from_messages(error),
         }
     }
@@ -152,7 +159,7 @@ impl ErrorReport {
 
         // A difference is the result of a check, so it is never reported as "cannot ...".
         let report = match GroupKey::new(errors[0]) {
-            GroupKey::Reason(kind, code) if code == ExitCode::Difference || has_variants() => {
+            GroupKey::Reason(kind, code, _) if code == ExitCode::Difference || has_variants() => {
                 Self::for_reason(kind, errors)
             }
             GroupKey::Reason(..) | GroupKey::Messages(_) | GroupKey::Error(_) => {
@@ -260,5 +267,22 @@ mod tests {
         assert_eq!(reports[0].message, "cannot lock the root modules `a`, `b`");
         assert_eq!(reports[0].causes, ["no module (a/main.tf:3, b/main.tf:3)"]);
         assert_eq!(reports[0].hints, ["run `provender install --root a --root b`"]);
+    }
+
+    #[test]
+    fn failures_of_a_host_share_a_report_only_for_the_same_server_and_cause() {
+        let error = |url: &str, cause: &str| {
+            let error = ExitCode::Remote.error(cause).context(format!("no response from `{url}`"));
+            error.with_reason(ReasonKind::Host("r.test".to_owned()).with([]))
+        };
+
+        for (url, cause, count) in [
+            ("https://r.test/b", "refused after 12 ms", 1),
+            ("https://r.test/b", "timed out", 2),
+            ("https://cdn.test/a", "refused after 3 ms", 2),
+        ] {
+            let errors = [error("https://r.test/a", "refused after 3 ms"), error(url, cause)];
+            assert_eq!(ErrorReport::deduplicate(&errors).len(), count, "{url} {cause}");
+        }
     }
 }

@@ -7,7 +7,7 @@ use crate::commands::install::modules::registry_with_modules;
 use crate::commands::module_fixture::ModuleFixture;
 use crate::support::module::call;
 use crate::support::repository::git;
-use crate::support::{Outcome, ProviderSpec, TestRegistry};
+use crate::support::{Outcome, ProviderSpec, Reply, TestRegistry, TestServer};
 
 fn run(fixture: &Fixture, line: &str) -> Outcome {
     fixture.cx.run(line.split(' ').map(|word| word.trim_matches('\'')))
@@ -261,5 +261,23 @@ fn hint_repeats_no_option_with_a_secret() {
 
         assert!(outcome.stderr.contains(expected), "{outcome}");
         assert!(!outcome.stderr.contains("s3cret"), "{outcome}");
+    }
+}
+
+#[test]
+fn each_status_of_a_host_is_one_error() {
+    let fixture = Fixture::standard();
+    let server = TestServer::empty();
+    let calls = [("a", 401), ("b", 403), ("c", 407), ("d", 401)].map(|(name, status)| {
+        let path = format!("/{name}.zip");
+        server.route(&path, Reply::status(status));
+        call(name, &server.url(&path))
+    });
+    fixture.cx.write("main.tf", calls.concat());
+
+    let outcome = run(&fixture, "install").expect_code(4);
+
+    for text in ["status 401", "status 403", "status 407", "3 failures"] {
+        assert_eq!(outcome.to_string().matches(text).count(), 1, "{outcome}");
     }
 }
