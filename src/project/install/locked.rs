@@ -16,7 +16,7 @@ pub(super) fn ensure_locks_current(
     reporter: &dyn Reporter,
 ) -> Result<(), Diagnostic> {
     let mut diff = LockDiff::new(resolved, unused);
-    diff.keep_overridden_calls(resolved, reporter);
+    diff.keep_and_note_overridden_calls(resolved, reporter);
     diff.providers.retain(|(addr, _)| !root.dev_overrides.contains_key(addr));
 
     // If a module has failed, its error is more useful than one about a leftover lock entry.

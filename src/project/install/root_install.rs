@@ -56,7 +56,7 @@ pub(crate) type PackageResult = (PackageOutcome, Arc<ProviderLock>);
 
 impl<'a> RootInstall<'a> {
     /// Reads the requirements of `root`. `modules` are those that were installed for it.
-    pub(crate) fn prepare(
+    pub(crate) async fn prepare(
         root: &'a RootContext<'a>,
         request: &'a InstallRequest<'_>,
         modules: Option<InstalledModules>,
@@ -81,8 +81,9 @@ impl<'a> RootInstall<'a> {
         };
 
         root.register(&required, &locks.usable);
-        let resolved = ResolvedRoot::new(module, request.scope, locks, required, [].into());
+        let mut resolved = ResolvedRoot::new(module, request.scope, locks, required, [].into());
         if request.lock_mode == LockMode::Locked {
+            resolved.find_private_overrides(root).await;
             ensure_locks_current(root, &resolved, &results, request.unused_entries, reporter)?;
         }
 

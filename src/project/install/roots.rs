@@ -144,12 +144,17 @@ async fn prepare_roots<'a>(
         let roots: Vec<_> = batch.iter().map(|(root, _)| *root).collect();
         let results = installer.install(batch).await;
 
-        let installs = roots.into_iter().zip(results).map(|(root, result)| {
-            let (locks, modules) = result?;
+        let mut installs = Vec::new();
+        for (root, result) in roots.into_iter().zip(results) {
             let pool = hardlink_pools.entry(root.module.repository.dir()).or_default().clone();
-            RootInstall::prepare(root, request, modules, locks, pool, reporter)
-        });
-        installs.collect()
+            installs.push(match result {
+                Ok((locks, modules)) => {
+                    RootInstall::prepare(root, request, modules, locks, pool, reporter).await
+                }
+                Err(error) => Err(error),
+            });
+        }
+        installs
     };
 
     let driver = RootDriver { scope: request.scope, purpose: ReadFor::Install, reporter };

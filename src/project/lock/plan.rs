@@ -39,7 +39,7 @@ impl<'r> LockPlan<'r> {
     ) -> Self {
         let mut diff = LockDiff::new(&resolved, unused);
         if unused != UnusedEntries::Remove {
-            diff.keep_overridden_calls(&resolved, options.reporter);
+            diff.keep_and_note_overridden_calls(&resolved, options.reporter);
         }
         let scope = resolved.scope();
 

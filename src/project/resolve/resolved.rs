@@ -8,10 +8,10 @@ use provender_foundation::address::{CallKey, ProviderAddr, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::CommitId;
 use provender_foundation::version::{ModuleVersion, Version, VersionConstraints};
-use provender_packages::module::ModuleMismatch;
+use provender_packages::module::{ModuleMismatch, is_tracked_file};
 
 use crate::resolve::unused::OtherUsers;
-use crate::roots::{DependencyScope, RootRequirements};
+use crate::roots::{DependencyScope, RootContext, RootRequirements};
 
 /// What a root module depends on, with the selected versions and the parts that could not be read.
 ///
@@ -26,6 +26,8 @@ pub(crate) struct ResolvedRoot {
     /// `None` if the command selects no providers.
     pub(super) selection: Option<SelectedProviders>,
     pub(super) other_users: OtherUsers,
+    /// The locked calls that an untracked override file points to a local path, with its name.
+    pub(super) private_overrides: BTreeMap<CallKey, String>,
 }
 
 /// The constraints on each provider.
@@ -117,7 +119,32 @@ impl ResolvedRoot {
         }
 
         let other_users = OtherUsers::find(root, &required, &locks.on_disk);
-        Self { tool: root.tool, scope, locks, required, calls, selection: None, other_users }
+        Self {
+            tool: root.tool,
+            scope,
+            locks,
+            required,
+            calls,
+            selection: None,
+            other_users,
+            private_overrides: BTreeMap::new(),
+        }
+    }
+
+    /// Completes [`Self::new`]. Runs git only if an override file replaces a locked module.
+    pub(crate) async fn find_private_overrides(&mut self, root: &RootContext<'_>) {
+        let git = &root.module_resolver.getter.git;
+        let checkout = root.module.repository.dir();
+        let Some(lock) = &self.locks.modules else { return };
+
+        for (key, _, call) in self.required.graph.calls() {
+            if let Some(name) = call.local_override()
+                && lock.calls.keys().any(|locked| is_in_call(locked, key))
+                && !is_tracked_file(git, checkout, &call.location.file).await
+            {
+                self.private_overrides.insert(key.clone(), name.to_owned());
+            }
+        }
     }
 
     /// The same root module, with the versions of its providers.
@@ -214,4 +241,9 @@ impl ResolvedRoot {
         let packages = self.failed_calls().map(|(_, error)| error);
         self.required.failures.iter().chain(packages).chain(self.provider_errors())
     }
+}
+
+/// Whether `key` is `call` or a call below it.
+pub(super) fn is_in_call(key: &CallKey, call: &CallKey) -> bool {
+    key == call || key.starts_with(&format!("{call}."))
 }

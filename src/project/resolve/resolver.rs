@@ -71,11 +71,12 @@ impl<'r> Resolver<'r> {
         let ResolveOptions { scope, reporter, .. } = self.options;
         let driver = RootDriver { scope, purpose: ReadFor::Resolve, reporter };
         let follow_calls = async |batch| self.resolve_batch(batch).await;
-        let results = driver.run(roots, |(root, _)| &root.module, follow_calls).await;
+        let mut results = driver.run(roots, |(root, _)| &root.module, follow_calls).await;
 
-        for ((root, _), result) in roots.iter().zip(&results) {
+        for ((root, _), result) in roots.iter().zip(&mut results) {
             if let Ok(resolved) = result {
                 root.register(&resolved.required, &resolved.locks.usable);
+                resolved.find_private_overrides(root).await;
             }
         }
 

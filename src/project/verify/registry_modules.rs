@@ -79,7 +79,12 @@ fn compare_calls(verified: &mut ModuleVerification, resolved: &ResolvedRoot) {
         outcomes.insert(key.clone(), outcome);
     }
 
-    for (key, change) in LockDiff::new(resolved, UnusedEntries::Ignore).modules {
+    let mut diff = LockDiff::new(resolved, UnusedEntries::Ignore);
+    diff.keep_overridden_calls(resolved, |text| {
+        tracing::warn!("{text}, so its lock entry is not verified");
+    });
+
+    for (key, change) in diff.modules {
         let outcome = ModuleOutcome::for_entry(&key, change.entry(), Action::Failed);
         let finding = match change {
             ModuleChange::Add(_) | ModuleChange::Replace { .. } => {

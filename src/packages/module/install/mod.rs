@@ -21,5 +21,5 @@ pub(super) mod persist;
 pub(super) mod plan_record;
 mod records;
 mod saved_plan;
-mod tracked_files;
+pub(super) mod tracked_files;
 mod unlocked;

@@ -73,6 +73,11 @@ impl<'g> TrackedFiles<'g> {
     }
 }
 
+/// Whether git is known to track `file`. `checkout` is the canonical top directory of the checkout.
+pub async fn is_tracked_file(git: &GitClient, checkout: &Path, file: &Path) -> bool {
+    TrackedFiles::new(git).find(checkout, file, &[""]).await == Tracking::Tracked
+}
+
 /// Whether `path` is tracked, contains a tracked file, or is in a submodule. A submodule above
 /// `data_dir` does not count, since it holds the root module itself.
 fn is_tracked(tracked: &TrackedPaths, data_dir: &Path, path: &Path) -> bool {

@@ -13,7 +13,7 @@ use provender_foundation::diagnostic::{CommandLine, Fact};
 use provender_foundation::version::Prereleases;
 use provender_packages::report::Reporter;
 
-use crate::resolve::resolved::{CallPackage, ResolvedRoot};
+use crate::resolve::resolved::{CallPackage, ResolvedRoot, is_in_call};
 use crate::resolve::unused::KeepReason;
 
 pub(crate) use changes::{ModuleChange, ProviderChange};
@@ -53,31 +53,32 @@ impl LockDiff {
         diff
     }
 
-    /// Keeps and names the entries of the calls that an override file points to a local path, and
-    /// keeps those below them. Such a file is rarely committed, so other checkouts need them.
-    pub(crate) fn keep_overridden_calls(
-        &mut self,
-        resolved: &ResolvedRoot,
-        reporter: &dyn Reporter,
-    ) {
-        for (key, _, call) in resolved.required.graph.calls() {
-            let Some(file) = call.local_override() else { continue };
-
-            let prefix = format!("{key}.");
+    /// Keeps the entries of the calls that an untracked override file points to a local path, and
+    /// those below them, since other checkouts need them. Passes a sentence on each to `report`.
+    pub(crate) fn keep_overridden_calls(&mut self, resolved: &ResolvedRoot, report: impl Fn(&str)) {
+        for (key, file) in &resolved.private_overrides {
             let count = self.modules.len();
             self.modules.retain(|(other, change)| {
-                let is_below = other == key || other.starts_with(&prefix);
-                !(is_below && matches!(change, ModuleChange::Remove(_)))
+                !(is_in_call(other, key) && matches!(change, ModuleChange::Remove(_)))
             });
 
             if self.modules.len() < count {
                 let file = file.escape_debug();
-                let note = format!(
-                    "note: `{file}` replaces module `{key}` with a local one; it stays locked until `provender lock --prune`"
-                );
-                reporter.note_in_root(&note, None);
+                report(&format!("`{file}` replaces module `{key}` with a local one"));
             }
         }
+    }
+
+    /// [`Self::keep_overridden_calls`] with a note for each.
+    pub(crate) fn keep_and_note_overridden_calls(
+        &mut self,
+        resolved: &ResolvedRoot,
+        reporter: &dyn Reporter,
+    ) {
+        self.keep_overridden_calls(resolved, |text| {
+            let note = format!("note: {text}; it stays locked until `provender lock --prune`");
+            reporter.note_in_root(&note, None);
+        });
     }
 
     /// The module lock `old` after these changes.

@@ -27,6 +27,7 @@ fn empty_root() -> ResolvedRoot {
         required: RootRequirements::default(),
         calls: BTreeMap::new(),
         selection: None,
+        private_overrides: [].into(),
         other_users: OtherUsers::Workspaces(BTreeMap::new()),
     }
 }

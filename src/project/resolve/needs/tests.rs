@@ -31,6 +31,7 @@ fn root(locked: Option<&str>, constraints: Option<&str>) -> ResolvedRoot {
         required,
         calls: [].into(),
         selection: None,
+        private_overrides: [].into(),
         other_users: OtherUsers::Workspaces([].into()),
     }
 }

@@ -281,3 +281,25 @@ fn each_status_of_a_host_is_one_error() {
         assert_eq!(outcome.to_string().matches(text).count(), 1, "{outcome}");
     }
 }
+
+#[test]
+fn checks_reject_an_overridden_entry_once_git_tracks_the_override() {
+    for line in ["lock --check", "install --locked", "verify --registry"] {
+        let fixture = registry_with_modules();
+        git(&fixture.cx.work_dir(), &["init", "--quiet"]);
+        fixture.cx.write("main.tf", call("far", &format!("{HOST}/acme/far/any")));
+        run(&fixture, "lock").expect_code(0);
+
+        fixture.root_in("fork", [("acme/net", "")]);
+        fixture.cx.write("a_override.tf", call("far", "./fork"));
+        run(&fixture, "lock").expect_code(0);
+        run(&fixture, line).expect_code(0);
+
+        git(&fixture.cx.work_dir(), &["add", "a_override.tf"]);
+        let outcome = run(&fixture, line).expect_code(11);
+        assert!(outcome.to_string().contains("run `provender lock"), "{outcome}");
+
+        run(&fixture, "lock").expect_code(0);
+        run(&fixture, line).expect_code(0);
+    }
+}

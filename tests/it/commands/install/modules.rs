@@ -298,7 +298,7 @@ fn override_with_a_null_version_installs_a_local_copy_and_keeps_the_lock() {
     fixture.install([]).expect_code(0);
 
     assert!(fixture.cx.read(MANIFEST).contains(r#""Source":"./fork","Dir":"fork""#));
-    for line in ["lock", "lock --check", "install --locked"] {
+    for line in ["lock", "lock --check", "install --locked", "verify --registry"] {
         let outcome = fixture.cx.run(line.split(' ')).expect_code(0);
         assert!(outcome.stderr.contains("`dev_override.tf` replaces module `far`"), "{outcome}");
     }
