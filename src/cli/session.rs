@@ -7,6 +7,7 @@ use std::sync::Arc;
 use provender_configuration::VariableArg;
 use provender_foundation::address::{DirPattern, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, shorten_paths_in};
+use provender_foundation::fs;
 use provender_mirror::MirrorContext;
 use provender_packages::context::{Console, Recursion, RunOptions, SourceArg};
 use provender_packages::report::Reporter;
@@ -51,7 +52,23 @@ impl<'e> Session<'e> {
         let context = MirrorContext::new(&options, environment, console)?;
 
         run_arguments(&command.own, &options, &context).install();
+        note_disabled_recursion(&options, &context);
         Ok(Self { context, printer })
+    }
+}
+
+/// The top of a recursive project, as in `lock --check .`, is easily taken for all of it.
+fn note_disabled_recursion(options: &RunOptions<'_>, context: &MirrorContext<'_>) {
+    let [root] = &context.settings.roots[..] else { return };
+    if options.recursion != Recursion::IfConfigured || !context.project.is_recursive() {
+        return;
+    }
+    let Ok(root) = fs::canonicalize(root) else { return };
+
+    let files = context.project.files().iter().filter(|loaded| loaded.file.recursive == Some(true));
+    let mut tops = files.filter_map(|loaded| loaded.path.parent()).flat_map(fs::canonicalize);
+    if tops.any(|top| top.starts_with(&root)) {
+        context.note("note: this covers only the named directory, not the root modules below it");
     }
 }
 

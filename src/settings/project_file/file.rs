@@ -18,7 +18,7 @@ pub struct ProjectFile {
     /// Empty if not set.
     pub(crate) platforms: BTreeSet<Platform>,
     /// Whether commands for root modules act as with `--recursive`.
-    pub(crate) recursive: Option<bool>,
+    pub recursive: Option<bool>,
     /// Directories that `--recursive` skips, relative to the project file's directory.
     pub exclude: Vec<DirPattern>,
     /// A URL, or a path relative to the project file's directory.

@@ -132,3 +132,24 @@ fn verify_of_a_mirror_names_the_right_command() {
         assert_refused(&fixture, &line, 2, "`provender mirror verify mirror`");
     }
 }
+
+#[test]
+fn top_of_a_recursive_project_is_noted_as_the_only_directory() {
+    let fixture = three_roots();
+    git(&fixture.cx.work_dir(), &["init", "--quiet"]);
+    fixture.root_in(".", [("acme/net", "")]);
+    fixture.cx.write("provender.hcl", "recursive = true\n");
+
+    for (line, expected) in [
+        ("lock .", true),
+        ("lock --check --root .", true),
+        ("-C envs verify --registry ..", true),
+        ("lock --no-recursive .", false),
+        ("lock -r .", false),
+        ("lock ./other", false),
+        ("-C other lock .", false),
+    ] {
+        let outcome = run(&fixture, line).expect_code(0);
+        assert_eq!(outcome.stderr.contains("covers only"), expected, "{line}\n{outcome}");
+    }
+}
