@@ -25,7 +25,7 @@ impl fmt::Display for KeepReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::UnreadConfiguration => f.write_str("an unread part may need it"),
-            Self::UnreadTests => f.write_str("tests outside `tests` may need it"),
+            Self::UnreadTests => f.write_str("tests in another `-test-directory` may need it"),
             Self::UnreadState => f.write_str("the state may need it"),
             Self::Workspace(name) => write!(f, "the workspace `{}` needs it", name.escape_debug()),
         }

@@ -50,7 +50,7 @@ fn only_prune_removes_a_provider_that_may_be_needed() {
         ("backend.tf", "terraform {\n  backend \"local\" {}\n}\n".to_owned(), "the state may"),
         ("terraform.tfstate.d/dev/terraform.tfstate", state(), "the workspace `dev`"),
         ("terraform.tfstate.d/dev/terraform.tfstate", "{".to_owned(), "the state may"),
-        ("tests/slow/a.tftest.hcl", String::new(), "tests outside"),
+        ("tests/slow/a.tftest.hcl", String::new(), "another `-test-directory`"),
     ];
 
     for (file, text, reason) in cases {
