@@ -642,6 +642,11 @@ fn no_configuration(root: &RootModule) -> Diagnostic {
 
     let hint = if has_stack_file(&root.dir) {
         format!("for the units of this stack, run `terragrunt stack generate`, and {search}")
+    } else if !root.is_unit() && root.lock_files.any_exists() {
+        let files = root.lock_files.both().into_iter().filter(|file| file.exists());
+        let names: Vec<_> =
+            files.map(|file| format!("`{}`", file.current.user_display())).collect();
+        format!("if the root module was removed, delete the leftover {}", names.join(" and "))
     } else {
         format!("{search} for all root modules below, or choose one with `--chdir DIR`")
     };

@@ -142,3 +142,20 @@ fn check_says_that_a_root_module_is_for_the_other_tool() {
     assert!(check("tofu").expect_code(11).stderr.contains("second run with `--tool terraform`"));
     check("terraform").expect_code(0);
 }
+
+#[test]
+fn leftover_lock_file_of_a_removed_root_module_is_named() {
+    let fixture = Fixture::standard();
+    for dir in ["a", "b"] {
+        fixture.root_in(dir, [("acme/net", "")]);
+    }
+    lock(&fixture, &["-r"]).expect_code(0);
+    let remove = |file| std::fs::remove_file(fixture.cx.work_dir().join(file)).unwrap();
+
+    remove("b/main.tf");
+    let stderr = lock(&fixture, &["-r"]).expect_code(1).stderr;
+    assert!(stderr.contains("delete the leftover `b"), "{stderr}");
+
+    remove("b/.terraform.lock.hcl");
+    lock(&fixture, &["-r", "--check"]).expect_code(0);
+}
