@@ -182,6 +182,7 @@ impl ErrorReport {
             | ReasonKind::NotInstalled
             | ReasonKind::ChangedModule
             | ReasonKind::Denied
+            | ReasonKind::Contradiction(_)
             | ReasonKind::MissingPlatform => {
                 let is_shared =
                     errors.iter().all(|error| Self::new(error).problems == first.problems);

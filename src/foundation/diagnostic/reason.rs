@@ -25,6 +25,8 @@ pub enum ReasonKind {
     Denied,
     /// A release has no package for a platform.
     MissingPlatform,
+    /// The constraints on this provider exclude each other.
+    Contradiction(String),
     /// This host is unreachable, or refuses the credentials.
     Host(String),
     /// A call of the module `package` has failed with `error`.

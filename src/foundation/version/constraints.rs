@@ -96,19 +96,32 @@ impl VersionConstraints {
 
     /// Whether any version above `version` is allowed, published or not.
     pub fn allows_newer_than(&self, version: &Version) -> bool {
-        // The lowest such version is a boundary, or follows one.
+        let candidates = self.lowest_candidates(version);
+        self.matching(&candidates, Prereleases::ExactOnly).any(|allowed| allowed > version)
+    }
+
+    /// Whether the terms exclude each other, whatever is published.
+    pub fn is_contradictory(&self) -> bool {
+        !self.lowest_candidates(&Version::new(0, 0, 0)).iter().any(|version| {
+            self.allows(version, Prereleases::ExactOnly) || self.rejects_only_as_zero(version)
+        })
+    }
+
+    /// Includes the lowest allowed version above `version`, which is a boundary or follows one.
+    fn lowest_candidates(&self, version: &Version) -> Vec<Version> {
         let mut candidates: Vec<_> = self.terms.iter().map(Constraint::boundary).collect();
         candidates.push(version.clone());
 
         for [major, minor, patch] in candidates.iter().map(Version::numbers).collect::<Vec<_>>() {
             candidates.extend([
+                Version::new(major, minor, patch),
                 Version::new(major, minor, patch.saturating_add(1)),
                 Version::new(major, minor.saturating_add(1), 0),
                 Version::new(major.saturating_add(1), 0, 0),
             ]);
         }
 
-        self.matching(&candidates, Prereleases::ExactOnly).any(|allowed| allowed > version)
+        candidates
     }
 
     /// Whether `version` is 0.0.0, and only that keeps it from being allowed.

@@ -3,7 +3,7 @@
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::report::{Reporter, Summary, outdated_lock_error, update_locks_hint};
 
-use crate::resolve::{LockDiff, ResolvedRoot, UnusedEntries, lock_again};
+use crate::resolve::{LockDiff, ResolvedRoot, UnusedEntries, contradiction_error, lock_again};
 use crate::roots::RootContext;
 
 /// Fails unless the diff of `resolved` is empty, which needs no request. `modules` are the results
@@ -18,6 +18,15 @@ pub(super) fn ensure_locks_current(
     let mut diff = LockDiff::new(resolved, unused);
     diff.keep_and_note_overridden_calls(resolved, reporter);
     diff.providers.retain(|(addr, _)| !root.dev_overrides.contains_key(addr));
+
+    for (addr, constraints) in resolved.constraints() {
+        if diff.providers.iter().any(|(changed, _)| changed == addr)
+            && constraints.is_contradictory()
+        {
+            let graph = &resolved.required().graph;
+            return Err(contradiction_error(graph, addr, constraints, root.module.tool));
+        }
+    }
 
     // If a module has failed, its error is more useful than one about a leftover lock entry.
     if !modules.errors().all(Diagnostic::is_outdated_lock) {

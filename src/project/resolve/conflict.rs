@@ -4,10 +4,39 @@ use std::collections::BTreeSet;
 
 use provender_configuration::DependencyGraph;
 use provender_foundation::address::{ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, Problems, hint};
+use provender_foundation::diagnostic::{
+    Diagnostic, ExitCode, Fact, Location, Problems, ReasonKind, hint,
+};
+use provender_foundation::version::VersionConstraints;
 
 /// The maximum number of constraints that an error lists.
 const MAX_LISTED: usize = 10;
+
+/// The error for `constraints` on `addr` that exclude each other, which no lock file can repair.
+pub(crate) fn contradiction_error(
+    graph: &DependencyGraph,
+    addr: &ProviderAddr,
+    constraints: &VersionConstraints,
+    tool: Tool,
+) -> Diagnostic {
+    let dependents =
+        graph.dependents(addr).filter(|(_, provider)| !provider.constraints.is_empty());
+    let facts = dependents.map(|(key, provider)| {
+        let location = &provider.location;
+        let place = if DependencyGraph::is_downloaded(location) {
+            format!("module `{key}`")
+        } else {
+            Location::new(&location.file, location.line).to_string()
+        };
+        Fact::new(format!("`{}`", provider.constraints), "is required in").object(place)
+    });
+
+    let error = ExitCode::NotFound
+        .error(format!("no version of `{addr}` matches `{constraints}`"))
+        .hint("edit the constraints, or the versions of their modules, so that they agree");
+    explain_conflict(error, graph, addr, tool)
+        .with_reason(ReasonKind::Contradiction(addr.to_string()).with(facts))
+}
 
 /// Adds the constraints on `addr` to `error`, each with its module, file and line. A single one in
 /// the root module needs no explanation.

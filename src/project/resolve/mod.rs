@@ -28,6 +28,7 @@ mod root_files;
 mod supplier;
 mod unused;
 
+pub(crate) use conflict::contradiction_error;
 pub use diff::UnusedEntries;
 pub(crate) use diff::{LockDiff, ModuleChange, ProviderChange};
 pub(crate) use driver::{Batch, RootDriver};

@@ -17,7 +17,7 @@ use provender_packages::report::{outdated_lock_error, provider_span, update_lock
 use provender_protocols::registry::AvailableVersions;
 use provender_settings::ReleaseRules;
 
-use crate::resolve::conflict::explain_conflict;
+use crate::resolve::conflict::{contradiction_error, explain_conflict};
 use crate::resolve::diff::ProviderChange;
 use crate::resolve::pins::{Pins, RejectedVersions};
 use crate::resolve::resolved::{ProviderConstraints, ResolvedRoot, SelectedProviders};
@@ -352,7 +352,12 @@ impl VersionQuery<'_> {
         if self.constraints.matching(versions, Prereleases::ExactOnly).next().is_some() {
             return error;
         }
-        explain_conflict(error, self.graph, self.addr, self.root.module.tool)
+
+        let tool = self.root.module.tool;
+        if self.constraints.is_contradictory() {
+            return contradiction_error(self.graph, self.addr, self.constraints, tool);
+        }
+        explain_conflict(error, self.graph, self.addr, tool)
     }
 
     /// Adds where a provider that does not exist is required, which may be a typo.

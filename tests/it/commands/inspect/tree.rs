@@ -158,7 +158,7 @@ fn conflict_names_each_constraint_with_its_module_and_line() {
       the root module requires `>= 2.0.0` (main.tf:3)
       module `a.far` from `registry.example.test/acme/far/any` 1.0.0 requires `< 2.0.0` (<package>/versions.tf:3)
 
-    hint: the newest version is 2.0.0; run `provender versions registry.example.test/acme/net` to list all versions
+    hint: edit the constraints, or the versions of their modules, so that they agree
     hint: run `provender tree --invert registry.example.test/acme/net` to see all modules that require it
     ");
 

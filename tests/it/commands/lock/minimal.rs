@@ -4,6 +4,7 @@ use super::modules::{lock, locked_value, publish_versions};
 use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::commands::install::modules::{far, registry_with_modules};
 use crate::commands::module_fixture::ModuleFixture;
+use crate::support::module::call;
 use crate::support::repository::git;
 
 /// A root module that has locked `acme/net` at `version`, and now has `constraint`.
@@ -158,4 +159,25 @@ fn leftover_lock_file_of_a_removed_root_module_is_named() {
 
     remove("b/.terraform.lock.hcl");
     lock(&fixture, &["-r", "--check"]).expect_code(0);
+}
+
+#[test]
+fn constraints_that_exclude_each_other_are_one_error_with_their_files() {
+    let fixture = Fixture::standard();
+    fixture.root_in("shared", [("acme/net", "")]);
+    for dir in ["a", "b"] {
+        fixture.root_in(dir, [("acme/net", "~> 1.0")]);
+        fixture.cx.write(&format!("{dir}/call.tf"), call(dir, "../shared"));
+    }
+    lock(&fixture, &["-r"]).expect_code(0);
+    fixture.root_in("shared", [("acme/net", "~> 2.0")]);
+
+    for line in ["lock --check", "lock", "lock --allow-downgrade", "install --locked"] {
+        let outcome = fixture.cx.run(line.split(' ').chain(["-r", "--platform", LINUX]));
+
+        let stderr = outcome.expect_code(12).stderr;
+        assert_eq!(stderr.matches("error:").count(), 1, "{line}: {stderr}");
+        assert_eq!(stderr.matches("main.tf:3").count(), 3, "{line}: {stderr}");
+        assert!(!stderr.contains("downgrade"), "{line}: {stderr}");
+    }
 }
