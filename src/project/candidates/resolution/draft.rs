@@ -245,7 +245,12 @@ impl DraftReader<'_> {
         location: &Location,
         find: &dyn Fn(&str) -> Option<Range<usize>>,
     ) -> Constraint {
-        let explanation = self.resolved.required().graph.explain(key, text, location);
+        // Root modules call a shared file by different names, but it is one obstacle.
+        let explanation = if DependencyGraph::is_downloaded(location) || text.is_empty() {
+            self.resolved.required().graph.explain(key, text, location)
+        } else {
+            format!("`{}` requires `{text}`", Location::new(&location.file, location.line))
+        };
         let mut text = text.to_owned();
 
         let access = if DependencyGraph::is_downloaded(location) {

@@ -468,3 +468,17 @@ fn check_previews_and_fails_until_the_upgrade_is_done() {
     upgrade(&fixture, &[]).expect_code(0);
     upgrade(&fixture, &["--check"]).expect_code(0);
 }
+
+#[test]
+fn upper_bound_in_a_shared_file_is_reported_once() {
+    let fixture = Fixture::with_providers([net()]);
+    fixture.root_in("shared", [("acme/net", ">= 1.0, < 1.2")]);
+    for dir in ["a", "b"] {
+        fixture.cx.write(&format!("{dir}/main.tf"), call(dir, "../shared"));
+    }
+    fixture.run(["lock", "-r", "--platform", LINUX]).expect_code(0);
+
+    let stderr = upgrade(&fixture, &["-r"]).expect_code(0).stderr;
+
+    assert_eq!(stderr.matches("is held back").count(), 1, "{stderr}");
+}
