@@ -16,7 +16,7 @@ use futures_util::{StreamExt, stream};
 use provender_configuration::lockfile::{Locks, ProviderLock};
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::archive::{DirectoryHashError, hash_directory};
-use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, hint, with_causes};
+use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, with_causes};
 use provender_foundation::fs;
 use provender_foundation::fs::{FileFingerprint, RootedPath};
 use provender_foundation::hash::{HashScheme, PackageHash};
@@ -36,7 +36,7 @@ use crate::roots::{RootContext, root_requirements};
 use crate::verify::lock_file::{
     LockFileLocation, ParsedLockFile, comparable_hashes, format_hashes,
 };
-use crate::verify::modules::verify_modules;
+use crate::verify::modules::{then_install, verify_modules};
 use crate::verify::registry_hashes::hash_package;
 
 /// The root modules whose installed packages to verify.
@@ -166,7 +166,7 @@ impl RequiredProviders {
     }
 
     /// Fails if the constraints exclude a locked version, which the tools then refuse to run.
-    fn check(&self, locks: &Locks) -> Result<(), Diagnostic> {
+    fn check(&self, root: &RootContext<'_>, locks: &Locks) -> Result<(), Diagnostic> {
         let mut problems = Vec::new();
         let mut facts = Vec::new();
         let mut needs_downgrade = false;
@@ -189,8 +189,7 @@ impl RequiredProviders {
         if problems.is_empty() {
             return Ok(());
         }
-        let hint =
-            update_locks_hint(lock_again(needs_downgrade)).and(hint!("then run ", ["install"]));
+        let hint = update_locks_hint(lock_again(needs_downgrade)).and(then_install(&root.module));
         Err(outdated_lock_error(problems.join("; "), facts).hint(hint))
     }
 }
@@ -245,7 +244,7 @@ fn plan_checks(
         findings.extend(addrs.map(unlocked_finding));
     }
 
-    let failure = lock.locks.as_ref().and_then(|locks| required.check(locks).err());
+    let failure = lock.locks.as_ref().and_then(|locks| required.check(root, locks).err());
     let findings = findings.into_iter().map(|finding| lock.label(finding));
     Ok(CheckPlan { checks, findings: findings.chain(lock.findings.clone()).collect(), failure })
 }

@@ -20,7 +20,9 @@ use provender_configuration::lockfile::{LockFileError, LockedModule, ModuleLock}
 use provender_configuration::{RootModule, TreeModule, UnresolvedCall};
 use provender_foundation::address::{CallKey, ModuleSource};
 use provender_foundation::archive::hash_module;
-use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, UserDisplay, with_causes};
+use provender_foundation::diagnostic::{
+    Classify, Diagnostic, ExitCode, Hint, UserDisplay, hint, with_causes,
+};
 use provender_foundation::secret::redact_url;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
@@ -36,6 +38,8 @@ use provender_packages::report::{
 use crate::roots::RootContext;
 use crate::verify::lock_file::parse_finding;
 
+/// Only Terragrunt updates the configuration in a working copy.
+const INIT_UNIT: &str = "`provender exec -- terragrunt init` in the unit";
 const WRONG_DIRECTORY: &str = "`modules.json` points to another directory";
 
 /// The results for the modules of one root module.
@@ -80,6 +84,9 @@ pub(crate) async fn verify_modules(
             {
                 verified.failures.push(error);
             }
+            if root.is_unit() {
+                explain_old_working_copy(root, &lock, &mut verified.findings);
+            }
             verified.failures.extend(Box::pin(check_unit_values(root, finder)).await.err());
         }
         (Err(LockFileError::Invalid { path, source, .. }), _) => {
@@ -90,6 +97,30 @@ pub(crate) async fn verify_modules(
     }
 
     verified.label(context.name.as_deref())
+}
+
+/// Corrects the findings about calls that match `lock` in `unit`, but not in its working copy.
+fn explain_old_working_copy(unit: &RootModule, lock: &ModuleLock, findings: &mut [Finding]) {
+    for finding in findings.iter_mut().filter(|finding| finding.kind == FindingKind::Unlocked) {
+        let is_locked = |call: &UnresolvedCall| {
+            finding.subject.module_key().is_some_and(|key| key == call.key.as_str())
+                && find_lock_gap(lock, call).is_none()
+        };
+
+        if start_walk(unit).is_ok_and(|mut walk| walk.advance().iter().any(is_locked)) {
+            finding.explanation = Some("the working copy is older than the unit".to_owned());
+            finding.hint = Some(format!("run {INIT_UNIT}").into());
+        }
+    }
+}
+
+/// The step after `lock` that installs the locked packages of `root`.
+pub(super) fn then_install(root: &RootModule) -> Hint {
+    if root.is_unit() {
+        format!("then run {INIT_UNIT}").into()
+    } else {
+        hint!("then run ", ["install"])
+    }
 }
 
 /// Fails if a value that the lock does not show selects another package as the source of a unit.

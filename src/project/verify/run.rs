@@ -5,7 +5,9 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::thread;
 
-use provender_configuration::{ToolChoice, find_backend_host, find_declared_backend_host};
+use provender_configuration::{
+    RootModule, ToolChoice, find_backend_host, find_declared_backend_host,
+};
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{CommandLine, Diagnostic, Hint, hint};
 use provender_packages::context::{Purpose, RunContext};
@@ -19,6 +21,7 @@ use crate::roots::RootSources;
 use crate::verify::installed::{VerifyInstalledRequest, verify_installed};
 use crate::verify::lock_file::LockFileLocation;
 use crate::verify::lock_file_set::VerifyLocksRequest;
+use crate::verify::modules::then_install;
 use crate::verify::registry::{PublishedProviders, VerifyPublishedRequest, verify_published};
 use crate::verify::repair::Reinstaller;
 use crate::verify::targets::{PublishedTargets, VerifyRoot, named_roots};
@@ -85,7 +88,10 @@ async fn check_and_fix(
     }
 
     for finding in &mut report.findings {
-        finding.hint = repair_hint(finding.kind);
+        let root = roots.iter().find(|(name, _)| *name == finding.lock_name);
+        if let (None, Some((_, root))) = (&finding.hint, root) {
+            finding.hint = repair_hint(finding.kind, root);
+        }
     }
 
     let has_missing = report.remaining().any(|finding| finding.kind == FindingKind::Missing);
@@ -94,10 +100,10 @@ async fn check_and_fix(
 }
 
 /// The commands that repair a problem of this kind in an installation, if any do.
-fn repair_hint(kind: FindingKind) -> Option<Hint> {
+fn repair_hint(kind: FindingKind, root: &RootModule) -> Option<Hint> {
     if kind == FindingKind::Unlocked {
         let lock = update_locks_hint(CommandLine::repair("lock"));
-        return Some(lock.and(hint!("then run ", ["install"])));
+        return Some(lock.and(then_install(root)));
     }
 
     let fix = CommandLine::repair("verify").arg("--fix");
@@ -106,6 +112,10 @@ fn repair_hint(kind: FindingKind) -> Option<Hint> {
 }
 
 fn has_installed_packages((_, root): &VerifyRoot) -> bool {
+    if root.is_unit() {
+        return root.working_copy().is_some();
+    }
+
     ["providers", "modules"].iter().any(|dir| root.data_dir.join(dir).unchecked().exists())
 }
 

@@ -4,7 +4,7 @@
 //! that several root modules or module calls have is shown once.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::diagnostic::UserDisplay;
@@ -185,11 +185,22 @@ fn subject_cells(finding: &Finding) -> [String; 3] {
         .map(Option::unwrap_or_default)
 }
 
-/// The path of a finding, relative to its root module if the finding names one.
-fn path_in_root(finding: &Finding) -> Option<&Path> {
+/// The path of a finding, relative to its root module if the finding names one. The hashes in the
+/// path of a working copy become `*`, so that units can share a row.
+fn path_in_root(finding: &Finding) -> Option<PathBuf> {
     let path = finding.path.as_deref()?;
     let root = finding.lock_name.as_deref().and_then(root_module_dir);
-    Some(root.and_then(|root| path.strip_prefix(root).ok()).unwrap_or(path))
+    let Some(path) = root.and_then(|root| path.strip_prefix(root).ok()) else {
+        return Some(path.to_owned());
+    };
+
+    let mut names: Vec<_> = path.iter().collect();
+    if path.starts_with(".terragrunt-cache")
+        && let Some(hashes) = names.get_mut(1..3)
+    {
+        hashes.fill("*".as_ref());
+    }
+    Some(names.into_iter().collect())
 }
 
 impl FindingGroup<'_> {

@@ -8,8 +8,11 @@ use insta::assert_snapshot;
 use super::{LOCK, init_repository, run, versions};
 use crate::commands::exec::write_program;
 use crate::commands::fixture::Fixture;
+use crate::commands::install::modules::{far, registry_with_modules};
+use crate::commands::upgrade::publish_module;
 
 const UNIT: &str = "prod/.terragrunt-stack/eu/.terragrunt-stack/app";
+const COPY: &str = "prod/.terragrunt-stack/eu/.terragrunt-stack/app/.terragrunt-cache/x/y";
 const KEPT: &str = "prod/.provender-locks/eu/app";
 
 fn member(kind: &str, path: &str) -> String {
@@ -203,4 +206,59 @@ fn upgrade_of_several_units_prints_one_note_about_their_copies() {
 
     let expected = "note: updated the versions in 2 units' copies of lock files\n";
     assert_eq!(run_with("", "upgrade -r"), expected);
+}
+
+/// A generated and locked unit that calls `acme/far/any` 1.0.0, with an initialized working copy.
+fn initialized_unit() -> Fixture {
+    let mut fixture = registry_with_modules();
+    init_repository(&mut fixture, ".terragrunt-stack\n");
+    publish_module(&fixture, "far", &[("1.0.0", "# one"), ("2.0.0", "# two")]);
+    write_program(&fixture, "bin/tofu", "true");
+
+    fixture.cx.write("prod/terragrunt.stack.hcl", member("stack", "eu"));
+    generate(&fixture, "");
+    fixture.cx.write(&format!("{COPY}/terragrunt.hcl"), "");
+    fixture.root_in(COPY, [("acme/net", "")]);
+    for dir in [UNIT, COPY] {
+        call_far(&fixture, dir, "1.0.0");
+    }
+
+    run(&fixture, "lock -r").expect_code(0);
+    assert_eq!(run_in_copy(&fixture, "init"), "");
+    fixture
+}
+
+fn call_far(fixture: &Fixture, dir: &str, version: &str) {
+    let call = far().replace('}', &format!("  version = \"{version}\"\n}}"));
+    fixture.cx.write(&format!("{dir}/call.tf"), call);
+}
+
+/// Returns what the shim prints.
+fn run_in_copy(fixture: &Fixture, command: &str) -> String {
+    run(fixture, &format!("exec -- tofu -chdir={COPY} {command}")).expect_code(0).stderr
+}
+
+#[test]
+fn working_copy_from_before_an_upgrade_is_repaired_by_init() {
+    let fixture = initialized_unit();
+    call_far(&fixture, UNIT, "2.0.0");
+    run(&fixture, "lock -r").expect_code(0);
+
+    let stderr = run(&fixture, "verify -r").expect_code(11).stderr;
+    assert!(stderr.contains("hint: run `provender exec -- terragrunt init`"), "{stderr}");
+
+    call_far(&fixture, COPY, "2.0.0");
+    run_in_copy(&fixture, "init");
+    run(&fixture, "verify -r").expect_code(0);
+}
+
+#[test]
+fn provider_that_a_working_copy_lacks_is_listed() {
+    let fixture = initialized_unit();
+    fs::remove_dir_all(fixture.cx.work_dir().join(COPY).join(".terraform/providers")).unwrap();
+
+    let outcome = run(&fixture, "verify -r");
+
+    assert!(outcome.stdout.contains(".terragrunt-cache/*/*/.terraform"), "{outcome}");
+    assert!(!outcome.stderr.contains("nothing is installed"), "{outcome}");
 }
