@@ -7,7 +7,7 @@ use provender_configuration::{
     ModuleWalk, PartKind, RootKind, RootModule, data_dir, find_backend_host,
 };
 use provender_foundation::address::{CallKey, Platform};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, HintTarget, hint, with_causes};
 use provender_foundation::fs::RootedPath;
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::{
@@ -79,6 +79,8 @@ struct CallInstaller<'a> {
     context: RunContext<'a>,
     call: &'a ToolCall,
     root: RootModule,
+    /// The Terragrunt unit that `root` belongs to.
+    unit: Option<HintTarget>,
     /// `None` if it locks nothing.
     module_lock: Option<ModuleLock>,
     progress: ShimProgress,
@@ -191,7 +193,16 @@ impl<'a> CallInstaller<'a> {
         }
 
         let module_lock = read_module_lock(&root)?.filter(|lock| !lock.calls.is_empty());
-        Ok(Self { context, call, root, module_lock, progress })
+        let unit = unit.map(|unit| HintTarget::Named(vec![unit.dir.display().to_string()]));
+        Ok(Self { context, call, root, unit, module_lock, progress })
+    }
+
+    /// Makes the commands in `hint` name the unit, since Terragrunt may have started elsewhere.
+    fn for_unit(&self, hint: Hint) -> Hint {
+        match &self.unit {
+            Some(unit) => hint.for_roots(unit),
+            None => hint,
+        }
     }
 
     async fn install(&self) -> Result<NextStep, Diagnostic> {
@@ -227,6 +238,13 @@ impl<'a> CallInstaller<'a> {
             if !modules.outdated.is_empty() && !errors.is_empty() {
                 return Ok(NextStep::Stop(errors));
             }
+        }
+
+        for key in &modules.unmatched {
+            let lock = self.for_unit(hint!("run ", ["lock"]));
+            tracing::warn!(
+                "module `{key}` runs unlocked, because its lock entry does not match the call; {lock}"
+            );
         }
 
         let mut hint: Hint =
@@ -522,12 +540,11 @@ impl<'a> CallInstaller<'a> {
         let fetcher = clients.fetcher(&*reporter, cache.as_ref());
         let result = install_roots(&fetcher, &request).await.remove(0);
 
-        if pass.lock_mode == LockMode::Keep
-            && self.root.lock_files.modules.exists()
+        if self.root.lock_files.modules.exists()
             && let Ok(summary) = &result
             && summary.modules.iter().any(|module| module.is_unlocked)
         {
-            reporter.note(&unlocked_modules_note().to_string());
+            context.note(&self.for_unit(unlocked_modules_note()).to_string());
         }
         Ok(result)
     }

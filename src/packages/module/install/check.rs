@@ -32,6 +32,8 @@ pub struct ModuleCheck {
     pub failures: Vec<Diagnostic>,
     /// One line for each module whose changed files stay.
     pub warnings: Vec<String>,
+    /// The calls that no longer match their lock entries, and so are not compared with them.
+    pub unmatched: Vec<CallKey>,
     /// The modules in locked and pinned packages.
     modules: Vec<CheckedModule>,
     /// The root module, and the modules that it calls by path.
@@ -231,6 +233,10 @@ impl TreeChecker<'_> {
         let lock = tree.finder.lock;
         let resolver = tree.finder.fetcher.resolver();
         let locked = find_lock_entry(lock, call).filter(|entry| pins_package(entry, &call.source));
+
+        if locked.is_none() && lock.calls.contains_key(&call.key) {
+            self.result.unmatched.push(call.key.clone());
+        }
 
         let state = match locked {
             None => tree.check_unlocked(call, &tree.manifest).await,

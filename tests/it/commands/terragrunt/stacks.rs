@@ -262,3 +262,21 @@ fn provider_that_a_working_copy_lacks_is_listed() {
     assert!(outcome.stdout.contains(".terragrunt-cache/*/*/.terraform"), "{outcome}");
     assert!(!outcome.stderr.contains("nothing is installed"), "{outcome}");
 }
+
+#[test]
+fn shim_says_that_a_call_no_longer_matches_its_lock_entry() {
+    let fixture = initialized_unit();
+    for dir in [UNIT, COPY] {
+        call_far(&fixture, dir, "2.0.0");
+    }
+
+    for (command, text) in
+        [("init", "not locked"), ("init -upgrade", "not locked"), ("plan", "`far` runs unlocked")]
+    {
+        let stderr = run_in_copy(&fixture, command);
+        assert!(stderr.contains(text) && stderr.contains("lock --root "), "{command}: {stderr}");
+    }
+
+    run(&fixture, &format!("lock --root {UNIT}")).expect_code(0);
+    assert_eq!(run_in_copy(&fixture, "plan"), "");
+}
