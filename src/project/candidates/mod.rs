@@ -34,7 +34,7 @@ pub use choice::{HeldBack, Obstacle};
 pub use dependency::Goal;
 pub use files::EditedFile;
 pub use goals::UpgradeGoals;
-pub(crate) use other_roots::OtherRoots;
+pub(crate) use other_roots::{OtherRoot, OtherRoots};
 pub(crate) use planner::{Planner, UpgradePlan, UpgradeRequest};
 pub use release::{Package, Release};
 pub use report::Candidates;

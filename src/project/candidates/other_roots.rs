@@ -13,12 +13,18 @@ use provender_packages::module::start_walk;
 /// The root modules of the repository that are not in the run.
 #[derive(Debug, Default)]
 pub(crate) struct OtherRoots {
-    /// Each root module with its name.
-    pub(crate) roots: Vec<(String, RootModule)>,
-    /// Tells the user how to include these root modules in the upgrade.
-    pub(crate) hint: String,
+    pub(crate) roots: Vec<OtherRoot>,
     /// The directories that any other directory of the repository calls, without links.
     pub(crate) called_dirs: BTreeSet<PathBuf>,
+}
+
+/// A root module whose files an upgrade must not edit.
+#[derive(Debug)]
+pub(crate) struct OtherRoot {
+    pub(crate) name: String,
+    pub(crate) module: RootModule,
+    /// Tells the user how to include it in the upgrade.
+    pub(crate) hint: &'static str,
 }
 
 /// The files that must not be edited, by their paths without links, each with the reason.
@@ -79,11 +85,9 @@ impl<'r> ProtectedFiles<'r> {
     /// Why `file` must not be edited. Blocks.
     pub(super) fn reason(&self, file: &Path) -> Option<&String> {
         let used_by_others = self.used_by_others.get_or_init(|| {
-            let OtherRoots { roots, hint, .. } = self.others();
-
             let mut files = BTreeMap::new();
-            for (name, root) in roots {
-                for file in used_files(root) {
+            for OtherRoot { name, module, hint } in &self.others().roots {
+                for file in used_files(module) {
                     let reason = |file: &PathBuf| format!("{}; {hint}", describe_use(name, file));
                     files.entry(file).or_insert_with_key(reason);
                 }

@@ -1,12 +1,15 @@
 //! Finds the root modules that are in the repository of a run, but not in the run.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
-use provender_configuration::{RootModuleSearch, RootSearchError, data_dir, find_root_modules};
+use provender_configuration::{
+    RootModule, RootModuleSearch, RootSearchError, data_dir, find_root_modules,
+};
 use provender_foundation::fs;
 use provender_packages::context::RunContext;
 
-use crate::candidates::OtherRoots;
+use crate::candidates::{OtherRoot, OtherRoots};
 use crate::roots::root_context::RootContext;
 
 /// The root modules in the repository of `roots`, besides these. Blocks.
@@ -48,10 +51,39 @@ pub(crate) fn find_other_roots(context: &RunContext<'_>, roots: &[RootContext<'_
     let in_run: BTreeSet<_> =
         roots.iter().filter_map(|root| fs::canonicalize(&root.module.dir).ok()).collect();
     let others = found.roots.into_iter().filter(|root| !in_run.contains(&root.dir));
-    let others = others.map(|root| (root.name, context.root_module(root.dir, root.tool)));
+    let others = others.filter_map(|root| {
+        let module = context.root_module(root.dir, root.tool);
+        let hint = inclusion_hint(context, &module, top)?;
+        Some(OtherRoot { name: root.name, module, hint })
+    });
 
-    let condition = if settings.excluded.is_empty() { "" } else { " without excluding it" };
-    let hint =
-        format!("run `provender upgrade --recursive` at the top of the repository{condition}");
-    OtherRoots { roots: others.collect(), hint, called_dirs: found.called_dirs }
+    OtherRoots { roots: others.collect(), called_dirs: found.called_dirs }
+}
+
+/// How to include `root` in an upgrade. `None` if a project file excludes it and it has no lock
+/// files that an edit could make outdated. Those of a unit may be elsewhere.
+fn inclusion_hint(context: &RunContext<'_>, root: &RootModule, top: &Path) -> Option<&'static str> {
+    let mut dirs = root.dir.ancestors().take_while(|dir| *dir != top);
+
+    if !dirs.any(|dir| is_excluded_by_project(context, dir)) {
+        Some(if context.settings.exclude_option.is_empty() {
+            "repeat the command with `--recursive` at the top of the repository"
+        } else {
+            "repeat the command at the top of the repository, without `--exclude`"
+        })
+    } else if root.is_unit() {
+        Some("remove it from `exclude` in the project file")
+    } else if root.lock_files.any_exists() {
+        Some("remove it from `exclude` in the project file, or delete its lock files")
+    } else {
+        None
+    }
+}
+
+fn is_excluded_by_project(context: &RunContext<'_>, dir: &Path) -> bool {
+    let Some((parent, name)) = dir.parent().zip(dir.file_name()) else { return false };
+
+    context.settings.project_files.for_dir(parent).is_ok_and(|project| {
+        project.excluded(parent).iter().any(|pattern| pattern.matches(Path::new(name)))
+    })
 }

@@ -482,3 +482,21 @@ fn upper_bound_in_a_shared_file_is_reported_once() {
 
     assert_eq!(stderr.matches("is held back").count(), 1, "{stderr}");
 }
+
+#[test]
+fn excluded_example_holds_its_module_back_only_with_a_lock_file() {
+    let fixture = Fixture::standard();
+    fixture.cx.write(".git/HEAD", "");
+    fixture.cx.write("provender.hcl", "exclude = [\"examples\"]\n");
+    fixture.root([("acme/net", "~> 1.0")]);
+    fixture.cx.write("examples/a/main.tf", call("it", "../.."));
+    fixture.backend_in("examples/a");
+    fixture.run(["lock", "--root", ".", "examples/a", "--platform", LINUX]).expect_code(0);
+
+    let stderr = upgrade(&fixture, &["--major"]).expect_code(0).stderr;
+    assert!(stderr.contains("or delete its lock files"), "{stderr}");
+
+    std::fs::remove_file(fixture.cx.work_dir().join("examples/a").join(LOCK)).unwrap();
+    upgrade(&fixture, &["--major"]).expect_code(0);
+    assert!(is_locked(&fixture, ".", "2.0.0"));
+}

@@ -95,7 +95,7 @@ fn file_of_a_root_module_outside_the_run_is_not_edited() {
 
     for options in [&["-C", "dev"][..], &["--recursive", "--exclude", "prod"]] {
         let result = upgrade_as_announced(&fixture, options);
-        assert!(result.contains("module `prod`; run `provender upgrade --recursive`"), "{result}");
+        assert!(result.contains("module `prod`; repeat the command"), "{result}");
         assert_eq!(fixture.cx.read("shared/main.tf"), far("\"1.0.0\""));
         assert!(is_locked(&fixture, "dev", "1.2.0"));
     }
