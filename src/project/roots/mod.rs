@@ -52,7 +52,8 @@ pub(crate) use root_state::{RootCommand, RootOptions, RootState, warn_about_writ
 pub use scope::DependencyScope;
 pub(crate) use search::discover_root_modules;
 pub(crate) use selection::{
-    SearchMode, SelectedRoots, add_named_roots, list_directories, select_root_modules,
+    SearchMode, SelectedRoots, add_named_roots, check_generating_stacks, list_directories,
+    select_root_modules,
 };
 pub use selection::{add_root_dirs, directory_hint, reject_directories};
 pub(crate) use sources::RootSources;

@@ -203,7 +203,7 @@ pub fn add_root_dirs(
 }
 
 /// Warns about the changed stacks that have generated any of `dirs`, as a search would.
-fn check_generating_stacks(context: &RunContext<'_>, dirs: &[PathBuf]) {
+pub(crate) fn check_generating_stacks(context: &RunContext<'_>, dirs: &[PathBuf]) {
     let real: Vec<_> =
         dirs.iter().flat_map(|dir| fs::canonicalize(context.resolve_path(dir))).collect();
     let stacks: BTreeSet<_> = real.iter().flat_map(|dir| generating_stacks(dir)).collect();

@@ -280,3 +280,14 @@ fn shim_says_that_a_call_no_longer_matches_its_lock_entry() {
     run(&fixture, &format!("lock --root {UNIT}")).expect_code(0);
     assert_eq!(run_in_copy(&fixture, "plan"), "");
 }
+
+#[test]
+fn shim_warns_about_a_changed_stack() {
+    let fixture = initialized_unit();
+    fixture.cx.write("prod/terragrunt.stack.hcl", member("stack", "eu") + &member("unit", "db"));
+
+    for command in ["init", "plan"] {
+        let stderr = run_in_copy(&fixture, command);
+        assert!(stderr.contains("has changed since it was generated"), "{command}: {stderr}");
+    }
+}
