@@ -5,8 +5,10 @@ use std::{io, process};
 
 use clap::CommandFactory as _;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
+use url::Url;
 
 use provender_foundation::diagnostic::{ExitCode, Hint, hint};
+use provender_foundation::secret::register_path_tokens;
 
 use crate::compatibility::compat_hint;
 use crate::definition::{Cli, innermost_command};
@@ -30,6 +32,10 @@ pub(super) fn report_usage(args: &[OsString], error: clap::Error) -> process::Ex
         remove_escape_tip(&mut error);
     }
     suggest_whole_commands(&mut error, &command);
+
+    // A misplaced argument may be the URL of a mirror.
+    let urls = args.iter().filter_map(|arg| Url::parse(arg.to_str()?).ok());
+    urls.filter(Url::has_host).for_each(|url| register_path_tokens(&url));
 
     let format = requested_format(args);
     let hint = compat_hint(args);

@@ -7,7 +7,7 @@ use url::Url;
 
 use provender_foundation::address::OciNameError;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use provender_foundation::secret::RedactedUrl;
+use provender_foundation::secret::{RedactedUrl, excerpt, register_path_tokens};
 use provender_protocols::bucket::{BucketLocation, BucketLocationError};
 use provender_protocols::http::is_https_or_loopback;
 use provender_protocols::oci::OciMirrorLocation;
@@ -75,8 +75,11 @@ fn parse_http_url(text: &str) -> Result<Url, Diagnostic> {
     let is_allowed =
         |url: &Url| matches!(url.scheme(), "http" | "https") && is_https_or_loopback(url);
 
-    let Some(mut url) = Url::parse(text).ok().filter(is_allowed) else {
-        let text: String = text.chars().take(MAX_SHOWN_LEN).collect();
+    // Messages name the mirror even if the run refuses it, or never contacts it.
+    let parsed = Url::parse(text).ok().inspect(register_path_tokens);
+
+    let Some(mut url) = parsed.filter(is_allowed) else {
+        let text = excerpt(text, MAX_SHOWN_LEN);
         return Err(ExitCode::Usage
             .error(format!("`{text}` is not the URL of a mirror"))
             .hint("use a directory, or a URL that starts with `https://`, `s3://`, `gs://`, `az://` or `oci://`"));

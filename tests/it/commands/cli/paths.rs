@@ -153,3 +153,24 @@ fn top_of_a_recursive_project_is_noted_as_the_only_directory() {
         assert_eq!(outcome.stderr.contains("covers only"), expected, "{line}\n{outcome}");
     }
 }
+
+#[test]
+fn refused_mirror_is_named_without_the_token_in_its_path() {
+    let token = "aB3xK9mQ7zR2wT5y";
+
+    for scheme in ["https", "http"] {
+        let mut fixture = three_roots();
+        let url = format!("{scheme}://m.test/{token}/p/");
+
+        let mut outcomes = Vec::new();
+        for command in ["mirror -r --to", "mirror ./a --to", "mirror prune -r --mirror", "verify"] {
+            outcomes.push(run(&fixture, &format!("{command} {url}")));
+        }
+        fixture.cx.env("PROVENDER_MIRROR", &url);
+        outcomes.push(run(&fixture, "mirror ./a"));
+
+        for outcome in outcomes {
+            assert!(outcome.code != 0 && !outcome.stderr.contains(token), "{outcome}");
+        }
+    }
+}
