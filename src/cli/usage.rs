@@ -38,6 +38,13 @@ pub(super) fn report_usage(args: &[OsString], error: clap::Error) -> process::Ex
     urls.filter(Url::has_host).for_each(|url| register_path_tokens(&url));
 
     let format = requested_format(args);
+    if command == "login" && may_repeat_token(args, &error) {
+        let failure = ExitCode::Usage
+            .error("`login` takes one host name, and reads a token only from standard input")
+            .hint("run `provender login HOST --token-stdin < FILE`");
+        return finish(&plain_printer(format), &command, Err(failure));
+    }
+
     let hint = compat_hint(args);
     let is_plain = args.iter().all(|arg| is_safe_line(&arg.to_string_lossy()));
     if format == Format::Text && hint.is_none() && is_plain {
@@ -47,6 +54,21 @@ pub(super) fn report_usage(args: &[OsString], error: clap::Error) -> process::Ex
     let hint = hint.unwrap_or_else(|| clap_hint(&error));
     let failure = ExitCode::Usage.error(clap_message(&error)).hint(hint);
     finish(&plain_printer(format), &command, Err(failure))
+}
+
+/// Whether the argument of `login` that `error` rejects may be a token.
+fn may_repeat_token(args: &[OsString], error: &clap::Error) -> bool {
+    let mut words = args.iter().map(|arg| arg.to_string_lossy());
+    let has_token_option = words.any(|word| word.starts_with('-') && word.contains("token"));
+    let rejected = error.get(ContextKind::InvalidArg).map(ToString::to_string).unwrap_or_default();
+
+    if rejected.starts_with("--") {
+        return error.kind() == ErrorKind::TooManyValues && rejected.contains("token");
+    }
+    if error.kind() == ErrorKind::UnknownArgument {
+        return has_token_option || !rejected.starts_with('-');
+    }
+    has_token_option && error.kind() == ErrorKind::ValueValidation
 }
 
 /// Removes clap's tip to write an unknown option after `--`, where it would be an address or a path.

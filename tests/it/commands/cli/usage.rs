@@ -179,3 +179,20 @@ fn missing_mirror_gets_a_hint() {
     hint: check the path; `provender mirror` creates it with the first package
     ");
 }
+
+#[test]
+fn token_among_the_arguments_of_login_is_not_repeated() {
+    let fixture = Fixture::standard();
+
+    for line in [
+        "login h.test --with-token s3cret",
+        "login h.test --with-token=s3cret",
+        "login h.test --token-stdin s3cret --json",
+        "login h.test -token-stdin=s3cret",
+        "login --with-token s3cret/+",
+        "login h.test s3cret",
+    ] {
+        let output = fixture.cx.run(line.split(' ')).expect_code(2).to_string();
+        assert!(output.contains("standard input") && !output.contains("s3cret"), "{output}");
+    }
+}
