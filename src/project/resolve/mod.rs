@@ -38,7 +38,9 @@ pub use needs::{NamedRoot, Needs, ProviderNeed, find_needs};
 pub use options::ModuleFiles;
 pub(crate) use options::ResolveOptions;
 pub(crate) use pins::{Pins, RejectedVersions, Unpinned};
-pub(crate) use providers::{ProviderSelection, lock_again, select_providers, source_version_error};
+pub(crate) use providers::{
+    ProviderSelection, downgrade_error, lock_again, select_providers, source_version_error,
+};
 pub use resolved::{CallPackage, ResolvedCall};
 pub(crate) use resolved::{ProviderConstraints, ResolvedRoot, RootLocks, SelectedProviders};
 pub(crate) use resolver::{Resolver, resolve_for_display};

@@ -177,6 +177,22 @@ pub(crate) fn lock_again(needs_downgrade: bool) -> CommandLine {
     if needs_downgrade { lock.flag("--allow-downgrade") } else { lock }
 }
 
+/// The error for `constraints` that would lower a provider from `locked` to `selected`.
+pub(crate) fn downgrade_error(
+    addr: &ProviderAddr,
+    constraints: &VersionConstraints,
+    locked: &Version,
+    selected: &Version,
+) -> Diagnostic {
+    let message = format!(
+        "the lock file selects `{addr}` {locked}, but only older versions match `{constraints}`"
+    );
+    let change = ProviderChange::Move { locked: locked.clone(), selected: selected.clone() };
+
+    let error = outdated_lock_error(message, vec![change.fact(addr, None)]);
+    error.hint(update_locks_hint(lock_again(true)))
+}
+
 /// The error for a version that the source of a unit locks, and that `cause` rules out.
 pub(crate) fn source_version_error(
     addr: &ProviderAddr,
@@ -313,12 +329,7 @@ impl VersionQuery<'_> {
         let version = candidates.select_newest(constraints).await?;
         match self.rejected {
             Some(rejected) if version < *rejected && self.policy == RejectedVersions::Raise => {
-                let message = format!(
-                    "the lock file selects `{addr}` {rejected}, but only older versions match `{constraints}`"
-                );
-                let change = ProviderChange::Move { locked: rejected.clone(), selected: version };
-                let error = outdated_lock_error(message, vec![change.fact(addr, None)]);
-                Err(error.hint(update_locks_hint(lock_again(true))))
+                Err(downgrade_error(addr, constraints, rejected, &version))
             }
             Some(_) | None => Ok(version),
         }

@@ -115,6 +115,7 @@ async fn upgrade_roots(
         }
 
         summary.failures.extend(plan.errors());
+        summary.failures.extend(plan.downgrade_errors());
         candidates.extend(plan.candidates());
         results.push(Ok(summary));
     }

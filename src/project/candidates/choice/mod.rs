@@ -14,11 +14,15 @@ use jiff::Timestamp;
 
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Problems, hint};
+use provender_foundation::version::Prereleases;
 
-use crate::candidates::dependency::{Access, Constraint, Dependency, Goal, UpgradeRule};
+use crate::candidates::dependency::{
+    Access, Constraint, Dependency, DependencyId, Goal, Requirement, UpgradeRule,
+};
 use crate::candidates::files::Edits;
 use crate::candidates::release::{Release, ReleaseKind};
 use crate::candidates::rewrite::{UpperBounds, rewrite_constraint};
+use crate::resolve::downgrade_error;
 
 /// Why a release cannot be taken.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -118,6 +122,23 @@ impl Choice {
     /// The chosen release, unless it is the current one.
     pub(super) fn new_release(&self) -> Option<&Release> {
         self.release.as_ref().filter(|release| !self.is_current(release))
+    }
+
+    /// The error for a provider that the user has not named, and whose constraints need an older
+    /// version than the locked one. As in `lock`, it keeps its entry.
+    pub(super) fn downgrade_error(&self) -> Option<Diagnostic> {
+        let dependency = &self.dependency;
+        let DependencyId::Provider(addr) = &dependency.id else { return None };
+        let locked = dependency.locked.as_ref()?.provider_version()?;
+        let selected = self.release.as_ref()?.provider_version()?;
+        if dependency.is_selected() || selected >= locked {
+            return None;
+        }
+
+        // A denied version has its own warning.
+        let Requirement::Provider(constraints) = dependency.requirement() else { return None };
+        let is_rejected = !constraints.allows(locked, Prereleases::ExactOnly);
+        is_rejected.then(|| downgrade_error(addr, &constraints, locked, selected))
     }
 
     /// Whether the dependency has versions, but none can be chosen.

@@ -115,6 +115,11 @@ impl<'r> UpgradePlan<'r> {
         self.failures.iter().cloned().chain(errors).collect()
     }
 
+    /// The errors for the providers that keep their entries because they would be downgraded.
+    pub(crate) fn downgrade_errors(&self) -> impl Iterator<Item = Diagnostic> {
+        self.choices.values().filter_map(Choice::downgrade_error).map(|error| self.in_root(error))
+    }
+
     /// Where the provider constraints are that an upgrade could change.
     pub(super) fn movable_provider_constraints(&self) -> impl Iterator<Item = &TextSpan> {
         let all = self.latest.dependencies.values();
@@ -179,6 +184,7 @@ impl<'r> UpgradePlan<'r> {
                 && let Some(version) = choice.release.as_ref().and_then(Release::provider_version)
                 && !self.unhashable.contains(addr)
                 && choice.dependency.error.is_none()
+                && choice.downgrade_error().is_none()
             {
                 versions.insert(addr.clone(), version.clone());
             }

@@ -188,3 +188,22 @@ fn hint_of_a_check_selects_the_same_root_modules() {
         assert!(outcome.stderr.contains(expected), "{outcome}");
     }
 }
+
+#[test]
+fn provider_that_is_not_named_is_not_downgraded() {
+    let dns = format!("{HOST}/acme/dns");
+
+    for lowered in ["1.1.0", "< 1.2"] {
+        let fixture = with_module("");
+        fixture.root([("acme/net", "1.2.0"), ("acme/dns", "1.0.0")]);
+        fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+        fixture.root([("acme/net", lowered), ("acme/dns", "1.0.0")]);
+
+        let outcome = upgrade(&fixture, &[&dns]).expect_code(11);
+        assert!(outcome.stderr.contains("`provender lock --allow-downgrade"), "{outcome}");
+        assert!(is_locked(&fixture, ".", "1.2.0"));
+
+        fixture.run(["lock", "--allow-downgrade", "--platform", LINUX]).expect_code(0);
+        upgrade(&fixture, &[&dns]).expect_code(0);
+    }
+}
