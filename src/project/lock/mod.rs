@@ -28,3 +28,4 @@ pub(crate) use plan::{LockPlan, apply_plans};
 pub(crate) use platforms::LockedPlatforms;
 pub(crate) use providers::hash_providers;
 pub use request::LockOptions;
+pub(crate) use run::unlocked_provider_errors;

@@ -169,7 +169,10 @@ fn plan<'r>(
 }
 
 /// The errors for the providers that only the tool can lock.
-fn unlocked_provider_errors(root: &RootContext<'_>, resolved: &ResolvedRoot) -> Vec<Diagnostic> {
+pub(crate) fn unlocked_provider_errors(
+    root: &RootContext<'_>,
+    resolved: &ResolvedRoot,
+) -> Vec<Diagnostic> {
     if let Some(error) = check_unit_is_locked(root, resolved) {
         return vec![error];
     }

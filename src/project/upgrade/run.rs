@@ -11,7 +11,7 @@ use provender_packages::provider::ProviderFetcher;
 use provender_packages::report::{Summary, WriteMode};
 
 use crate::candidates::{Planner, UpgradeGoals, UpgradeRequest};
-use crate::lock::{LockOptions, LockPlan, hash_providers};
+use crate::lock::{LockOptions, LockPlan, hash_providers, unlocked_provider_errors};
 use crate::resolve::{ModuleFiles, UnusedEntries};
 use crate::roots::{
     RootCommand, RootOptions, RootsSummary, SearchMode, SelectedRoots, find_other_roots,
@@ -153,10 +153,17 @@ async fn prepare_locks<'r>(
         let keep = plan.keep();
         let errors: Vec<_> = match result {
             Ok(resolved) if keep.errors(&resolved).is_empty() => {
-                let unused = UnusedEntries::RemoveIfSafe;
-                let lock = LockPlan::new(plan.root, resolved, unused, &keep, root_options);
-                locks.insert(index, lock);
-                continue;
+                let mut errors = unlocked_provider_errors(plan.root, &resolved);
+                if errors.is_empty() {
+                    let unused = UnusedEntries::RemoveIfSafe;
+                    let lock = LockPlan::new(plan.root, resolved, unused, &keep, root_options);
+                    locks.insert(index, lock);
+                    continue;
+                }
+
+                // The plan reports these already.
+                errors.retain(|error| !resolved.required().failures.contains(error));
+                errors.into_iter().map(|error| plan.in_root(error)).collect()
             }
             Ok(resolved) => keep
                 .errors(&resolved)

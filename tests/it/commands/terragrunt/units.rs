@@ -200,8 +200,10 @@ fn no_version_is_guessed_for_a_unit_that_cannot_be_read_completely() {
     let fixture = Fixture::standard();
     fixture.root_in("app", [("acme/net", "")]);
     write_unit(&fixture, "../app", UNKNOWN);
-    run(&fixture, &["lock"]).expect_code(11);
-    assert_eq!(names(&fixture, "unit"), ["terragrunt.hcl"]);
+    for command in ["lock", "upgrade"] {
+        run(&fixture, &[command]).expect_code(11);
+        assert_eq!(names(&fixture, "unit"), ["terragrunt.hcl"]);
+    }
 
     write_unit(&fixture, "${run_cmd(\"source\")}", "");
     let stderr = run(&fixture, &["lock", "--check"]).expect_code(11).stderr;
