@@ -38,6 +38,9 @@ pub struct ListedEntry {
     /// Only for a repository: see [`Contents::revisions`].
     #[serde(skip)]
     pub revisions: Vec<String>,
+    /// The same in a few words, e.g. `v1.0.0..v2.1.0`.
+    #[serde(skip)]
+    pub revision_summary: Option<String>,
     pub status: Status,
     /// The reason, if it is deprecated.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -139,6 +142,7 @@ impl ListedEntry {
             name: catalog.name(),
             version: entry.id().version(),
             revisions: entry.contents.revisions(),
+            revision_summary: entry.contents.revision_summary(),
             status: entry.status.clone(),
             deprecation: entry.deprecation_reason(),
             published: entry.is_published(),

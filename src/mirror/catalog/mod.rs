@@ -43,6 +43,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::sanitize_server_text;
+use provender_foundation::version::ModuleVersion;
 
 use crate::catalog::denials::DenialHistories;
 use crate::catalog::unknown::{StrictStatus, UnknownPart};
@@ -514,6 +515,24 @@ impl Contents {
             );
         }
         tags.into_iter().map(|(name, _)| name.to_owned()).collect()
+    }
+
+    /// [`Self::revisions`] in a few words. A catalog does not record which of them were requested, so
+    /// no single tag stands for the others.
+    pub(crate) fn revision_summary(&self) -> Option<String> {
+        let revisions = self.revisions();
+        if revisions.len() <= 2 {
+            return (!revisions.is_empty()).then(|| revisions.join(", "));
+        }
+
+        let mut releases = revisions.iter().filter(|tag| {
+            let version = tag.trim_start_matches('v').parse::<ModuleVersion>();
+            version.is_ok_and(|version| !version.is_prerelease())
+        });
+        Some(match releases.next().zip(releases.next_back()) {
+            Some((highest, lowest)) => format!("{lowest}..{highest}"),
+            None => format!("{} tags", revisions.len()),
+        })
     }
 
     /// Fails if these contents do not belong into `catalog`, or cannot become file names.

@@ -593,7 +593,7 @@ impl Addition {
                 let outcome = ModuleOutcome::new("", self.incoming.name(), None, action);
                 self.summary.modules.push(ModuleOutcome {
                     version: entry.id().version(),
-                    revision: entry.contents.revisions().into_iter().next(),
+                    revision: entry.contents.revision_summary(),
                     ..outcome
                 });
             }

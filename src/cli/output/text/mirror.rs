@@ -309,10 +309,8 @@ fn content_cells(entry: &ListedEntry) -> [String; 4] {
     let platforms = (!platforms.is_empty()).then(|| format_list(&platforms));
     let version = match entry.revisions.as_slice() {
         [] => or_dash(entry.version.as_ref()),
-        [highest, rest @ ..] if rest.len() > 1 && !is_verbose() => {
-            format!("{highest} (+{})", rest.len())
-        }
-        all => all.join(", "),
+        all if is_verbose() => all.join(", "),
+        _ => or_dash(entry.revision_summary.as_ref()),
     };
 
     [entry.name.clone(), version, or_dash(platforms), format_bytes(entry.size)]

@@ -209,3 +209,23 @@ fn concurrent_runs_share_a_repository() {
     }
     fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
+
+#[test]
+fn repository_is_shown_with_the_range_of_its_tags() {
+    let fixture = registry_with_modules();
+    let url = repository(&fixture, "net", &[("main.tf", "")]);
+    for tag in ["v0.7.2", "v2.0.0", "latest"] {
+        git(&fixture.cx.path("net"), &["tag", tag]);
+    }
+    mirror_source(&fixture, &format!("{url}?ref=v1"), &[]).expect_code(0);
+
+    let export =
+        fixture.run(["mirror", "export", "a.tar", "--mirror", "mirror", "--json"]).result();
+    let digest = export["digest"].as_str().unwrap();
+    let import = format!("mirror import a.tar --mirror inside --digest {digest}");
+
+    for line in [import.as_str(), "mirror list inside"] {
+        let output = fixture.cx.run(line.split(' ')).expect_code(0).to_string();
+        assert!(output.contains(" v0.7.2..v2.0.0"), "{output}");
+    }
+}
