@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
 use provender_packages::context::{Purpose, RunContext};
-use provender_packages::report::{WriteMode, pluralize};
+use provender_packages::report::{WriteMode, format_names};
 
 use crate::candidates::{Candidates, Goal, Planner, UpgradeGoals, UpgradePlan, UpgradeRequest};
 use crate::lock::LockOptions;
@@ -104,14 +104,17 @@ fn check_error(rows: &[Candidates]) -> Option<Diagnostic> {
     }
 
     let packages: BTreeSet<_> = behind.iter().map(|row| row.package.to_string()).collect();
-    let packages = pluralize(packages.len(), "package");
+    let packages = format_names(packages);
+    let is_major = behind.iter().all(|row| !row.can_upgrade() && row.has_new_major());
+    let version = if is_major { "a new major version" } else { "a newer version" };
     let error =
-        ExitCode::Difference.error(format!("{packages} can be upgraded within the constraints"));
+        ExitCode::Difference.error(format!("the constraints allow {version} of {packages}"));
 
     let error = error.hint(if behind.iter().all(|row| row.compatible >= row.allowed) {
         hint!("run ", ["upgrade"], ", then commit the changes")
     } else {
         hint!("run ", ["lock", "--upgrade"], " to take all allowed versions, even new major ones")
+            .or("add an upper bound")
     });
     Some(error.about_roots(behind.iter().filter_map(|row| row.root.as_ref())))
 }

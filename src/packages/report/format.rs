@@ -19,6 +19,19 @@ pub fn format_bytes(size: u64) -> String {
     format!("{size} B")
 }
 
+/// The first few `names` in backticks, and the number of the others.
+pub fn format_names(names: impl IntoIterator<Item = impl AsRef<str>>) -> String {
+    const MAX_SHOWN: usize = 5;
+
+    let mut names = names.into_iter().map(|name| format!("`{}`", name.as_ref()));
+    let shown = names.by_ref().take(MAX_SHOWN).collect::<Vec<_>>().join(", ");
+
+    match names.count() {
+        0 => shown,
+        others => format!("{shown} and {others} more"),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -22,7 +22,7 @@ mod write_mode;
 pub use action::Action;
 pub use document::{ErrorRow, PackageRow, SummaryDocument, Totals};
 pub use finding::{Finding, FindingKind, FindingSubject, Fixability, ModuleSubject};
-pub use format::{format_bytes, pluralize};
+pub use format::{format_bytes, format_names, pluralize};
 pub use module_outcome::ModuleOutcome;
 pub(crate) use outcome::NAME_PLATFORMS_HINT;
 pub use outcome::{

@@ -128,3 +128,17 @@ fn provider_without_available_versions_cannot_be_checked() {
     let outcome = fixture.run(["outdated", "--check"]);
     assert!(outcome.code != 0 && outcome.stderr.contains("without a token"), "{outcome}");
 }
+
+#[test]
+fn check_names_the_package_whose_constraints_allow_a_new_major_version() {
+    let fixture = fixture();
+    fixture.root([("acme/net", ">= 1.0")]);
+    locked(&fixture, ".", "1.1.0");
+
+    let outcome = fixture.run(["outdated", "--check"]).expect_code(11);
+    let expected = format!("allow a new major version of `{HOST}/acme/net`");
+    assert!(outcome.stderr.contains(&expected), "{outcome}");
+
+    fixture.root([("acme/net", ">= 1.0, < 2.0")]);
+    fixture.run(["outdated", "--check"]).expect_code(0);
+}

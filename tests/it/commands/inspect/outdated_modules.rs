@@ -95,7 +95,7 @@ fn check_fails_for_modules_that_are_installed_and_older() {
 
     mark_installed(&fixture, ".", &[("far", "far/any", "1.0.0", String::new())]);
     let outcome = fixture.run(["outdated", "--check"]).expect_code(11);
-    let expected = "error: 1 package can be upgraded within the constraints\n\nhint: run `provender upgrade`, then commit the changes\n";
+    let expected = "error: the constraints allow a newer version of `registry.example.test/acme/far/any`\n\nhint: run `provender upgrade`, then commit the changes\n";
     assert_eq!(outcome.stderr, expected);
 
     // The registry lists `v1.2`, which equals the `1.2.0` in `modules.json`.
