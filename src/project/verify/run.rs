@@ -9,7 +9,7 @@ use provender_configuration::{
     RootModule, ToolChoice, find_backend_host, find_declared_backend_host,
 };
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::{CommandLine, Diagnostic, Hint, hint};
+use provender_foundation::diagnostic::{CommandLine, Diagnostic, ExitCode, Hint, hint};
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::report::{
     FindingKind, FixState, Fixability, Reporter, VerifyReport, update_locks_hint,
@@ -194,6 +194,13 @@ async fn check_published(
     if has_saved_host && !report.errors().is_empty() {
         context.note(
             "note: the backend's host in `.terraform` is ignored; for `localterraform.com`, set `TF_CLI_ARGS_init=-backend-config=hostname=HOST`",
+        );
+    }
+
+    let is_unreachable = report.errors().iter().any(|error| error.exit_code() == ExitCode::Remote);
+    if is_unreachable && context.installs_from_mirror() {
+        context.note(
+            "note: `--registry` ignores the mirror on purpose; behind an air gap, run `provender mirror verify --recursive` instead",
         );
     }
 

@@ -3,7 +3,8 @@
 use std::fs;
 
 use crate::commands::fixture::Fixture;
-use crate::support::{Outcome, tree};
+use crate::support::registry::paths;
+use crate::support::{Outcome, Reply, tree};
 
 const NET: &str = "registry.example.test/acme/net";
 const ROOTS: [&str; 3] = ["envs/dev", "envs/prod", "other"];
@@ -173,4 +174,16 @@ fn refused_mirror_is_named_without_the_token_in_its_path() {
             assert!(outcome.code != 0 && !outcome.stderr.contains(token), "{outcome}");
         }
     }
+}
+
+#[test]
+fn verify_without_a_registry_says_that_it_ignores_the_mirror() {
+    let mut fixture = three_roots();
+    run(&fixture, "lock -r").expect_code(0);
+    run(&fixture, "mirror -r ./mirror").expect_code(0);
+    fixture.cx.env("PROVENDER_MIRROR", "mirror");
+    fixture.registry.route(&paths::versions("acme/net"), Reply::status(400));
+
+    assert_refused(&fixture, "verify --registry -r", 13, "`provender mirror verify --recursive`");
+    run(&fixture, "mirror verify --recursive").expect_code(0);
 }
