@@ -51,7 +51,7 @@ pub(crate) fn run_arguments(
     if own.subcommand == "exec" {
         // A shim runs wherever its caller starts the tool, which the lock file then shows.
         let invocation = Invocation::from_environment(context.environment);
-        let start = invocation.as_ref().map_or(None, Invocation::dir);
+        let start = invocation.as_ref().map_or(None, Invocation::user_dir);
         common.extend(chdir_option(options, start.unwrap_or(options.working_dir)));
     } else {
         common.extend(chdir_option(options, options.working_dir));

@@ -110,7 +110,7 @@ impl<'g> Wanted<'g> {
         };
         for (root, needs) in group.roots.iter().zip(all_needs) {
             modules.extend(options.newer_modules(root, &needs));
-            wanted.add_root(root, needs, options);
+            wanted.add_root(&group.context, root, needs, options);
         }
 
         trust_named_hosts(run.resolver(), &wanted.providers, &modules);

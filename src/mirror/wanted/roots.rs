@@ -4,7 +4,10 @@ use std::sync::Arc;
 
 use provender_configuration::lockfile::Locks;
 use provender_foundation::address::{ModuleRequest, ModuleSource};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint, with_causes};
+use provender_foundation::diagnostic::{
+    Diagnostic, ExitCode, HintTarget, UserDisplay, hint, with_causes,
+};
+use provender_foundation::fs::to_slash_string;
 use provender_foundation::version::{Prereleases, VersionConstraints};
 use provender_packages::context::RunContext;
 use provender_packages::provider::{Necessity, ProviderRequirement, VersionChoice, VersionLimit};
@@ -29,12 +32,18 @@ pub enum LockFileRule {
 }
 
 impl<'g> Wanted<'g> {
-    pub(super) fn add_root(&mut self, root: &'g NamedRoot, needs: Needs, options: WantedOptions) {
+    pub(super) fn add_root(
+        &mut self,
+        context: &RunContext<'_>,
+        root: &'g NamedRoot,
+        needs: Needs,
+        options: WantedOptions,
+    ) {
         if options.providers_only {
             warn_about_unread_modules(root, &needs);
         }
         if options.lock_files == LockFileRule::Add {
-            warn_if_stale(root, &needs);
+            warn_if_stale(context, root, &needs);
         }
 
         if options.lock_files == LockFileRule::Require && !needs.stale_providers.is_empty() {
@@ -180,12 +189,17 @@ fn warn_about_unread_modules(root: &NamedRoot, needs: &Needs) {
     }
 }
 
-fn warn_if_stale(root: &NamedRoot, needs: &Needs) {
+fn warn_if_stale(context: &RunContext<'_>, root: &NamedRoot, needs: &Needs) {
     let stale = [&needs.stale_providers[..], &needs.stale_modules].concat();
 
     if !stale.is_empty() {
+        let dir = &root.module.dir;
+        let dir = to_slash_string(dir.strip_prefix(&context.dir).unwrap_or(dir));
+        let dir = if dir.is_empty() { ".".to_owned() } else { dir };
+        let hint = hint!("run ", ["lock"]).for_roots(&HintTarget::Named(vec![dir]));
+
         tracing::warn!(
-            "the lock files in `{}` are stale, so it needs both the locked and the newly selected versions: {}; run `provender lock`",
+            "the lock files in `{}` are stale, so it needs both the locked and the newly selected versions: {}; {hint}",
             root.module.dir.user_display(),
             stale.join("; "),
         );

@@ -69,7 +69,7 @@ pub fn exec(context: &RunContext<'_>, request: &ExecRequest<'_>) -> Result<Infal
         warn_about_missing_shims(advice.as_deref());
     }
 
-    let invocation = Invocation::new(&context.dir, request, marker.as_deref());
+    let invocation = Invocation::new(context, request, marker.as_deref());
     command.env(environment::PROVENDER_EXEC, invocation.encode());
 
     let Some(marker) = marker else {

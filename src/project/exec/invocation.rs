@@ -9,6 +9,7 @@ use serde_json::json;
 use provender_configuration::is_working_copy;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::fs;
+use provender_packages::context::RunContext;
 use provender_settings::{Environment, environment};
 
 use crate::exec::command::ExecRequest;
@@ -18,6 +19,8 @@ use crate::exec::command::ExecRequest;
 pub struct Invocation {
     /// The base of the relative paths in `args`. `None` if a shim runs without `exec`.
     dir: Option<PathBuf>,
+    /// Where the user has started `exec`, before any `--chdir`.
+    user_dir: Option<PathBuf>,
     /// The command line up to the command to run.
     args: Vec<String>,
     /// The `--working-dir` of the command, in case it is Terragrunt.
@@ -27,10 +30,15 @@ pub struct Invocation {
 }
 
 impl Invocation {
-    pub(super) fn new(dir: &Path, request: &ExecRequest<'_>, unused_marker: Option<&Path>) -> Self {
+    pub(super) fn new(
+        context: &RunContext<'_>,
+        request: &ExecRequest<'_>,
+        unused_marker: Option<&Path>,
+    ) -> Self {
         let args = request.options.iter().map(|arg| arg.to_string_lossy().into_owned());
         Self {
-            dir: Some(dir.to_owned()),
+            dir: Some(context.dir.clone()),
+            user_dir: Some(context.settings.working_dir.clone()),
             args: args.collect(),
             working_dir: working_dir_option(request.args),
             unused_marker: unused_marker.map(Path::to_owned),
@@ -44,6 +52,7 @@ impl Invocation {
 
         json!({
             "dir": dir,
+            "user_dir": self.user_dir().map(Path::to_string_lossy),
             "args": self.args,
             "working_dir": self.working_dir,
             "unused_marker": unused_marker,
@@ -67,6 +76,7 @@ impl Invocation {
             Some(text) => serde_json::from_str(text).map_err(|_| Self::invalid()),
             None => Ok(Self {
                 dir: None,
+                user_dir: None,
                 args: ["provender", "exec"].map(str::to_owned).into(),
                 working_dir: None,
                 unused_marker: None,
@@ -77,6 +87,11 @@ impl Invocation {
     /// The base of the relative paths in [`Self::args`]; `None` if a shim runs without `exec`.
     pub fn dir(&self) -> Option<&Path> {
         self.dir.as_deref()
+    }
+
+    /// Where the user would run a hint; `None` if a shim runs without `exec`.
+    pub fn user_dir(&self) -> Option<&Path> {
+        self.user_dir.as_deref()
     }
 
     /// The absolute directories in which Terragrunt may have started. It passes its own `PWD` on to

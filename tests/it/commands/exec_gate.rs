@@ -44,6 +44,10 @@ fn newer_lock_stops_every_command_that_may_evaluate_the_configuration() {
         assert!(outcome.stderr.contains("run `provender install --chdir a`"), "{outcome}");
         assert_eq!(outcome.stdout, "");
     }
+
+    let outcome = modules.fixture.run(["exec", "--no-cache", "-C", "a", "--", "terraform", "plan"]);
+    assert!(outcome.stderr.contains("run `provender install --chdir a`"), "{outcome}");
+
     for command in ["force-unlock 1", "state list", "output", "fmt"] {
         tool(&modules, command).expect_code(0);
     }

@@ -13,7 +13,7 @@ use provender_configuration::{
     DownloadedSource, ModuleWalk, RootModule, UnitSource, UnresolvedCall,
 };
 use provender_foundation::address::{CallKey, ModuleSource, Origin};
-use provender_foundation::diagnostic::{Diagnostic, Location, UserDisplay};
+use provender_foundation::diagnostic::{CommandLine, Diagnostic, Location, UserDisplay};
 use provender_packages::context::RunContext;
 use provender_packages::module::{find_lock_entry, read_module_lock};
 use provender_packages::report::Warnings;
@@ -62,7 +62,8 @@ pub(super) async fn check_unit_source(
         compare(call, locked).await?;
     } else if call.needs_lock_entry() {
         warnings.log(&format!(
-            "the unit's source is not in `{MODULE_LOCK_NAME}`; run `provender lock` to lock it"
+            "the unit's source is not in `{MODULE_LOCK_NAME}`; run {} to lock it",
+            CommandLine::new("lock")
         ));
     }
 

@@ -72,6 +72,7 @@ fn stale_module_lock_adds_to_the_new_selection() {
     let outcome = fixture.mirror(["--root", "."]).expect_code(0);
 
     assert!(outcome.stderr.contains("warning: the lock files in `.` are stale"), "{outcome}");
+    assert!(outcome.stderr.contains("run `provender lock --root .`"), "{outcome}");
     assert!(has(&fixture, "app/any/0.9.0/module.zip") && has(&fixture, "app/any/1.0.0/module.zip"));
     verify(&fixture, &["--root", "."]).expect_code(0);
 }
