@@ -71,7 +71,7 @@ impl VerifyArgs {
 
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<VerifyReport, Diagnostic> {
         if self.lock.is_empty() {
-            Box::pin(reject_mirrors_as_roots(session)).await?;
+            Box::pin(reject_mirrors_as_roots(session, self.fix)).await?;
         }
 
         verify(session, &self.target()?).await

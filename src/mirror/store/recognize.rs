@@ -4,7 +4,9 @@ use std::path::Path;
 use std::slice;
 
 use provender_configuration::has_configuration;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint, shell_word};
+use provender_foundation::diagnostic::{
+    CommandLine, Diagnostic, ExitCode, UserDisplay, hint, shell_word,
+};
 use provender_foundation::fs::{self, WalkLimits};
 use provender_packages::context::{MirrorAccess, RunContext};
 
@@ -42,10 +44,13 @@ pub async fn destination_from_paths<'a>(
     Err(ExitCode::Usage.error(format!("`{path}` is not an address, and {reason}")).hint(hint))
 }
 
-/// Catches a mirror that `verify` has got in place of a root module.
+/// Catches a mirror that `verify` has got in place of a root module. `fix` is its `--fix`.
 ///
 /// Fails with a usage error that suggests `mirror verify` if there is one.
-pub async fn reject_mirrors_as_roots(context: &RunContext<'_>) -> Result<(), Diagnostic> {
+pub async fn reject_mirrors_as_roots(
+    context: &RunContext<'_>,
+    fix: bool,
+) -> Result<(), Diagnostic> {
     let settings = &context.settings;
     let dirs =
         if settings.has_many_roots() { &settings.roots[..] } else { slice::from_ref(&context.dir) };
@@ -54,9 +59,12 @@ pub async fn reject_mirrors_as_roots(context: &RunContext<'_>) -> Result<(), Dia
         // `verify` reports a directory that cannot be read.
         if matches!(is_mirror(dir).await, Ok(true)) {
             let dir = dir.user_display().to_string();
+            let verify = CommandLine::new("mirror").arg("verify").arg(&dir);
+            let verify = if fix { verify.arg("--fix") } else { verify };
+
             return Err(ExitCode::Usage
                 .error(format!("`{dir}` is a mirror, not a root module"))
-                .hint(hint!("run ", ["mirror", "verify", dir])));
+                .hint(hint!("run ").command(verify)));
         }
     }
 

@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use provender_configuration::RootModule;
 use provender_configuration::lockfile::{LockFileError, Locks, ProviderLock, no_lock_file};
+use provender_configuration::{RootModule, has_configuration};
 use provender_foundation::address::{PackageId, Platform, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::hash::PackageHash;
 use provender_foundation::hcl::HclProblem;
+use provender_packages::module::start_walk;
 use provender_packages::report::{Finding, FindingKind, FindingSubject, Warnings};
 
 use crate::roots::{installed_requirements, read_lock_file};
@@ -64,6 +65,13 @@ impl ParsedLockFile {
     pub(crate) fn read(location: &LockFileLocation) -> Result<Self, Diagnostic> {
         if !location.path.exists() {
             location.reject_unreadable_unit()?;
+
+            // `lock` would fail here, so its error has the better hint.
+            if let Some(root) = &location.root
+                && !has_configuration(&root.dir)
+            {
+                start_walk(root)?;
+            }
             return Err(no_lock_file(&location.path));
         }
 

@@ -75,6 +75,8 @@ fn argument_that_names_no_root_module_is_refused() {
         }
     }
 
+    assert_refused(&fixture, "verify .", 1, "add `--recursive`");
+    assert_refused(&fixture, "verify --registry ./envs", 1, "`--chdir envs --recursive`");
     assert_refused(&fixture, "lock ./envs", 1, "`--chdir envs --recursive`");
     assert_refused(&fixture, "install ./other --dir out", 2, "cannot be used with");
     assert_refused(&fixture, &format!("install ./other {NET}"), 2, "`--dir DIR`");
@@ -131,6 +133,9 @@ fn verify_of_a_mirror_names_the_right_command() {
     for arguments in ["./mirror", "mirror", "-C mirror", "-C other . ../mirror --registry"] {
         let line = format!("verify {arguments}");
         assert_refused(&fixture, &line, 2, "`provender mirror verify mirror`");
+    }
+    for line in ["verify -C other ../mirror --fix", "verify --fix mirror"] {
+        assert_refused(&fixture, line, 2, "`provender mirror verify mirror --fix`");
     }
 }
 

@@ -448,6 +448,7 @@ fn every_lock_file_below_is_verified() {
 #[test]
 fn missing_lock_file_is_an_error() {
     let fixture = Fixture::standard();
+    fixture.root([("acme/net", "")]);
     assert_snapshot!(fixture.run(["verify"]), @"
     code: 1
     --- stdout
