@@ -34,7 +34,6 @@ pub(super) fn ensure_locks_current(
     }
 
     if diff.modules.is_empty() && diff.providers.is_empty() {
-        diff.note_kept_providers(reporter);
         return Ok(());
     }
     Err(mismatch_error(&diff, resolved, modules))

@@ -21,7 +21,9 @@ use crate::install::modules::BatchInstaller;
 use crate::install::packages::{InstallResolution, install_packages};
 use crate::install::request::InstallRequest;
 use crate::install::root_install::RootInstall;
-use crate::resolve::{Batch, Pins, ProviderSelection, ReadFor, RootDriver, select_providers};
+use crate::resolve::{
+    Batch, KeptProviders, LockDiff, Pins, ProviderSelection, ReadFor, RootDriver, select_providers,
+};
 use crate::roots::{RootContext, read_locks, warn_about_written_locks};
 
 /// Removes the temporary files that killed runs without a cache have left in data directories.
@@ -84,6 +86,14 @@ pub async fn install_roots(
     }
 
     let installs = prepare_roots(fetcher, request).await;
+    if request.lock_mode == LockMode::Locked {
+        let mut kept = KeptProviders::default();
+        for RootInstall { state, .. } in installs.iter().flatten() {
+            kept.add(state.root, &LockDiff::new(&state.resolved, request.unused_entries));
+        }
+        kept.note(fetcher.reporter);
+    }
+
     let installs = select_versions(installs, request).await;
 
     let readable: Vec<_> = installs.iter().filter_map(|install| install.as_ref().ok()).collect();

@@ -12,7 +12,7 @@ use provender_packages::report::{Action, ModuleOutcome, Summary, WriteMode, outd
 use crate::lock::keep::Keep;
 use crate::lock::modules::apply_module_changes;
 use crate::lock::write::write_lock_file;
-use crate::resolve::{LockDiff, ProviderConstraints, ResolvedRoot, UnusedEntries};
+use crate::resolve::{KeptProviders, LockDiff, ProviderConstraints, ResolvedRoot, UnusedEntries};
 use crate::roots::{
     DependencyScope, RootContext, RootOptions, RootState, WriteOutcome, read_locks_leniently,
 };
@@ -100,7 +100,6 @@ impl<'r> LockPlan<'r> {
         }
 
         if self.locks_providers {
-            self.diff.note_kept_providers(self.state.options.reporter);
             self.apply_provider_changes(write_mode).await;
         }
     }
@@ -202,6 +201,8 @@ impl<'r> LockPlan<'r> {
 /// Applies `plans`. A unit that uses the lock files of its source comes after that, and keeps using
 /// them if the source has failed.
 pub(crate) async fn apply_plans(plans: &[&LockPlan<'_>], write_mode: WriteMode) {
+    note_kept_providers(plans);
+
     let (sharing, others): (Vec<&LockPlan<'_>>, Vec<_>) =
         plans.iter().partition(|plan| plan.source_dir().is_some());
 
@@ -221,6 +222,16 @@ pub(crate) async fn apply_plans(plans: &[&LockPlan<'_>], write_mode: WriteMode) 
             plan.apply(write_mode).await;
         }
     }
+}
+
+fn note_kept_providers(plans: &[&LockPlan<'_>]) {
+    let Some(first) = plans.first() else { return };
+
+    let mut kept = KeptProviders::default();
+    for plan in plans.iter().filter(|plan| plan.locks_providers) {
+        kept.add(plan.state.root, &plan.diff);
+    }
+    kept.note(first.state.options.reporter);
 }
 
 /// The providers that get their first entry.

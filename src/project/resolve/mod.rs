@@ -30,7 +30,7 @@ mod unused;
 
 pub(crate) use conflict::contradiction_error;
 pub use diff::UnusedEntries;
-pub(crate) use diff::{LockDiff, ModuleChange, ProviderChange};
+pub(crate) use diff::{KeptProviders, LockDiff, ModuleChange, ProviderChange};
 pub(crate) use driver::{Batch, RootDriver};
 pub(crate) use module_selector::ModuleSelector;
 pub use modules::ModuleReading;

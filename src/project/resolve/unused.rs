@@ -10,7 +10,7 @@ use provender_foundation::address::ProviderAddr;
 use crate::roots::RootRequirements;
 
 /// Why the lock entry of a provider stays although nothing that was read requires it.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum KeepReason {
     UnreadConfiguration,
     /// There are tests that the tools only read with `-test-directory`.
@@ -21,13 +21,14 @@ pub(crate) enum KeepReason {
     Workspace(String),
 }
 
+/// A clause without its object.
 impl fmt::Display for KeepReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::UnreadConfiguration => f.write_str("an unread part may need it"),
-            Self::UnreadTests => f.write_str("tests in another `-test-directory` may need it"),
-            Self::UnreadState => f.write_str("the state may need it"),
-            Self::Workspace(name) => write!(f, "the workspace `{}` needs it", name.escape_debug()),
+            Self::UnreadConfiguration => f.write_str("an unread part may need"),
+            Self::UnreadTests => f.write_str("tests in another `-test-directory` may need"),
+            Self::UnreadState => f.write_str("the state may need"),
+            Self::Workspace(name) => write!(f, "the workspace `{}` needs", name.escape_debug()),
         }
     }
 }

@@ -4,6 +4,7 @@
 //! covers what is selected; `lock` also completes the hashes and the text of a provider's entry.
 
 mod changes;
+mod kept;
 #[cfg(test)]
 mod tests;
 
@@ -17,6 +18,7 @@ use crate::resolve::resolved::{CallPackage, ResolvedRoot, is_in_call};
 use crate::resolve::unused::KeepReason;
 
 pub(crate) use changes::{ModuleChange, ProviderChange};
+pub(crate) use kept::KeptProviders;
 
 /// What happens to the lock entry of a provider that the configuration does not require.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -131,23 +133,6 @@ impl LockDiff {
     /// One fact for each change of the module lock.
     pub(crate) fn module_facts(&self) -> Vec<Fact> {
         self.modules.iter().map(|(_, change)| change.fact()).collect()
-    }
-
-    /// Names the unused providers that stay locked.
-    pub(crate) fn note_kept_providers(&self, reporter: &dyn Reporter) {
-        for (addr, reason) in &self.kept {
-            // Such a provider is probably in use, so `--prune` would be bad advice.
-            if *reason == KeepReason::UnreadConfiguration {
-                reporter.note(&format!("note: `{addr}` stays locked, as {reason}"));
-                continue;
-            }
-
-            let prune = CommandLine::new("lock").flag("--prune");
-            reporter.note(&format!(
-                "note: `{addr}` is unused but stays locked, as {reason}; once nothing needs it, \
-                 run {prune}, or `init -lockfile=readonly` will fail"
-            ));
-        }
     }
 
     fn compare_required_providers(&mut self, resolved: &ResolvedRoot) {

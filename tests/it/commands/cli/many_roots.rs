@@ -3,6 +3,7 @@
 use insta::assert_snapshot;
 
 use crate::commands::fixture::{Fixture, LINUX};
+use crate::support::ProviderSpec;
 
 /// Five root modules with long names: one needs `acme/net` 1.x, the others any version.
 fn five_roots() -> Fixture {
@@ -144,5 +145,25 @@ fn json_has_the_error_of_each_root_module() {
         let outcome = fixture.cx.run([command, "-r", "--json"]).expect_code(1);
 
         assert_eq!(outcome.errors().as_array().unwrap().len(), 2, "{outcome}");
+    }
+}
+
+#[test]
+fn unused_providers_share_one_note_that_names_their_root_modules() {
+    let fixture = Fixture::standard();
+    fixture.registry.publish(&ProviderSpec::new("acme/dns").version("1.0.0"));
+    for (dir, provider) in [("a", "acme/net"), ("b", "acme/dns"), ("c", "acme/net")] {
+        fixture.root_in(dir, [(provider, "")]);
+        fixture.cx.write(&format!("{dir}/backend.tf"), "terraform {\n  backend \"s3\" {}\n}\n");
+    }
+    fixture.run(["lock", "-r"]).expect_code(0);
+    fixture.root_in("a", []);
+    fixture.root_in("b", []);
+
+    for line in ["lock -r", "install --locked -r"] {
+        let outcome = fixture.cx.run(line.split(' ')).expect_code(0);
+
+        assert_eq!(outcome.stderr.matches("-lockfile=readonly").count(), 1, "{outcome}");
+        assert!(outcome.stderr.contains("stay locked in `a`, `b`, as"), "{outcome}");
     }
 }
