@@ -402,22 +402,25 @@ impl TreeInstaller<'_, '_> {
         &self,
         call: &UnresolvedCall,
     ) -> Result<InstallState, ModuleInstallError> {
-        let locked = self.lock_check.lock_entry(call);
-
-        let version = match locked {
-            Some(locked) => locked.version.as_ref(),
-            None => self.manifest.records.get(&call.key).and_then(|record| record.version.as_ref()),
-        };
-        if self.installer.resolver().policy.rules.check_call(&call.source, version).is_err() {
+        if self.is_denied(call) {
             return Ok(InstallState::Outdated);
         }
 
         // The lock entry also holds with `--upgrade` and below a replaced module, for which the
         // new manifest has no records.
-        match locked {
+        match self.lock_check.lock_entry(call) {
             Some(locked) => self.tree.check_locked(call, self.tree.finder.lock, locked).await,
             None => self.tree.check_unlocked(call, &self.manifest).await,
         }
+    }
+
+    /// Whether the locked version of `call`, or else the installed one, is denied.
+    fn is_denied(&self, call: &UnresolvedCall) -> bool {
+        let version = match self.lock_check.lock_entry(call) {
+            Some(locked) => locked.version.as_ref(),
+            None => self.manifest.records.get(&call.key).and_then(|record| record.version.as_ref()),
+        };
+        self.installer.resolver().policy.rules.check_call(&call.source, version).is_err()
     }
 
     /// The state of a call, after making its directory ready to be kept or replaced.
@@ -435,7 +438,10 @@ impl TreeInstaller<'_, '_> {
         }
 
         // A plan keeps what it has read from data files, and no later check can see that.
-        if matches!(state, InstallState::Outdated) && self.lock_check.lock_entry(call).is_some() {
+        if matches!(state, InstallState::Outdated)
+            && self.lock_check.lock_entry(call).is_some()
+            && !self.is_denied(call)
+        {
             self.installer
                 .reporter
                 .note("note: locked modules have changed; make any saved plan again");

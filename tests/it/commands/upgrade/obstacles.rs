@@ -207,3 +207,16 @@ fn provider_that_is_not_named_is_not_downgraded() {
         upgrade(&fixture, &[&dns]).expect_code(0);
     }
 }
+
+#[test]
+fn denied_module_is_not_reported_as_changed() {
+    let fixture = with_module("");
+    fixture.cx.write("main.tf", far("\"1.0.0\""));
+    fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+    let rule = format!("deny \"{HOST}/acme/far/any@1.0.0\" {{ reason = \"withdrawn\" }}\n");
+    fixture.cx.write("provender.hcl", rule);
+
+    let stderr = fixture.install(["--locked"]).stderr;
+
+    assert!(stderr.contains("withdrawn") && !stderr.contains("saved plan"), "{stderr}");
+}
