@@ -30,7 +30,7 @@ pub fn translate_args(args: Vec<OsString>) -> Vec<OsString> {
             translate_mirror(rest)
         }
         [mirror, ..] if mirror == "mirror" => move_subcommand_first(words),
-        [serve, ..] if serve == "serve" => translate_port(words),
+        [serve, ..] if serve == "serve" && !is_passed("--listen", words) => translate_port(words),
         _ => translate_root_paths(words),
     };
 
@@ -70,6 +70,11 @@ fn translate_port(words: &[OsString]) -> Vec<OsString> {
 
     translated.extend_from_slice(&words[end..]);
     translated
+}
+
+fn is_passed(option: &str, words: &[OsString]) -> bool {
+    let mut options = words.iter().map(arg_to_string).take_while(|word| word != "--");
+    options.any(|word| word.split('=').next() == Some(option))
 }
 
 /// Replaces `-chdir=DIR`, which `terraform` accepts before the command.
@@ -156,6 +161,10 @@ pub(crate) fn compat_hint(args: &[OsString]) -> Option<Hint> {
         return Some(hint.into());
     }
 
+    if is_passed("--port", args) && is_passed("--listen", args) {
+        return Some("`--listen` includes the port, so remove `--port`".into());
+    }
+
     let hint = single_hyphen_hint(args).or_else(|| mirror_address_hint(args)).map(Hint::from);
     hint.or_else(|| operand_hint(&args[command_index(args)?..]))
 }
@@ -169,6 +178,9 @@ fn other_command_hint(name: &str) -> Option<&'static str> {
             "add a `module` block or an entry in `required_providers`, then run `provender install`"
         }
         "remove" => "remove it from the configuration, then run `provender lock --prune`",
+        "version" => "to see the version of this program, run `provender --version`",
+        "info" => "to see the versions of a package, run `provender versions ADDRESS`",
+        "run" => "to run a command with the locked packages, use `provender exec -- COMMAND`",
         "whoami" => "to see your token for each host, run `provender auth status`",
         _ => return None,
     })
@@ -245,6 +257,7 @@ mod tests {
         for (line, expected) in [
             ("p serve --port 80 dir", "p serve --listen=127.0.0.1:80 dir"),
             ("p -q serve dir --port=0", "p -q serve dir --listen=127.0.0.1:0"),
+            ("p serve --port 1 --listen=:2", "p serve --port 1 --listen=:2"),
             ("p serve -- --port", "p serve -- --port"),
             ("p exec serve --port 80", "p exec serve --port 80"),
         ] {
@@ -256,6 +269,7 @@ mod tests {
     fn untranslated_command_lines_get_a_hint() {
         for (line, expected) in [
             ("p providers", "providers lock"),
+            ("p serve --port=1 --listen :2", "remove `--port`"),
             ("p install -upgrade", "`--upgrade`"),
             ("p lock -platform=linux_amd64", "`--platform=linux_amd64`"),
             ("p install -chdir=a", "`--chdir=a`"),

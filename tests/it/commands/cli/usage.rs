@@ -147,6 +147,9 @@ fn command_of_another_package_manager_gets_a_tip() {
         ("sync", "`provender install --locked`"),
         ("add", "`required_providers`"),
         ("remove", "`provender lock --prune`"),
+        ("version", "`provender --version`"),
+        ("info", "`provender versions ADDRESS`"),
+        ("run", "`provender exec -- COMMAND`"),
         ("whoami", "`provender auth status`"),
     ] {
         let outcome = fixture.run(["-q", command, "acme/net"]).expect_code(2);
