@@ -25,6 +25,9 @@ pub struct CacheDir {
 pub struct CacheTotals {
     #[serde(serialize_with = "serialize_lossy")]
     pub directory: PathBuf,
+    /// The provider packages that have an archive, unpacked files, or both.
+    #[serde(skip)]
+    pub providers: usize,
     pub archives: usize,
     pub archive_bytes: u64,
     pub unpacked_bytes: u64,
@@ -150,6 +153,7 @@ impl CacheDir {
 
         CacheTotals {
             directory: self.dir.clone(),
+            providers: archives.iter().filter(|entry| entry.bytes() > 0).count(),
             archives: archives.iter().filter(|entry| entry.archive_bytes > 0).count(),
             archive_bytes: archives.iter().map(|entry| entry.archive_bytes).sum(),
             unpacked_bytes: archives.iter().map(|entry| entry.unpacked_bytes).sum(),

@@ -140,8 +140,8 @@ fn cache_totals(totals: &CacheTotals) -> String {
     };
 
     format!(
-        "{} ({}, unpacked {}){modules_suffix} in `{}`",
-        pluralize(totals.archives, "archive"),
+        "{} (zipped {}, unpacked {}){modules_suffix} in `{}`",
+        pluralize(totals.providers, "package"),
         format_bytes(totals.archive_bytes),
         format_bytes(totals.unpacked_bytes),
         totals.directory.user_display()
