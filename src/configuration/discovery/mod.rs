@@ -58,7 +58,9 @@ use crate::discovery::templates::Templates;
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use crate::root_module::RootModule;
 use crate::scan::{LocalCalls, is_stack_file};
-use crate::terragrunt::{GENERATED_UNITS_DIR, STACK_FILE, Unit, UnitEnvironment, unit_file};
+use crate::terragrunt::{
+    GENERATED_UNITS_DIR, STACK_FILE, Template, Unit, UnitEnvironment, unit_file,
+};
 use crate::tool_choice::{ChosenBy, ToolChoice};
 
 /// The maximum depth of directories.
@@ -98,6 +100,8 @@ pub struct DiscoveredRootModules {
     pub directories: Vec<ClassifiedDirectory>,
     /// The names of the libraries that need packages, and may be root modules without a backend.
     pub uncertain_libraries: Vec<String>,
+    /// The names of the templates whose copies are excluded, missing or unknown.
+    pub unchecked_templates: Vec<String>,
     /// The directories that another one calls or has as its source, with links resolved.
     pub called_dirs: BTreeSet<PathBuf>,
     /// Directories that the tools would read, but that are neither root modules nor called by one.
@@ -212,6 +216,8 @@ struct Walk<'s> {
     skipped: Vec<SkippedDirectory>,
     /// The directories with a Terragrunt stack, relative to the top.
     stack_dirs: Vec<PathBuf>,
+    /// The templates of the stacks that are neither excluded nor templates themselves.
+    used_templates: Vec<Template>,
     /// The directories that a pattern has matched, relative to the top.
     excluded_dirs: Vec<PathBuf>,
     ungenerated: Vec<UngeneratedStack>,
@@ -238,6 +244,7 @@ impl<'s> Walk<'s> {
             to_read: Vec::new(),
             skipped: Vec::new(),
             stack_dirs: Vec::new(),
+            used_templates: Vec::new(),
             excluded_dirs: Vec::new(),
             ungenerated: Vec::new(),
             stale_stacks: Vec::new(),
@@ -482,6 +489,7 @@ impl<'s> Walk<'s> {
             .into_iter()
             .map(|(link, target)| SkippedDirectory::Linked { link: display_name(&link), target });
         choose_tools(&mut roots);
+        let unchecked_templates = self.unchecked_templates(&templates, &directories);
         let skipped = self.skipped.into_iter().chain(links).collect();
 
         let patterns = self.search.excluded.iter().zip(self.matched);
@@ -494,6 +502,7 @@ impl<'s> Walk<'s> {
             indirect,
             directories,
             uncertain_libraries,
+            unchecked_templates,
             called_dirs,
             skipped,
             ungenerated,
@@ -505,14 +514,14 @@ impl<'s> Walk<'s> {
     }
 }
 
-/// The role of a directory in which Terragrunt would not run the tool, or else `role`. The call graph
+/// The role of a unit in which Terragrunt would not run the tool, or else `role`. The call graph
 /// takes these for root modules, so that the modules which they use are not.
 fn terragrunt_role(
     candidate: &Candidate,
     role: DirectoryRole,
     templates: &Templates,
 ) -> DirectoryRole {
-    if !matches!(role, DirectoryRole::Root(_)) {
+    if role != DirectoryRole::Root(RootReason::Unit) {
         return role;
     }
 

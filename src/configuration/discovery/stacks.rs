@@ -1,10 +1,11 @@
 //! The step of the search that reads Terragrunt stacks.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::task::parallel_map;
 
-use crate::discovery::classification::RootReason;
+use crate::discovery::classification::{ClassifiedDirectory, DirectoryRole, RootReason};
 use crate::discovery::error::{SkippedDirectory, UngeneratedStack};
 use crate::discovery::templates::{FoundStack, Templates};
 use crate::discovery::{Walk, display_name, list_dir};
@@ -18,15 +19,46 @@ impl Walk<'_> {
         let all: Vec<_> = stacks.iter().chain(&excluded).collect();
         let templates = Templates::find(&all, |dir, copy| self.read_stack(dir, copy));
 
-        for (relative, found) in std::mem::take(&mut self.stack_dirs).iter().zip(stacks) {
+        for (relative, found) in self.stack_dirs.clone().iter().zip(stacks) {
             if !self.excludes(&relative.join(GENERATED_UNITS_DIR))
                 && templates.stack_of(&found.real).is_none()
             {
+                self.used_templates.extend(found.stack.templates());
                 self.check_stack(relative, found);
             }
         }
 
         templates
+    }
+
+    /// The names of the templates of units and stacks for which the search has found no copy.
+    pub(super) fn unchecked_templates(
+        &self,
+        templates: &Templates,
+        directories: &[ClassifiedDirectory],
+    ) -> Vec<String> {
+        let real = |name: &String| self.real_top.join(name);
+        let (mut skipped, mut found): (Vec<_>, Vec<_>) = self
+            .stack_dirs
+            .iter()
+            .map(|dir| display_name(dir))
+            .partition(|name| templates.stack_of(&real(name)).is_some());
+
+        for ClassifiedDirectory { name, role } in directories {
+            let names =
+                if matches!(role, DirectoryRole::Template(_)) { &mut skipped } else { &mut found };
+            names.push(name.clone());
+        }
+
+        let found: BTreeSet<_> = found.iter().map(real).collect();
+        let mut copied = BTreeSet::new();
+        for template in &self.used_templates {
+            let below = template.copy.iter().flat_map(|copy| found.range(copy.clone()..));
+            copied.extend(below.map_while(|dir| template.original_of(dir)));
+        }
+
+        skipped.retain(|name| !copied.contains(&real(name)));
+        skipped
     }
 
     /// Records a stack that is not generated, or else its lock files without a unit.

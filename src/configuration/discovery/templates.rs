@@ -50,7 +50,8 @@ impl Templates {
                 entry.insert(found.name.clone());
 
                 if has_stack_file(&template.dir) {
-                    pending.extend(read(&template.dir, &template.copy).templates());
+                    let run_dir = template.copy.as_ref().unwrap_or(&template.dir);
+                    pending.extend(read(&template.dir, run_dir).templates());
                 }
             }
         }

@@ -78,8 +78,15 @@ struct Member {
 pub(crate) struct Template {
     /// With links resolved.
     pub(crate) dir: PathBuf,
-    /// Where Terragrunt copies it to.
-    pub(crate) copy: PathBuf,
+    /// Where Terragrunt copies it to, if that can be computed.
+    pub(crate) copy: Option<PathBuf>,
+}
+
+impl Template {
+    /// The path in the template that `copied` is a copy of.
+    pub(crate) fn original_of(&self, copied: &Path) -> Option<PathBuf> {
+        Some(self.dir.join(copied.strip_prefix(self.copy.as_ref()?).ok()?))
+    }
 }
 
 impl Stack {
@@ -103,7 +110,7 @@ impl Stack {
         Self { dir: dir.to_owned(), run_dir: run_dir.to_owned(), repository, members }
     }
 
-    /// The templates that exist, also those of disabled blocks. Blocks.
+    /// The templates that exist, except those of disabled blocks. Blocks.
     pub(crate) fn templates(&self) -> impl Iterator<Item = Template> {
         self.members.iter().filter_map(|member| {
             let mut source = member.source.local_dir()?;
@@ -113,8 +120,9 @@ impl Stack {
 
             let dir = fs::canonicalize(&source).ok().filter(|dir| !self.dir.starts_with(dir))?;
             let copy = match &member.dir {
-                Ok(Some(path)) => fs::normalize_path(&self.run_dir.join(path)),
-                Ok(None) | Err(_) => dir.clone(),
+                Ok(Some(path)) => Some(fs::normalize_path(&self.run_dir.join(path))),
+                Ok(None) => return None,
+                Err(_) => None,
             };
             Some(Template { dir, copy })
         })

@@ -11,7 +11,7 @@ use provender_settings::PROJECT_FILE_NAME;
 
 use crate::roots::search::discover_root_modules;
 use crate::roots::selection::{
-    discover_directories, finish_search, note_libraries, note_uncertain_libraries,
+    discover_directories, finish_search, note_libraries, note_possible_roots,
 };
 
 /// The result of [`find_readable_roots`].
@@ -54,7 +54,7 @@ pub async fn find_readable_roots(
     let dir = |name: &String| normalize_path(&context.dir.join(name));
     discovered.uncertain_libraries.retain(|name| !is_covered(&dir(name)));
     note_libraries(context, &discovered);
-    note_uncertain_libraries(context, &discovered);
+    note_possible_roots(context, &discovered);
 
     let roots = std::mem::take(&mut discovered.roots);
     let project_dirs = std::mem::take(&mut discovered.project_dirs);

@@ -252,7 +252,7 @@ async fn search_root_modules(
     let mut discovered = discover_directories(context).await?;
     if mode == SearchMode::Strict {
         discovered = discovered.require_complete()?;
-        note_uncertain_libraries(context, &discovered);
+        note_possible_roots(context, &discovered);
     }
 
     finish_search(context, &discovered)?;
@@ -282,14 +282,19 @@ pub(super) fn note_libraries(context: &RunContext<'_>, discovered: &DiscoveredRo
 }
 
 /// Names the skipped directories that may be root modules, for commands that claim to cover all.
-pub(super) fn note_uncertain_libraries(
-    context: &RunContext<'_>,
-    discovered: &DiscoveredRootModules,
-) {
-    let skipped =
-        discovered.uncertain_libraries.iter().filter(|name| !is_named_root(context, name));
-    let names: Vec<_> = skipped.map(|name| format!("`{name}`")).collect();
+pub(super) fn note_possible_roots(context: &RunContext<'_>, discovered: &DiscoveredRootModules) {
+    let quote = |names: &[String]| -> Vec<_> {
+        let skipped = names.iter().filter(|name| !is_named_root(context, name));
+        skipped.map(|name| format!("`{name}`")).collect()
+    };
 
+    let names = quote(&discovered.unchecked_templates);
+    if !names.is_empty() {
+        context
+            .note(&format!("note: skipped templates without a checked copy: {}", names.join(", ")));
+    }
+
+    let names = quote(&discovered.uncertain_libraries);
     if !names.is_empty() {
         context.note(&format!(
             "note: skipped {} for lack of a backend or lock file; pass `--root DIR` for a root module, or `--exclude DIR` for a library",

@@ -43,7 +43,8 @@ fn template_is_a_source_before_and_after_generation() {
         for command in
             ["lock", "lock --check", "verify --registry", "outdated", "upgrade", "mirror --to m"]
         {
-            run(&fixture, &format!("{command} -r")).expect_code(0);
+            let outcome = run(&fixture, &format!("{command} -r")).expect_code(0);
+            assert!(!outcome.stderr.contains("skipped"), "{outcome}");
         }
         assert_eq!(versions(&fixture, "units/app"), None);
     }
@@ -58,7 +59,27 @@ fn templates_of_nested_and_excluded_stacks_are_skipped() {
 
     let outcome = run(&fixture, "lock -r").expect_code(0);
     assert!(outcome.stderr.contains("stack in `live` is not generated"), "{outcome}");
-    run(&fixture, "lock --check -r --exclude live").expect_code(0);
+
+    let outcome = run(&fixture, "lock --check -r --exclude live").expect_code(0);
+    assert!(outcome.stderr.contains("checked copy: `stacks/app`, `units/app`"), "{outcome}");
+}
+
+#[test]
+fn disabled_block_makes_no_template() {
+    let fixture = repository(&member("unit", "../units").replace('}', "enabled = false\n}"));
+
+    let outcome = run(&fixture, "lock --check -r").expect_code(11);
+    assert!(outcome.stderr.contains("units/app"), "{outcome}");
+}
+
+#[test]
+fn plain_root_module_is_never_a_template() {
+    let fixture = repository(&member("unit", "../units"));
+    fixture.root_in("units/plain", [("acme/net", "")]);
+    fixture.backend_in("units/plain");
+
+    let outcome = run(&fixture, "lock --check -r --exclude live").expect_code(11);
+    assert!(outcome.stderr.contains("--root units/plain"), "{outcome}");
 }
 
 #[test]
