@@ -64,11 +64,13 @@ pub(crate) fn run_arguments(
     let min_age = options.min_age.map(|age| format!("--min-age {}s", age.as_secs()));
     let has_secret_mirror =
         matches!(options.source, SourceArg::Mirror(location) if !is_printable_mirror(location));
+    let dir = options.chdir.unwrap_or(options.working_dir);
 
     RunArguments {
         subcommand: own.subcommand,
         own: own.words.iter().cloned().chain(min_age).collect(),
         common,
+        dir: dir.strip_prefix(options.working_dir).unwrap_or(dir).to_owned(),
         source: match options.source {
             SourceArg::Configured => None,
             SourceArg::Mirror(location) => (!has_secret_mirror).then(|| option("mirror", location)),

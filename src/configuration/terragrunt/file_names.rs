@@ -2,6 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+pub use provender_foundation::diagnostic::GENERATED_UNITS_DIR;
+
 /// The names of a unit's file, in Terragrunt's order of preference.
 pub(super) const UNIT_FILES: [&str; 2] = ["terragrunt.hcl.json", "terragrunt.hcl"];
 
@@ -17,9 +19,6 @@ pub(super) const VALUES_FILE: &str = "terragrunt.values.hcl";
 /// The file that `terragrunt stack generate` writes into each directory that it copies from this
 /// machine.
 pub const STACK_MANIFEST_FILE: &str = ".terragrunt-stack-manifest";
-
-/// The directory beside a stack file that Terragrunt deletes and generates again.
-pub const GENERATED_UNITS_DIR: &str = ".terragrunt-stack";
 
 /// The file that makes `dir` a unit, unless other units include it.
 pub(crate) fn unit_file(dir: &Path) -> Option<PathBuf> {

@@ -5,9 +5,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::path::PathBuf;
 
 use parking_lot::RwLock;
 
+use crate::diagnostic::stack_command::generate_command;
 use crate::secret::{is_deceptive, is_unmasked_in_quotes};
 
 /// The length of the `--root` options that fit into the line of a hint.
@@ -24,6 +26,8 @@ pub struct RunArguments {
     pub own: Vec<String>,
     /// What every command for root modules takes, such as `--chdir DIR`.
     pub common: Vec<String>,
+    /// The directory of `--chdir`, or else empty. It is not quoted.
+    pub dir: PathBuf,
     /// `--mirror` or `--no-mirror`.
     pub source: Option<String>,
     pub platforms: Vec<String>,
@@ -255,6 +259,21 @@ impl CommandLine {
         words
     }
 
+    /// The command that generates the units whose lock files this one changes. The hints of `exec`
+    /// are for the units that it has just run in.
+    fn preparation(&self, run: &RunArguments) -> Option<String> {
+        if !["lock", "upgrade"].contains(&self.subcommand) || run.subcommand == "exec" {
+            return None;
+        }
+
+        match &self.roots {
+            None => generate_command([run.dir.clone()]),
+            Some(HintTarget::Named(dirs) | HintTarget::Found(dirs)) => {
+                generate_command(dirs.iter().map(|dir| run.dir.join(dir)))
+            }
+        }
+    }
+
     fn render(&self, run: &RunArguments) -> String {
         let mut words = vec![self.subcommand.to_owned()];
         words.extend(if self.works_on_roots() {
@@ -271,7 +290,8 @@ impl CommandLine {
             (false, true) => " with your `--var` options",
             (false, false) => "",
         };
-        format!("`provender {}`{suffix}", words.join(" "))
+        let prefix = self.preparation(run).map(|command| command + " && ").unwrap_or_default();
+        format!("`{prefix}provender {}`{suffix}", words.join(" "))
     }
 }
 

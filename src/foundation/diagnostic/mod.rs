@@ -16,6 +16,7 @@ mod hint;
 mod problems;
 mod reason;
 mod source_text;
+mod stack_command;
 mod user_path;
 mod value;
 
@@ -27,5 +28,6 @@ pub use hint::{Hint, hint};
 pub use problems::{Problem, Problems};
 pub use reason::{Fact, Reason, ReasonKind};
 pub use source_text::{Position, Snippet, SourceText};
+pub use stack_command::{GENERATED_UNITS_DIR, generate_command};
 pub use user_path::{UserDisplay, UserPath, normalize_path, shorten_paths_in};
 pub use value::{Citation, Diagnostic, Location, ResultExt, Scope};

@@ -291,3 +291,15 @@ fn shim_warns_about_a_changed_stack() {
         assert!(stderr.contains("has changed since it was generated"), "{command}: {stderr}");
     }
 }
+
+#[test]
+fn hint_for_a_generated_unit_generates_it_first() {
+    let fixture = repository();
+    generate(&fixture, "");
+
+    for selection in ["-r", "-r -C prod", &format!("--root {UNIT}"), &format!("-C {UNIT}")] {
+        let outcome = run(&fixture, &format!("lock --check {selection}")).expect_code(11);
+        let expected = "`terragrunt stack generate --working-dir prod && provender lock ";
+        assert!(outcome.stderr.contains(expected), "{outcome}");
+    }
+}
