@@ -34,7 +34,7 @@ mod working_copy;
 pub use backend_host::{find_backend_host, find_declared_backend_host};
 pub use discovery::{
     ClassifiedDirectory, DirectoryRole, DiscoveredRootModule, DiscoveredRootModules,
-    RootModuleSearch, RootSearchError, find_root_modules,
+    RootModuleSearch, RootSearchError, find_root_modules, stale_stacks_error,
 };
 pub use eval::{EvalError, ModuleInputs, ValueRestriction};
 pub use init_args::{Flag, ParsedFlags, VariableArg, parse_flags, plugin_dirs, split_words};
@@ -52,9 +52,9 @@ pub use scan::{
 };
 pub use state::{STATE_FILE, read_state_providers, read_workspace_providers, state_files};
 pub use terragrunt::{
-    GENERATED_UNITS_DIR, GenerateEffect, STACK_LOCKS_DIR, STACK_MANIFEST_FILE, Unit, UnitDownload,
-    UnitEnvironment, UnitSource, UnknownPart, generating_stacks, has_stack_changed, has_stack_file,
-    stack_lock_dir,
+    GENERATED_UNITS_DIR, GenerateEffect, Generation, STACK_LOCKS_DIR, STACK_MANIFEST_FILE, Unit,
+    UnitDownload, UnitEnvironment, UnitSource, UnknownPart, generating_stacks, has_stack_file,
+    stack_generation, stack_lock_dir,
 };
 pub use tool_choice::{ChosenBy, ToolChoice};
 pub use unread_part::{NotUnderstood, PartKind, UnreadPart};

@@ -1,13 +1,14 @@
 //! Errors of the search for root modules.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ExitCode, UserDisplay,
+    Classification, Classify, Diagnostic, ExitCode, UserDisplay, generate_command,
 };
 use provender_foundation::fs::DiskError;
 
 use crate::discovery::DiscoveredRootModules;
+use crate::terragrunt::GENERATED_UNITS_DIR;
 
 /// A directory that the tools would read but this program skips.
 #[derive(Debug, thiserror::Error)]
@@ -26,11 +27,15 @@ pub enum SkippedDirectory {
     UnusedLocks(String),
 }
 
-/// A Terragrunt stack whose units are missing.
+/// A Terragrunt stack whose units are missing or out of date.
 #[derive(Debug)]
 pub struct UngeneratedStack {
     /// Its directory below the top.
-    pub(super) name: String,
+    pub name: String,
+    /// With links resolved.
+    pub(super) dir: PathBuf,
+    /// Whether it has units from before a change.
+    pub is_stale: bool,
     /// Whether it has a directory for the lock files of its units.
     pub has_lock_files: bool,
 }
@@ -39,9 +44,10 @@ pub(super) const GENERATE_HINT: &str = "run `terragrunt stack generate` first";
 pub(super) const TEMPLATE_HINT: &str =
     "if a stack is only a template, add it to `exclude` in `provender.hcl`";
 
-/// Names all `stacks`; `None` if there are none.
+/// Names the `stacks` that have no units; `None` if there are none.
 pub(super) fn describe_ungenerated(stacks: &[UngeneratedStack]) -> Option<String> {
-    let names: Vec<_> = stacks.iter().map(|stack| format!("`{}`", stack.name)).collect();
+    let missing = stacks.iter().filter(|stack| !stack.is_stale);
+    let names: Vec<_> = missing.map(|stack| format!("`{}`", stack.name)).collect();
 
     match &names[..] {
         [] => None,
@@ -51,8 +57,29 @@ pub(super) fn describe_ungenerated(stacks: &[UngeneratedStack]) -> Option<String
 }
 
 pub(super) fn ungenerated_error(stacks: &[UngeneratedStack]) -> Option<Diagnostic> {
-    let message = describe_ungenerated(stacks)?;
+    let Some(message) = describe_ungenerated(stacks) else { return stale_error(stacks) };
     Some(ExitCode::Local.error(message).hint(GENERATE_HINT).hint(TEMPLATE_HINT))
+}
+
+pub(super) fn stale_error(stacks: &[UngeneratedStack]) -> Option<Diagnostic> {
+    let stale = stacks.iter().filter(|stack| stack.is_stale);
+    stale_stacks_error(&stale.map(|stack| stack.dir.as_path()).collect::<Vec<_>>())
+}
+
+/// The error for the stacks in `dirs`, whose units are out of date; `None` if there are none.
+pub fn stale_stacks_error(dirs: &[&Path]) -> Option<Diagnostic> {
+    let names: Vec<_> = dirs.iter().map(|dir| dir.user_display().to_string()).collect();
+    let command =
+        generate_command(names.iter().map(|name| Path::new(name).join(GENERATED_UNITS_DIR)))?;
+
+    let message = match &names[..] {
+        [name] => format!("the Terragrunt stack in `{name}` has changed since it was generated"),
+        _ => format!(
+            "the Terragrunt stacks in `{}` have changed since they were generated",
+            names.join("`, `")
+        ),
+    };
+    Some(ExitCode::Local.error(message).hint(format!("run `{command}` first")))
 }
 
 /// Why the search failed: it found nothing, cannot read the top directory, or exceeded a limit.

@@ -30,7 +30,7 @@ mod tests;
 
 pub use candidate::DiscoveredRootModule;
 pub use classification::{ClassifiedDirectory, DirectoryRole};
-pub use error::RootSearchError;
+pub use error::{RootSearchError, stale_stacks_error};
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
@@ -52,7 +52,7 @@ use crate::discovery::candidate::{Candidate, Link, UnitReferences, is_config_fil
 use crate::discovery::classification::RootReason;
 use crate::discovery::error::{
     GENERATE_HINT, SkippedDirectory, TEMPLATE_HINT, UngeneratedStack, describe_ungenerated,
-    ungenerated_error,
+    stale_error, ungenerated_error,
 };
 use crate::discovery::templates::Templates;
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
@@ -106,9 +106,9 @@ pub struct DiscoveredRootModules {
     pub called_dirs: BTreeSet<PathBuf>,
     /// Directories that the tools would read, but that are neither root modules nor called by one.
     pub skipped: Vec<SkippedDirectory>,
-    /// The Terragrunt stacks whose units are missing, ordered by path.
+    /// The Terragrunt stacks whose units are missing or out of date, ordered by path.
     pub ungenerated: Vec<UngeneratedStack>,
-    /// The Terragrunt stacks whose files or templates have changed since they were generated.
+    /// The Terragrunt stacks whose files or templates may have changed since they were generated.
     pub stale_stacks: Vec<String>,
     /// The patterns for excluded directories that match none.
     pub unmatched: Vec<DirPattern>,
@@ -124,6 +124,13 @@ impl DiscoveredRootModules {
     /// Fails if a directory could not be read, or a stack is not generated.
     pub fn require_complete(mut self) -> Result<Self, Diagnostic> {
         self.take_unreadable().map_or(Ok(self), Err)
+    }
+
+    /// Requires that no unit is known to be out of date, as commands that write lock files must.
+    ///
+    /// Fails if a stack has to be generated again.
+    pub fn require_current(self) -> Result<Self, Diagnostic> {
+        stale_error(&self.ungenerated).map_or(Ok(self), Err)
     }
 
     /// Removes the directories that cannot be read, or else the stacks that are not generated, and

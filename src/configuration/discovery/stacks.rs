@@ -64,9 +64,13 @@ impl Walk<'_> {
     /// Records a stack that is not generated, or else its lock files without a unit.
     fn check_stack(&mut self, relative: &Path, found: FoundStack) {
         match found.stack.generation() {
-            Generation::Missing => {
-                let has_lock_files = found.has_lock_files();
-                self.ungenerated.push(UngeneratedStack { name: found.name, has_lock_files });
+            state @ (Generation::Missing | Generation::Stale) => {
+                self.ungenerated.push(UngeneratedStack {
+                    has_lock_files: found.has_lock_files(),
+                    is_stale: state == Generation::Stale,
+                    name: found.name,
+                    dir: found.real,
+                });
             }
             Generation::MayBeStale => self.stale_stacks.push(found.name),
             Generation::Current => {

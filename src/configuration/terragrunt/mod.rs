@@ -32,8 +32,9 @@ pub use file_names::{GENERATED_UNITS_DIR, STACK_MANIFEST_FILE};
 pub(crate) use file_names::{STACK_FILE, unit_file};
 pub(crate) use generate::IfExists;
 pub use source::UnitSource;
-pub(crate) use stack::{Generation, Stack, Template, unused_lock_dirs};
 pub use stack::{
-    STACK_LOCKS_DIR, generating_stacks, has_stack_changed, has_stack_file, stack_lock_dir,
+    STACK_LOCKS_DIR, generating_stacks, has_stack_file, stack_generation, stack_lock_dir,
 };
+pub(crate) use stack::{Stack, Template, unused_lock_dirs};
+pub use template::Generation;
 pub use unit::{Unit, UnknownPart};

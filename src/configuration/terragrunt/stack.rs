@@ -17,7 +17,7 @@ use crate::terragrunt::environment::UnitEnvironment;
 use crate::terragrunt::file_names::{GENERATED_UNITS_DIR, STACK_FILE, unit_file};
 use crate::terragrunt::scope::{Scope, UnitContext};
 use crate::terragrunt::source::UnitSource;
-use crate::terragrunt::template::GeneratedCopy;
+use crate::terragrunt::template::{GeneratedCopy, Generation};
 
 /// The directory beside a stack file with the lock files of its generated units.
 pub const STACK_LOCKS_DIR: &str = ".provender-locks";
@@ -37,24 +37,18 @@ pub fn generating_stacks(dir: &Path) -> impl Iterator<Item = &Path> {
     generated.filter_map(Path::parent).filter(|dir| has_stack_file(dir))
 }
 
-/// Whether the stack in the real path `dir` has to be generated again. Blocks.
-pub fn has_stack_changed(dir: &Path, repository: ReadRoot, environment: &UnitEnvironment) -> bool {
-    Stack::read(dir, dir, repository, environment).generation() != Generation::Current
+/// The state of the stack in the real path `dir`. Blocks.
+pub fn stack_generation(
+    dir: &Path,
+    repository: ReadRoot,
+    environment: &UnitEnvironment,
+) -> Generation {
+    Stack::read(dir, dir, repository, environment).generation()
 }
 
 /// Whether `dir` is a Terragrunt stack.
 pub fn has_stack_file(dir: &Path) -> bool {
     dir.join(STACK_FILE).is_file()
-}
-
-/// How far the units of a stack match its file and its templates.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Generation {
-    Missing,
-    /// The file is newer than a unit, or a template differs from it. A restored cache or a hook can
-    /// cause that, too.
-    MayBeStale,
-    Current,
 }
 
 /// The units and stacks that a stack file names.
@@ -141,17 +135,17 @@ impl Stack {
 
     fn member_generation(&self, path: &Path, source: &UnitSource) -> Generation {
         let Some(copy) = GeneratedCopy::open(self.dir.join(path), &self.repository) else {
-            return Generation::Missing;
+            let has_others = self.dir.join(GENERATED_UNITS_DIR).is_dir();
+            return if has_others { Generation::Stale } else { Generation::Missing };
         };
 
-        let has_changed = match source {
-            UnitSource::Local { package, subdir } => copy.differs_from(&package.join(subdir)),
-            UnitSource::None | UnitSource::Package { .. } | UnitSource::Unknown => false,
+        let by_template = match source {
+            UnitSource::Local { package, subdir } => copy.compare(&package.join(subdir)),
+            UnitSource::None | UnitSource::Package { .. } | UnitSource::Unknown => {
+                Generation::Current
+            }
         };
-        if has_changed || copy.is_older_than(&self.dir.join(STACK_FILE)) {
-            return Generation::MayBeStale;
-        }
-        Generation::Current
+        by_template.min(copy.compare_time(&self.dir.join(STACK_FILE)))
     }
 }
 

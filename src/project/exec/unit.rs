@@ -10,7 +10,7 @@ use provender_settings::home_dir;
 use crate::exec::tool_call::{ToolCall, ToolCommand};
 use crate::exec::unit_source::check_unit_source;
 use crate::exec::working_dir::WorkingDir;
-use crate::roots::{check_generating_stacks, copy_lock_file, locate_lock_files};
+use crate::roots::{SearchMode, check_generating_stacks, copy_lock_file, locate_lock_files};
 
 /// The unit that `dir` belongs to, if any, with the locations of its lock files.
 pub(super) async fn find_unit(context: &RunContext<'_>, dir: &WorkingDir) -> Option<RootModule> {
@@ -33,7 +33,7 @@ pub(super) async fn prepare_unit(
     dir: &WorkingDir,
     unit: &RootModule,
 ) -> Result<(), Diagnostic> {
-    check_generating_stacks(context, std::slice::from_ref(&unit.dir));
+    check_generating_stacks(context, std::slice::from_ref(&unit.dir), SearchMode::Lenient)?;
 
     // Terragrunt runs `init` before the other commands, so that says everything once.
     let warnings = if call.command == ToolCommand::Run { Warnings::Hide } else { Warnings::Show };

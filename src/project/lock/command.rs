@@ -53,6 +53,9 @@ pub struct LockReport {
     /// Whether the differences are also reported as errors.
     #[serde(skip)]
     pub is_check: bool,
+    /// Whether a Terragrunt stack may have changed since its units were generated.
+    #[serde(skip)]
+    pub may_be_stale: bool,
 }
 
 /// How a lock file, or another file that `install` writes, would change.
@@ -65,7 +68,7 @@ pub struct LockDifference {
 }
 
 impl LockReport {
-    fn new(roots: RootsSummary, options: &LockOptions) -> Self {
+    fn new(roots: RootsSummary, options: &LockOptions, may_be_stale: bool) -> Self {
         let mut differences = Vec::new();
         for root in &roots.roots {
             differences.extend(root.summary.differences.iter().map(|difference| LockDifference {
@@ -74,7 +77,13 @@ impl LockReport {
             }));
         }
 
-        Self { roots, differences, write_mode: options.write_mode, is_check: options.is_check }
+        Self {
+            roots,
+            differences,
+            write_mode: options.write_mode,
+            is_check: options.is_check,
+            may_be_stale,
+        }
     }
 
     /// Whether a preview has found nothing to change.
@@ -145,7 +154,7 @@ pub async fn lock(
         markers.remove();
     }
 
-    Ok(LockReport::new(roots, &request.options))
+    Ok(LockReport::new(roots, &request.options, found.may_be_stale))
 }
 
 /// The providers and modules that the user names.

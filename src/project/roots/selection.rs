@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 
 use provender_configuration::{
-    DirectoryRole, DiscoveredRootModule, DiscoveredRootModules, GENERATED_UNITS_DIR,
-    RootSearchError, ToolChoice, generating_stacks, has_stack_changed,
+    DirectoryRole, DiscoveredRootModule, DiscoveredRootModules, GENERATED_UNITS_DIR, Generation,
+    RootSearchError, ToolChoice, generating_stacks, stack_generation, stale_stacks_error,
 };
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, UserDisplay, hint, shell_word};
 use provender_foundation::fs::{self, RootedPath};
@@ -21,6 +21,15 @@ use crate::{RootContext, discover_root_modules, locate_lock_files, warn_about_un
 pub(crate) struct SelectedRoots {
     roots: Vec<DiscoveredRootModule>,
     sources: RootSources,
+    /// Whether a stack may have changed since it generated some of them.
+    pub(crate) may_be_stale: bool,
+}
+
+/// The result of [`select`].
+#[derive(Default)]
+struct Selection {
+    roots: Vec<DiscoveredRootModule>,
+    may_be_stale: bool,
 }
 
 impl SelectedRoots {
@@ -30,11 +39,11 @@ impl SelectedRoots {
         mode: SearchMode,
         purpose: Purpose<'_>,
     ) -> Result<Self, Diagnostic> {
-        let roots = select_root_modules(context, mode).await?;
+        let Selection { roots, may_be_stale } = select(context, mode).await?;
 
         let dirs = roots.iter().map(|root| (root.dir.as_path(), root.tool.tool));
         let sources = RootSources::new(context, dirs, purpose)?;
-        Ok(Self { roots, sources })
+        Ok(Self { roots, sources, may_be_stale })
     }
 
     /// Marks directories that are only assumed to be root modules, by creating their data
@@ -119,53 +128,52 @@ pub fn directory_hint(dir: &str, is_recursive: bool) -> Hint {
     }
 }
 
-/// How the search for root modules treats a directory that it cannot read.
+/// How the search for root modules treats a directory that it cannot read, and a stale stack.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SearchMode {
-    /// It is an error. For commands that check.
+    /// Both are errors. For commands that check.
     Strict,
-    /// It is a warning.
+    /// Only the stack is an error. For commands that choose versions.
+    Current,
+    /// Both are warnings.
     Lenient,
 }
 
 impl SearchMode {
     pub(crate) fn strict_if(is_strict: bool) -> Self {
-        if is_strict { Self::Strict } else { Self::Lenient }
+        if is_strict { Self::Strict } else { Self::Current }
     }
 }
 
-/// The root modules of `--root`, and with `--recursive`, those in `--chdir` and below that are not
-/// excluded. Each appears once.
-///
-/// Fails if a `--root` is not a directory.
-async fn find_root_modules(
-    context: &RunContext<'_>,
-    mode: SearchMode,
-) -> Result<Vec<DiscoveredRootModule>, RootSearchError> {
-    let mut found = Vec::new();
-    if context.settings.is_recursive || context.settings.roots.is_empty() {
-        found = search_root_modules(context, mode).await?;
-    }
-
-    Ok(add_named_roots(context, found)?)
-}
-
-/// The root modules of `--root` and `--recursive`, or else the one in `--chdir`.
+/// The root modules of `--root` and `--recursive`, or else the one in `--chdir`. Each appears once.
 pub(crate) async fn select_root_modules(
     context: &RunContext<'_>,
     mode: SearchMode,
 ) -> Result<Vec<DiscoveredRootModule>, Diagnostic> {
-    if context.settings.has_many_roots() {
-        return Ok(find_root_modules(context, mode).await?);
+    Ok(select(context, mode).await?.roots)
+}
+
+async fn select(context: &RunContext<'_>, mode: SearchMode) -> Result<Selection, Diagnostic> {
+    if !context.settings.has_many_roots() {
+        let may_be_stale = check_generating_stacks(context, &[PathBuf::from(".")], mode)?;
+        let root = DiscoveredRootModule {
+            name: String::new(),
+            dir: context.dir.clone(),
+            tool: context.tool_choice(),
+            is_assumed: false,
+        };
+        return Ok(Selection { roots: vec![root], may_be_stale });
     }
 
-    check_generating_stacks(context, &[PathBuf::from(".")]);
-    Ok(vec![DiscoveredRootModule {
-        name: String::new(),
-        dir: context.dir.clone(),
-        tool: context.tool_choice(),
-        is_assumed: false,
-    }])
+    let named = &context.settings.roots;
+    let mut found = Selection::default();
+    if context.settings.is_recursive || named.is_empty() {
+        found = search_root_modules(context, mode).await?;
+    }
+
+    found.may_be_stale |= check_generating_stacks(context, named, mode)?;
+    found.roots = merge_root_dirs(context, found.roots, named)?;
+    Ok(found)
 }
 
 /// Adds the root modules of `--root` that are not among `roots`.
@@ -181,6 +189,15 @@ pub(crate) fn add_named_roots(
 /// Fails if one is not a directory, or its project file is invalid.
 pub fn add_root_dirs(
     context: &RunContext<'_>,
+    roots: Vec<DiscoveredRootModule>,
+    dirs: &[PathBuf],
+) -> Result<Vec<DiscoveredRootModule>, Diagnostic> {
+    check_generating_stacks(context, dirs, SearchMode::Lenient)?;
+    merge_root_dirs(context, roots, dirs)
+}
+
+fn merge_root_dirs(
+    context: &RunContext<'_>,
     mut roots: Vec<DiscoveredRootModule>,
     dirs: &[PathBuf],
 ) -> Result<Vec<DiscoveredRootModule>, Diagnostic> {
@@ -191,7 +208,6 @@ pub fn add_root_dirs(
     for dir in dirs {
         roots.push(named_root_module(context, &context.resolve_path(dir))?);
     }
-    check_generating_stacks(context, dirs);
 
     let mut seen = BTreeSet::new();
     roots.retain(|root| {
@@ -202,18 +218,32 @@ pub fn add_root_dirs(
     Ok(roots)
 }
 
-/// Warns about the changed stacks that have generated any of `dirs`, as a search would.
-pub(crate) fn check_generating_stacks(context: &RunContext<'_>, dirs: &[PathBuf]) {
+/// Reports the changed stacks that have generated any of `dirs`, as a search would. Returns whether
+/// it has warned.
+pub(crate) fn check_generating_stacks(
+    context: &RunContext<'_>,
+    dirs: &[PathBuf],
+    mode: SearchMode,
+) -> Result<bool, Diagnostic> {
     let real: Vec<_> =
         dirs.iter().flat_map(|dir| fs::canonicalize(context.resolve_path(dir))).collect();
     let stacks: BTreeSet<_> = real.iter().flat_map(|dir| generating_stacks(dir)).collect();
 
+    let mut stale = Vec::new();
+    let mut has_warned = false;
     for stack in stacks {
         let repository = context.root_module(stack.to_owned(), context.tool_choice()).repository;
-        if has_stack_changed(stack, repository, &context.settings.unit_environment) {
-            warn_about_changed_stack(&stack.user_display().to_string());
+        match stack_generation(stack, repository, &context.settings.unit_environment) {
+            Generation::Current => {}
+            Generation::Stale if mode != SearchMode::Lenient => stale.push(stack),
+            Generation::Missing | Generation::Stale | Generation::MayBeStale => {
+                warn_about_changed_stack(&stack.user_display().to_string());
+                has_warned = true;
+            }
         }
     }
+
+    stale_stacks_error(&stale).map_or(Ok(has_warned), Err)
 }
 
 fn warn_about_changed_stack(name: &str) {
@@ -248,17 +278,19 @@ fn named_root_module(
 async fn search_root_modules(
     context: &RunContext<'_>,
     mode: SearchMode,
-) -> Result<Vec<DiscoveredRootModule>, RootSearchError> {
+) -> Result<Selection, RootSearchError> {
     let mut discovered = discover_directories(context).await?;
     if mode == SearchMode::Strict {
         discovered = discovered.require_complete()?;
         note_possible_roots(context, &discovered);
+    } else if mode == SearchMode::Current {
+        discovered = discovered.require_current()?;
     }
 
     finish_search(context, &discovered)?;
     note_libraries(context, &discovered);
 
-    Ok(discovered.roots)
+    Ok(Selection { roots: discovered.roots, may_be_stale: !discovered.stale_stacks.is_empty() })
 }
 
 /// Names a skipped directory with `-v`, because a new root module without a backend looks like a library.
@@ -360,7 +392,9 @@ pub(super) fn finish_search(
     if let Some(warning) = discovered.ungenerated_warning() {
         tracing::warn!("{warning}");
     }
-    for name in &discovered.stale_stacks {
+
+    let stale = discovered.ungenerated.iter().filter(|stack| stack.is_stale);
+    for name in stale.map(|stack| &stack.name).chain(&discovered.stale_stacks) {
         warn_about_changed_stack(name);
     }
     check_nested_project_files(context, &discovered.roots)?;

@@ -118,7 +118,10 @@ fn unit_that_was_added_to_a_generated_stack_is_missed() {
     run(&fixture, "lock -r").expect_code(0);
 
     fixture.cx.write("prod/terragrunt.stack.hcl", member("stack", "eu") + &member("unit", "db"));
-    run(&fixture, "lock --check -r").expect_code(1);
+    for line in ["lock --check -r", "lock -r", "upgrade -r"] {
+        let outcome = run(&fixture, line).expect_code(1);
+        assert!(outcome.stderr.contains("generate --working-dir prod` first"), "{outcome}");
+    }
 }
 
 #[test]

@@ -112,15 +112,17 @@ fn lock_file_of_a_template_is_verified_and_marks_a_readable_unit() {
 }
 
 #[test]
-fn change_of_a_template_causes_a_warning() {
+fn changed_configuration_of_a_template_is_an_error_and_other_changes_warn() {
     let newer = module([("acme/net", "1.1.0")]);
 
-    for (name, text) in [
-        ("main.tf", Some(newer.as_str())),
-        ("terragrunt.hcl", Some("")),
-        ("new/more.tf", Some("")),
-        ("files/policy.json", Some("[]")),
-        ("files/policy.json", None),
+    for (name, text, code) in [
+        ("main.tf", Some(newer.as_str()), 1),
+        ("terragrunt.hcl", Some(""), 1),
+        ("more.tf", Some(""), 1),
+        ("terragrunt.hcl", Some("terraform { update_source_with_cas = true }"), 0),
+        ("new/more.tf", Some(""), 0),
+        ("files/policy.json", Some("[]"), 0),
+        ("files/policy.json", None, 0),
     ] {
         let fixture = repository(&member("unit", "../units/app"));
         write_unit(&fixture, UNIT);
@@ -131,8 +133,7 @@ fn change_of_a_template_causes_a_warning() {
             file.set_modified(SystemTime::UNIX_EPOCH).unwrap();
         }
 
-        let is_stale = |line: &str| run(&fixture, line).expect_code(0).stderr.contains(STALE);
-        assert!(!is_stale("lock -r"));
+        assert!(!run(&fixture, "lock -r").expect_code(0).stderr.contains(STALE));
 
         let path = format!("units/app/{name}");
         if let Some(text) = text {
@@ -140,8 +141,13 @@ fn change_of_a_template_causes_a_warning() {
         } else {
             fs::remove_file(fixture.cx.work_dir().join(path)).unwrap();
         }
-        assert!(is_stale("lock -r"), "{name}");
-        assert!(is_stale(&format!("lock --root {UNIT}")), "{name}");
+
+        for line in ["lock -r", "lock --check -r", &format!("lock --check --root {UNIT}")] {
+            let outcome = run(&fixture, line).expect_code(code);
+            assert!(outcome.stderr.contains(STALE), "{name}: {outcome}");
+            assert!(!outcome.to_string().contains("up to date"), "{name}: {outcome}");
+        }
+        assert!(run(&fixture, "list -r").expect_code(0).stderr.contains(STALE));
     }
 }
 
