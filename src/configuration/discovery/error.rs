@@ -25,6 +25,9 @@ pub enum SkippedDirectory {
     /// A directory below the top with the lock files of a unit that its stack no longer has.
     #[error("no unit of the stack uses the lock files in `{0}`; delete them if the unit is gone")]
     UnusedLocks(String),
+    /// A generated directory below the top whose block is gone.
+    #[error("the stack no longer names `{0}`; delete it, or Terragrunt may still run it")]
+    RemovedMember(String),
 }
 
 /// A Terragrunt stack whose units are missing or out of date.

@@ -15,6 +15,7 @@ impl Walk<'_> {
     /// Finds the templates, and records the state of each stack that is not one.
     pub(super) fn check_stacks(&mut self) -> Templates {
         let stacks = self.read_stacks(&self.stack_dirs);
+        let removed = self.skip_removed_members(&stacks);
         let excluded = self.read_stacks(&self.find_excluded_stacks());
         let all: Vec<_> = stacks.iter().chain(&excluded).collect();
         let templates = Templates::find(&all, |dir, copy| self.read_stack(dir, copy));
@@ -22,9 +23,10 @@ impl Walk<'_> {
         for (relative, found) in self.stack_dirs.clone().iter().zip(stacks) {
             if !self.excludes(&relative.join(GENERATED_UNITS_DIR))
                 && templates.stack_of(&found.real).is_none()
+                && !removed.contains(&found.real)
             {
                 self.used_templates.extend(found.stack.templates());
-                self.check_stack(relative, found);
+                self.check_stack(relative, found, &removed);
             }
         }
 
@@ -61,8 +63,37 @@ impl Walk<'_> {
         skipped
     }
 
+    /// Leaves out the generated directories that their stack no longer names, which Terragrunt does
+    /// not delete. Returns their real paths.
+    fn skip_removed_members(&mut self, stacks: &[FoundStack]) -> Vec<PathBuf> {
+        let mut removed = BTreeSet::new();
+        for found in stacks {
+            let Some(members) = found.stack.member_dirs().filter(|dirs| !dirs.is_empty()) else {
+                continue;
+            };
+            let members: BTreeSet<_> = members.into_iter().collect();
+            let generated = found.real.join(GENERATED_UNITS_DIR);
+            let is_removed = |dir: &Path| {
+                dir.starts_with(&generated) && !dir.ancestors().any(|dir| members.contains(dir))
+            };
+
+            let units = self.to_read.extract_if(.., |(queued, ..)| is_removed(&queued.real));
+            removed.extend(units.map(|(queued, ..)| queued.real));
+            removed.extend(
+                stacks.iter().map(|nested| &nested.real).filter(|dir| is_removed(dir)).cloned(),
+            );
+        }
+
+        let outermost = removed
+            .iter()
+            .filter(|dir| !dir.ancestors().skip(1).any(|parent| removed.contains(parent)));
+        let names = outermost.flat_map(|dir| dir.strip_prefix(&self.real_top)).map(display_name);
+        self.skipped.extend(names.map(SkippedDirectory::RemovedMember));
+        removed.into_iter().collect()
+    }
+
     /// Records a stack that is not generated, or else its lock files without a unit.
-    fn check_stack(&mut self, relative: &Path, found: FoundStack) {
+    fn check_stack(&mut self, relative: &Path, found: FoundStack, removed: &[PathBuf]) {
         match found.stack.generation() {
             state @ (Generation::Missing | Generation::Stale) => {
                 self.ungenerated.push(UngeneratedStack {
@@ -74,7 +105,7 @@ impl Walk<'_> {
             }
             Generation::MayBeStale => self.stale_stacks.push(found.name),
             Generation::Current => {
-                let unused = unused_lock_dirs(&found.real).into_iter();
+                let unused = unused_lock_dirs(&found.real, removed).into_iter();
                 let names = unused.map(|unused| display_name(&relative.join(unused)));
                 self.skipped.extend(names.map(SkippedDirectory::UnusedLocks));
             }

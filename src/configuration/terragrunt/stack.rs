@@ -133,6 +133,15 @@ impl Stack {
         states.min().unwrap_or(Generation::Current)
     }
 
+    /// The real paths of all generated units and stacks; `None` if one is unknown or missing. Blocks.
+    pub(crate) fn member_dirs(&self) -> Option<Vec<PathBuf>> {
+        let enabled = self
+            .members
+            .iter()
+            .filter_map(|member| member.dir.as_ref().map(Option::as_ref).transpose());
+        enabled.map(|path| fs::canonicalize(self.dir.join(path.ok()?)).ok()).collect()
+    }
+
     fn member_generation(&self, path: &Path, source: &UnitSource) -> Generation {
         let Some(copy) = GeneratedCopy::open(self.dir.join(path), &self.repository) else {
             let has_others = self.dir.join(GENERATED_UNITS_DIR).is_dir();
@@ -196,8 +205,8 @@ fn member_dir(
 }
 
 /// The directories with lock files that the generated stack in `dir` has no unit for, relative to
-/// `dir`. Blocks.
-pub(crate) fn unused_lock_dirs(dir: &Path) -> Vec<PathBuf> {
+/// `dir`. The units in `removed` do not count. Blocks.
+pub(crate) fn unused_lock_dirs(dir: &Path, removed: &[PathBuf]) -> Vec<PathBuf> {
     let entries = fs::walk(&dir.join(STACK_LOCKS_DIR), WalkLimits::default()).flatten();
     let files = entries.filter(|entry| {
         [LOCK_FILE_NAME, MODULE_LOCK_NAME].iter().any(|name| entry.file_name() == *name)
@@ -206,15 +215,17 @@ pub(crate) fn unused_lock_dirs(dir: &Path) -> Vec<PathBuf> {
     let mut units: Vec<_> =
         files.filter_map(|file| file.relative_path().parent().map(Path::to_owned)).collect();
     units.dedup();
-    units.retain(|unit| !has_unit(&dir.join(GENERATED_UNITS_DIR), unit));
+    units.retain(|unit| !has_unit(&dir.join(GENERATED_UNITS_DIR), unit, removed));
     units.into_iter().map(|unit| Path::new(STACK_LOCKS_DIR).join(unit)).collect()
 }
 
 /// Whether `path` leads from `dir` to a unit, through any nested stacks.
-fn has_unit(dir: &Path, path: &Path) -> bool {
+fn has_unit(dir: &Path, path: &Path, removed: &[PathBuf]) -> bool {
     let mut names = path.iter();
     let Some(first) = names.next() else { return unit_file(dir).is_some() };
 
     let next = [dir.join(first), dir.join(GENERATED_UNITS_DIR).join(first)];
-    next.iter().any(|next| next.is_dir() && has_unit(next, names.as_path()))
+    next.iter().any(|next| {
+        next.is_dir() && !removed.contains(next) && has_unit(next, names.as_path(), removed)
+    })
 }

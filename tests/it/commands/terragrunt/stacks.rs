@@ -195,6 +195,7 @@ fn registry_check_fails_for_kept_files_that_it_cannot_verify() {
 #[test]
 fn upgrade_of_several_units_prints_one_note_about_their_copies() {
     let fixture = repository();
+    fixture.cx.write("prod/terragrunt.stack.hcl", member("stack", "eu") + &member("unit", "db"));
     generate(&fixture, "");
     let other = "prod/.terragrunt-stack/db";
     fixture.cx.write(&format!("{other}/terragrunt.hcl"), "");
@@ -305,4 +306,26 @@ fn hint_for_a_generated_unit_generates_it_first() {
         let expected = "`terragrunt stack generate --working-dir prod && provender lock ";
         assert!(outcome.stderr.contains(expected), "{outcome}");
     }
+}
+
+#[test]
+fn generated_directory_without_a_block_is_no_unit_but_is_verified() {
+    let fixture = repository();
+    generate(&fixture, "1.0.0");
+    run(&fixture, "lock -r").expect_code(0);
+    fixture.cx.write("prod/terragrunt.stack.hcl", member("unit", "db"));
+    fixture.cx.write("prod/.terragrunt-stack/db/terragrunt.hcl", "");
+
+    let stderr = run(&fixture, "lock -r").expect_code(0).stderr;
+    assert!(stderr.contains("no longer names `prod/.terragrunt-stack/eu`"), "{stderr}");
+    assert!(stderr.contains(&format!("the lock files in `{KEPT}`")), "{stderr}");
+
+    fs::remove_dir_all(fixture.cx.work_dir().join(KEPT)).unwrap();
+    run(&fixture, "lock --check -r").expect_code(0);
+    run(&fixture, "verify --registry -r").expect_code(0);
+
+    let copy = format!("{UNIT}/{LOCK}");
+    let hash = |version| fixture.registry.h1("acme/net", version, "linux_amd64");
+    fixture.cx.write(&copy, fixture.cx.read(&copy).replace(&hash("1.0.0"), &hash("2.0.0")));
+    assert_ne!(run(&fixture, "verify --registry -r").code, 0);
 }
