@@ -52,9 +52,9 @@ pub use scan::{
 };
 pub use state::{STATE_FILE, read_state_providers, read_workspace_providers, state_files};
 pub use terragrunt::{
-    GENERATED_UNITS_DIR, GenerateEffect, Generation, STACK_LOCKS_DIR, STACK_MANIFEST_FILE, Unit,
-    UnitDownload, UnitEnvironment, UnitSource, UnknownPart, generating_stacks, has_stack_file,
-    stack_generation, stack_lock_dir,
+    GENERATED_UNITS_DIR, GenerateEffect, Generation, OriginalFiles, STACK_LOCKS_DIR,
+    STACK_MANIFEST_FILE, Unit, UnitDownload, UnitEnvironment, UnitSource, UnknownPart,
+    generating_stacks, has_stack_file, stack_generation, stack_lock_dir,
 };
 pub use tool_choice::{ChosenBy, ToolChoice};
 pub use unread_part::{NotUnderstood, PartKind, UnreadPart};

@@ -39,6 +39,8 @@ pub struct UngeneratedStack {
     pub(super) dir: PathBuf,
     /// Whether it has units from before a change.
     pub is_stale: bool,
+    /// The real paths of its templates, and of those of its nested stacks.
+    pub templates: Vec<PathBuf>,
     /// Whether it has a directory for the lock files of its units.
     pub has_lock_files: bool,
 }

@@ -96,7 +96,9 @@ impl Walk<'_> {
     fn check_stack(&mut self, relative: &Path, found: FoundStack, removed: &[PathBuf]) {
         match found.stack.generation() {
             state @ (Generation::Missing | Generation::Stale) => {
+                let templates = Templates::find(&[&found], |dir, copy| self.read_stack(dir, copy));
                 self.ungenerated.push(UngeneratedStack {
+                    templates: templates.into_dirs(),
                     has_lock_files: found.has_lock_files(),
                     is_stale: state == Generation::Stale,
                     name: found.name,

@@ -59,6 +59,10 @@ impl Templates {
         templates
     }
 
+    pub(super) fn into_dirs(self) -> Vec<PathBuf> {
+        self.0.into_keys().collect()
+    }
+
     /// The stack that copies the directory `real`, alone or as a part of a template. A stack with
     /// lock files is in use itself, and so are its units. Blocks.
     pub(super) fn stack_of(&self, real: &Path) -> Option<&String> {

@@ -1,14 +1,16 @@
 //! Finds the characters of a version in a configuration file, and replaces them in memory.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use serde::de::IgnoredAny;
 
-use provender_configuration::{GENERATED_UNITS_DIR, RootModule, STACK_MANIFEST_FILE};
+use provender_configuration::{
+    GENERATED_UNITS_DIR, OriginalFiles, RootKind, RootModule, STACK_MANIFEST_FILE, UnitEnvironment,
+};
 use provender_foundation::diagnostic::Location;
 use provender_foundation::fs;
 use provender_foundation::hcl::{Arguments, MAX_CONFIG_BYTES, leading_comments};
@@ -58,11 +60,18 @@ pub(super) type Edits = BTreeMap<TextSpan, String>;
 #[derive(Debug)]
 pub struct EditedFile {
     pub(crate) path: PathBuf,
+    /// The files that Terragrunt stacks have copied from it, which get the same edit.
+    copies: BTreeSet<PathBuf>,
     pub old: String,
     pub new: String,
 }
 
 impl EditedFile {
+    /// Its own path, then those of its copies.
+    pub(crate) fn paths(&self) -> impl Iterator<Item = &PathBuf> {
+        std::iter::once(&self.path).chain(&self.copies)
+    }
+
     /// Its path relative to `dir`, separated by `/`.
     pub fn path_from(&self, dir: &Path) -> String {
         let dir = fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned());
@@ -72,7 +81,12 @@ impl EditedFile {
 
 /// The configuration files as they were before the run, by their paths without links.
 #[derive(Default)]
-pub(super) struct ConfigFiles(RefCell<BTreeMap<PathBuf, Rc<ConfigFile>>>);
+pub(super) struct ConfigFiles {
+    files: RefCell<BTreeMap<PathBuf, Rc<ConfigFile>>>,
+    /// The generated copies through which each file was opened.
+    copies: RefCell<BTreeMap<PathBuf, BTreeSet<PathBuf>>>,
+    originals: OriginalFiles,
+}
 
 pub(super) struct ConfigFile {
     path: PathBuf,
@@ -83,14 +97,18 @@ pub(super) struct ConfigFile {
 }
 
 impl ConfigFiles {
-    /// Reads a file of `root`. The error completes "it cannot be edited, because".
+    /// Reads a file of `root`, or its original in the template of a stack. The error completes
+    /// "it cannot be edited, because".
     pub(super) fn open(&self, root: &RootModule, file: &Path) -> Result<Rc<ConfigFile>, String> {
         // Promise 2.
         let path = root.repository.resolve(file).ok();
         let path = path.filter(|path| root.is_first_party && !root.repository.is_denied(path));
-        let path = path.ok_or("it is not a file of the repository")?;
+        let mut copies =
+            path.map(|path| with_originals(&self.originals, root, path)).unwrap_or_default();
+        let path = copies.pop().ok_or("it is not a file of the repository")?;
+        self.copies.borrow_mut().entry(path.clone()).or_default().extend(copies);
 
-        if let Some(known) = self.0.borrow().get(&path) {
+        if let Some(known) = self.files.borrow().get(&path) {
             return Ok(Rc::clone(known));
         }
 
@@ -104,20 +122,21 @@ impl ConfigFiles {
         let arguments = (!is_json).then(|| Arguments::scan(&text));
 
         let file = Rc::new(ConfigFile { path: path.clone(), text, arguments, is_generated });
-        self.0.borrow_mut().insert(path, Rc::clone(&file));
+        self.files.borrow_mut().insert(path, Rc::clone(&file));
         Ok(file)
     }
 
     /// The files with these spans replaced, sorted by path.
     pub(super) fn edit(&self, edits: &Edits) -> Vec<EditedFile> {
-        let originals = self.0.borrow();
+        let originals = self.files.borrow();
 
         // From the end, so that the other offsets stay valid.
         let mut files = BTreeMap::new();
         for (span, text) in edits.iter().rev() {
             let file = files.entry(&span.file).or_insert_with(|| {
                 let old = originals[&span.file].text.clone();
-                EditedFile { path: span.file.clone(), new: old.clone(), old }
+                let copies = self.copies.borrow()[&span.file].clone();
+                EditedFile { path: span.file.clone(), copies, new: old.clone(), old }
             });
             file.new.replace_range(span.start..span.end, text);
         }
@@ -175,6 +194,18 @@ impl ConfigFile {
 
         tags
     }
+}
+
+/// See [`OriginalFiles::trace`].
+pub(super) fn with_originals(
+    originals: &OriginalFiles,
+    root: &RootModule,
+    file: PathBuf,
+) -> Vec<PathBuf> {
+    let default = UnitEnvironment::default();
+    let environment =
+        if let RootKind::Unit(environment) = &root.kind { environment } else { &default };
+    originals.trace(file, &root.repository, environment)
 }
 
 /// Whether the comments at the start of a file say that a program writes it. In JSON, the comment

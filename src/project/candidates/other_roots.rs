@@ -5,10 +5,12 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use provender_configuration::{DependencyGraph, RootModule};
+use provender_configuration::{DependencyGraph, OriginalFiles, RootModule};
 use provender_foundation::diagnostic::UserDisplay;
 use provender_foundation::fs;
 use provender_packages::module::start_walk;
+
+use crate::candidates::files::with_originals;
 
 /// The root modules of the repository that are not in the run.
 #[derive(Debug, Default)]
@@ -16,6 +18,9 @@ pub(crate) struct OtherRoots {
     pub(crate) roots: Vec<OtherRoot>,
     /// The directories that any other directory of the repository calls, without links.
     pub(crate) called_dirs: BTreeSet<PathBuf>,
+    /// The templates of the stacks that have lock files but no current units, each with the reason
+    /// not to edit it.
+    pub(crate) templates: BTreeMap<PathBuf, String>,
 }
 
 /// A root module whose files an upgrade must not edit.
@@ -37,6 +42,7 @@ pub(super) struct ProtectedFiles<'r> {
     called_in_run: BTreeSet<PathBuf>,
     used_by_others: OnceCell<BTreeMap<PathBuf, String>>,
     used_by_failed: BTreeMap<PathBuf, String>,
+    originals: OriginalFiles,
 }
 
 impl<'r> ProtectedFiles<'r> {
@@ -47,12 +53,13 @@ impl<'r> ProtectedFiles<'r> {
             called_in_run: BTreeSet::new(),
             used_by_others: OnceCell::new(),
             used_by_failed: BTreeMap::new(),
+            originals: OriginalFiles::default(),
         }
     }
 
     /// Protects the files of a root module that has failed. Does blocking I/O.
     pub(super) fn add_failed_root(&mut self, name: &str, root: &RootModule) {
-        for file in used_files(root) {
+        for file in used_files(root, &self.originals) {
             let reason = format!("{}, which has failed", describe_use(name, &file));
             self.used_by_failed.entry(file).or_insert(reason);
         }
@@ -87,7 +94,7 @@ impl<'r> ProtectedFiles<'r> {
         let used_by_others = self.used_by_others.get_or_init(|| {
             let mut files = BTreeMap::new();
             for OtherRoot { name, module, hint } in &self.others().roots {
-                for file in used_files(module) {
+                for file in used_files(module, &self.originals) {
                     let reason = |file: &PathBuf| format!("{}; {hint}", describe_use(name, file));
                     files.entry(file).or_insert_with_key(reason);
                 }
@@ -95,7 +102,8 @@ impl<'r> ProtectedFiles<'r> {
             files
         });
 
-        self.used_by_failed.get(file).or_else(|| used_by_others.get(file))
+        let in_template = || file.ancestors().find_map(|dir| self.others().templates.get(dir));
+        self.used_by_failed.get(file).or_else(|| used_by_others.get(file)).or_else(in_template)
     }
 }
 
@@ -104,7 +112,7 @@ fn describe_use(name: &str, file: &Path) -> String {
 }
 
 /// The files of `root` and of its local modules that can have versions, as far as they are readable.
-fn used_files(root: &RootModule) -> Vec<PathBuf> {
+fn used_files(root: &RootModule, originals: &OriginalFiles) -> Vec<PathBuf> {
     // Include all files of the directory, since they may be symlinks to shared files. The walk
     // finds them only if they are valid and, in a Terragrunt unit, if the source is local.
     let names = fs::file_names(&root.dir).unwrap_or_default();
@@ -118,7 +126,8 @@ fn used_files(root: &RootModule) -> Vec<PathBuf> {
         Err(error) => tracing::info!("cannot find the files of `{}`: {error}", root.dir.display()),
     }
 
-    files.iter().filter_map(|file| fs::canonicalize(file).ok()).collect()
+    let real = files.iter().filter_map(|file| fs::canonicalize(file).ok());
+    real.flat_map(|file| with_originals(originals, root, file)).collect()
 }
 
 fn files_with_versions(graph: &DependencyGraph) -> impl Iterator<Item = PathBuf> {

@@ -1,6 +1,6 @@
 //! Finds the root modules that are in the repository of a run, but not in the run.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use provender_configuration::{
@@ -57,7 +57,16 @@ pub(crate) fn find_other_roots(context: &RunContext<'_>, roots: &[RootContext<'_
         Some(OtherRoot { name: root.name, module, hint })
     });
 
-    OtherRoots { roots: others.collect(), called_dirs: found.called_dirs }
+    let mut templates = BTreeMap::new();
+    for stack in found.ungenerated.into_iter().filter(|stack| stack.has_lock_files) {
+        let reason = format!(
+            "the stack in `{}` has the same template; run `terragrunt stack generate` there, then upgrade both together",
+            stack.name
+        );
+        templates.extend(stack.templates.into_iter().map(|dir| (dir, reason.clone())));
+    }
+
+    OtherRoots { templates, roots: others.collect(), called_dirs: found.called_dirs }
 }
 
 /// How to include `root` in an upgrade. `None` if a project file excludes it and it has no lock

@@ -3,6 +3,8 @@
 //! An interruption waits until all are written. After a kill in between, the old lock entries still
 //! fix the major versions, so the same command chooses the same releases and finishes (promise 10).
 
+use std::path::{Path, PathBuf};
+
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs;
 use provender_foundation::fs::{Durability, RootedPath};
@@ -20,8 +22,10 @@ pub(super) async fn write_upgrade(
 ) -> Result<(), Diagnostic> {
     let _guard = defer_interruption().await;
 
-    for (index, file) in files.iter().enumerate() {
-        if let Err(error) = replace(file, &file.old, &file.new) {
+    let files: Vec<_> =
+        files.iter().flat_map(|file| file.paths().map(move |path| (path, file))).collect();
+    for (index, (path, file)) in files.iter().enumerate() {
+        if let Err(error) = replace(path, &file.old, &file.new) {
             restore(&files[..index]);
             return Err(error);
         }
@@ -31,26 +35,26 @@ pub(super) async fn write_upgrade(
     Ok(())
 }
 
-fn restore(files: &[EditedFile]) {
-    for file in files {
-        if let Err(error) = replace(file, &file.new, &file.old) {
-            tracing::warn!("`{}` stays edited: {error}", file.path.user_display());
+fn restore(files: &[(&PathBuf, &EditedFile)]) {
+    for (path, file) in files {
+        if let Err(error) = replace(path, &file.new, &file.old) {
+            tracing::warn!("`{}` stays edited: {error}", path.user_display());
         }
     }
 }
 
-fn replace(file: &EditedFile, from: &str, to: &str) -> Result<(), Diagnostic> {
-    let current = fs::read_capped(&file.path, 2 * MAX_CONFIG_BYTES)?;
+fn replace(path: &Path, from: &str, to: &str) -> Result<(), Diagnostic> {
+    let current = fs::read_capped(path, 2 * MAX_CONFIG_BYTES)?;
     if current == to.as_bytes() {
         return Ok(());
     }
     if current != from.as_bytes() {
-        let message = format!("`{}` was changed during the upgrade", file.path.user_display());
+        let message = format!("`{}` was changed during the upgrade", path.user_display());
         return Err(ExitCode::Local.error(message).hint("check the file, then run again"));
     }
 
     // A run that was killed while it wrote this file has left its temporary file here.
-    let path = RootedPath::from_file(&file.path);
+    let path = RootedPath::from_file(path);
     if let Some(Err(error)) = path.parent_dir().as_ref().map(fs::remove_stale_temps) {
         tracing::info!("{error}: {}", error.source);
     }

@@ -112,7 +112,9 @@ impl<'r> Planner<'r> {
             }
         }
 
-        let texts = self.files.edit(&edits).into_iter().map(|file| (file.path, file.new));
+        let files = self.files.edit(&edits);
+        let texts =
+            files.iter().flat_map(|file| file.paths().map(|path| (path.clone(), file.new.clone())));
         let mut root = self.roots[index].root.clone();
         root.module.repository = root.module.repository.with_overlay(texts.collect());
         (root, pins)

@@ -161,3 +161,31 @@ fn hints_cover_unused_templates_and_missing_units() {
     let outcome = run(&fixture, &format!("lock --root {UNIT}")).expect_code(1);
     assert!(outcome.stderr.contains("hint: run `terragrunt stack generate`"), "{outcome}");
 }
+
+#[test]
+fn upgrade_edits_a_template_only_together_with_all_of_its_copies() {
+    let stack = member("unit", "../units/app");
+    let fixture = repository(&stack);
+    let other = "test/.terragrunt-stack/app";
+    fixture.cx.write("test/terragrunt.stack.hcl", &stack);
+    fixture.cx.write("test/env.hcl", "");
+    write_unit(&fixture, UNIT);
+    write_unit(&fixture, other);
+    run(&fixture, "lock -r").expect_code(0);
+
+    let outcome = run(&fixture, "upgrade -r -C live").expect_code(0);
+    assert!(outcome.stderr.contains("`units/app/main.tf` is also used"), "{outcome}");
+
+    fs::remove_dir_all(fixture.cx.work_dir().join("test/.terragrunt-stack")).unwrap();
+    let outcome = run(&fixture, "upgrade -r").expect_code(0);
+    assert!(outcome.stderr.contains("`test` has the same template"), "{outcome}");
+    assert_eq!(versions(&fixture, UNIT).unwrap(), "1.0.0");
+
+    write_unit(&fixture, other);
+    run(&fixture, "upgrade -r").expect_code(0);
+    for dir in ["units/app", UNIT, other] {
+        assert_eq!(fixture.cx.read(&format!("{dir}/main.tf")), module([("acme/net", "1.1.0")]));
+    }
+    let outcome = run(&fixture, "lock --check -r").expect_code(0);
+    assert!(!outcome.stderr.contains(STALE), "{outcome}");
+}
