@@ -25,6 +25,15 @@ impl ModuleFixture {
 
     pub(super) fn with_transport(transport: Transport) -> Self {
         let fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0")]);
+        Self::with_fixture(fixture, transport)
+    }
+
+    /// Has several versions of `acme/net`.
+    pub(super) fn standard() -> Self {
+        Self::with_fixture(Fixture::standard(), Transport::Plain)
+    }
+
+    fn with_fixture(fixture: Fixture, transport: Transport) -> Self {
         let root = fixture.cx.path("web");
         fs::create_dir_all(&root).unwrap();
 

@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 
-use crate::commands::fixture::{Fixture, HOST};
+use crate::commands::fixture::{Fixture, HOST, module};
 use crate::commands::install::modules::registry_with_modules;
 use crate::commands::module_fixture::ModuleFixture;
 use crate::support::module::call;
@@ -301,5 +301,33 @@ fn checks_reject_an_overridden_entry_once_git_tracks_the_override() {
 
         run(&fixture, "lock").expect_code(0);
         run(&fixture, line).expect_code(0);
+    }
+}
+
+/// Locks a module that requires `acme/net` 1.1.0, and then calls its next tag, which has `text`.
+fn with_changed_module(text: &str) -> ModuleFixture {
+    let modules = ModuleFixture::standard();
+    let net = modules.repository("net");
+    net.commit([("main.tf", module([("acme/net", "1.1.0")]).as_str())], "v1");
+    net.commit([("main.tf", text)], "v2");
+
+    modules.root(".", [("net", net.source("?ref=v1").as_str())]);
+    run(&modules.fixture, "lock").expect_code(0);
+    modules.root(".", [("net", net.source("?ref=v2").as_str())]);
+    modules
+}
+
+#[test]
+fn locked_install_hints_at_what_a_changed_module_needs() {
+    let older = module([("acme/net", "1.0.0")]);
+    for (text, option) in [(older.as_str(), "--allow-downgrade"), ("# empty", "--prune")] {
+        let modules = with_changed_module(text);
+        let fixture = &modules.fixture;
+
+        run(fixture, "install --locked").expect_code(11);
+        assert!(!fixture.cx.work_dir().join(".terraform/modules/net").exists());
+
+        let failure = repair(fixture, "install --locked", 11);
+        assert!(failure.stderr.contains(&format!("`provender lock {option}`")), "{failure}");
     }
 }
