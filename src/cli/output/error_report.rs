@@ -179,6 +179,7 @@ impl ErrorReport {
             ReasonKind::Host(_) => (vec![package_list(errors)], first),
             ReasonKind::Module { .. } => (Vec::new(), first),
             ReasonKind::OutdatedLocks
+            | ReasonKind::Downgrade
             | ReasonKind::NotInstalled
             | ReasonKind::ChangedModule
             | ReasonKind::Denied

@@ -50,6 +50,7 @@ impl HostFailure {
 pub(super) fn headline(kind: &ReasonKind) -> String {
     match kind {
         ReasonKind::OutdatedLocks => "lock files are out of date".to_owned(),
+        ReasonKind::Downgrade => "cannot lock without a downgrade".to_owned(),
         ReasonKind::NotInstalled => "the installation is out of date".to_owned(),
         ReasonKind::ChangedModule => "modules differ from the locked ones".to_owned(),
         ReasonKind::Denied => "denied releases are required".to_owned(),

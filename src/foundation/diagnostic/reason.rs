@@ -17,6 +17,8 @@ pub struct Reason {
 pub enum ReasonKind {
     /// `lock` would change a lock file.
     OutdatedLocks,
+    /// `lock` needs `--allow-downgrade`.
+    Downgrade,
     /// `install` would change a root module.
     NotInstalled,
     /// The source of a module has another package than the locked one.

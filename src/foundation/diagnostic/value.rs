@@ -198,7 +198,9 @@ impl Diagnostic {
 
     /// Whether the only problem is that `lock` has to run.
     pub fn is_outdated_lock(&self) -> bool {
-        self.reason().is_some_and(|reason| reason.kind == ReasonKind::OutdatedLocks)
+        self.reason().is_some_and(|reason| {
+            matches!(reason.kind, ReasonKind::OutdatedLocks | ReasonKind::Downgrade)
+        })
     }
 
     /// Changes the exit code.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use provender_foundation::address::{ModuleRequest, ProviderAddr, RepositoryTemplate};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, ReasonKind, hint};
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::report::WriteMode;
 
@@ -149,12 +149,24 @@ pub async fn lock(
             .await;
     }
 
+    if !request.options.is_check && request.rejected_versions == RejectedVersions::Raise {
+        explain_downgrades(&mut roots);
+    }
     roots.explain_other_tools(context, &request.roots);
     if let (Some(markers), None) = (markers, roots.exit_code()) {
         markers.remove();
     }
 
     Ok(LockReport::new(roots, &request.options, found.may_be_stale))
+}
+
+/// `lock` updates outdated entries itself, so those that remain need a downgrade.
+fn explain_downgrades(roots: &mut RootsSummary) {
+    let errors = roots.roots.iter_mut().flat_map(|root| &mut root.summary.failures);
+    for error in errors.filter(|error| error.is_outdated_lock()) {
+        let reason = error.reason().map(|reason| ReasonKind::Downgrade.with(reason.facts.clone()));
+        *error = error.clone().with_reason(reason);
+    }
 }
 
 /// The providers and modules that the user names.

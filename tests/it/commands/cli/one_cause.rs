@@ -331,3 +331,12 @@ fn locked_install_hints_at_what_a_changed_module_needs() {
         assert!(failure.stderr.contains(&format!("`provender lock {option}`")), "{failure}");
     }
 }
+
+#[test]
+fn lock_says_that_it_needs_a_downgrade() {
+    let modules = with_changed_module(&module([("acme/net", "1.0.0")]));
+
+    let failure = repair(&modules.fixture, "lock", 11);
+
+    assert!(failure.stderr.contains("error: cannot lock without a downgrade\n"), "{failure}");
+}
