@@ -67,12 +67,18 @@ pub(crate) async fn verify_installed(
 
         let name = root.name.as_deref();
         let verified = verify_modules(root, fetcher, &request.temp_dir, request.jobs).await;
+        let lacks_modules = verified.findings.iter().any(|finding| {
+            matches!(
+                finding.kind,
+                FindingKind::Missing | FindingKind::Mismatch | FindingKind::Unlocked
+            )
+        });
         findings.extend(verified.findings);
         failures.extend(verified.failures);
         modules.extend(verified.outcomes);
         has_unchecked |= verified.has_unchecked;
 
-        match plan_checks(root_index, root, &request.platforms) {
+        match plan_checks(root_index, root, &request.platforms, lacks_modules) {
             Ok(plan) => {
                 findings.extend(plan.findings);
                 checks.extend(plan.checks);
@@ -195,10 +201,14 @@ impl RequiredProviders {
 }
 
 /// Compares the locks with the requirements, and with the directories that exist. Blocks.
+///
+/// With `lacks_modules`, the root module fails anyway, so a provider that may be unused is not
+/// reported as missing.
 fn plan_checks(
     root_index: usize,
     root: &RootContext<'_>,
     platforms: &BTreeSet<Platform>,
+    lacks_modules: bool,
 ) -> Result<CheckPlan, Diagnostic> {
     let location = LockFileLocation::for_root(root.name.clone(), &root.module);
     let required = RequiredProviders::for_root(root);
@@ -218,6 +228,7 @@ fn plan_checks(
     let data_dir = &copy.as_ref().unwrap_or(&root.module).data_dir;
     let providers_dir = ProvidersDir::new(data_dir.join("providers"));
 
+    let may_require_any = required.is_incomplete && !lacks_modules;
     let mut checks = Vec::new();
     let mut findings = find_unexpected_dirs(&providers_dir)?;
     let packages = lock.packages(platforms).into_iter();
@@ -232,9 +243,7 @@ fn plan_checks(
                 root_index,
                 root: root.name.clone(),
             });
-        } else if copy.is_some()
-            && (required.is_incomplete || required.providers.contains_key(&id.addr))
-        {
+        } else if copy.is_some() && (may_require_any || required.providers.contains_key(&id.addr)) {
             findings.push(missing_finding(&id, &dir));
         }
     }

@@ -9,13 +9,13 @@ use provender_packages::cache::remove_damaged_packages;
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::ChangedFiles;
 use provender_packages::provider::LockMode;
-use provender_packages::report::{Finding, Fixability, Reporter};
+use provender_packages::report::{Finding, Fixability, Reporter, VerifyReport};
 
 use crate::install::{InstallOptions, ensure_separate_data_dirs, install_roots};
 use crate::roots::{DependencyScope, RootSources, RootsSummary};
 use crate::verify::targets::VerifyRoot;
 
-/// Reinstalls packages with findings. Its methods return the errors of the packages that failed.
+/// Reinstalls packages with findings.
 pub(super) struct Reinstaller<'a> {
     pub(crate) context: &'a RunContext<'a>,
     pub(crate) reporter: &'a dyn Reporter,
@@ -24,25 +24,36 @@ pub(super) struct Reinstaller<'a> {
 }
 
 impl Reinstaller<'_> {
-    pub(super) async fn repair(&self, findings: &[Finding]) -> Result<Vec<Diagnostic>, Diagnostic> {
+    /// Repairs the findings of `report`, and returns the result of another `check`.
+    pub(super) async fn repair(
+        &self,
+        mut report: VerifyReport,
+        check: impl AsyncFn() -> Result<VerifyReport, Diagnostic>,
+    ) -> Result<VerifyReport, Diagnostic> {
         ensure_separate_data_dirs(self.roots.iter().map(|(_, root)| root))?;
 
-        let (modules, providers): (Vec<_>, Vec<_>) =
-            findings.iter().partition(|finding| finding.subject.module.is_some());
-        let is_fixable = |finding: &&Finding| finding.fixability() == Fixability::Automatic;
+        let is_module = |finding: &Finding| finding.subject.module.is_some();
+        let is_fixable = |finding: &Finding| finding.fixability() == Fixability::Automatic;
 
         let mut failures = Vec::new();
-        if modules.iter().any(is_fixable) {
-            failures.extend(self.repair_modules(&modules).await?);
-        }
-        if providers.iter().any(is_fixable) {
-            failures.extend(self.repair_providers(&providers).await?);
+        if report.remaining().any(|finding| is_module(finding) && is_fixable(finding)) {
+            // Only the repaired modules say which providers are required.
+            report.findings.retain(is_module);
+            failures.extend(self.repair_modules(&report.findings).await?);
+            report = check().await?.after_fix(&report);
         }
 
-        Ok(failures)
+        let providers: Vec<_> = report.remaining().filter(|finding| !is_module(finding)).collect();
+        if providers.iter().copied().any(is_fixable) {
+            failures.extend(self.repair_providers(&providers).await?);
+            report = check().await?.after_fix(&report);
+        }
+
+        report.summary.failures.extend(failures);
+        Ok(report)
     }
 
-    async fn repair_modules(&self, findings: &[&Finding]) -> Result<Vec<Diagnostic>, Diagnostic> {
+    async fn repair_modules(&self, findings: &[Finding]) -> Result<Vec<Diagnostic>, Diagnostic> {
         let names: BTreeSet<_> = findings.iter().map(|finding| &finding.lock_name).collect();
         let roots: Vec<_> = self.roots.iter().filter(|(name, _)| names.contains(name)).collect();
 

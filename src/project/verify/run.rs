@@ -74,10 +74,7 @@ async fn check_and_fix(
 
     if fix && report.is_fixable() {
         let reinstaller = Reinstaller { context, reporter: &*reporter, roots: &roots, platforms };
-        let failures = reinstaller.repair(&report.findings).await?;
-
-        report = check().await?.after_fix(&report);
-        report.summary.failures.extend(failures);
+        report = reinstaller.repair(report, check).await?;
     }
 
     // Only Terragrunt can download these again, so they come after the repair.

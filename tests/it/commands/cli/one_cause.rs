@@ -340,3 +340,23 @@ fn lock_says_that_it_needs_a_downgrade() {
 
     assert!(failure.stderr.contains("error: cannot lock without a downgrade\n"), "{failure}");
 }
+
+#[test]
+fn unused_provider_is_neither_missing_nor_fixed() {
+    for (text, is_used) in
+        [(module([("acme/net", "1.1.0")]) + "# new", true), (String::new(), false)]
+    {
+        let modules = with_changed_module(&text);
+        let fixture = &modules.fixture;
+        fixture.cx.write("backend.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+        run(fixture, "lock").expect_code(0);
+        assert_eq!(locked_versions(fixture, "."), "1.1.0");
+
+        let before = run(fixture, "verify -v").expect_code(11);
+        assert!(!before.stdout.contains("acme/net"), "{before}");
+
+        let fixed = run(fixture, "verify --fix").expect_code(0);
+        assert_eq!(fixed.stdout.contains("acme/net"), is_used, "{fixed}");
+        run(fixture, "verify").expect_code(0);
+    }
+}
