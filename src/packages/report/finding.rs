@@ -28,6 +28,8 @@ pub struct Finding {
     pub fixed: bool,
     /// Whether `--fix` must leave the problem alone, although it can repair others of this kind.
     pub needs_manual_fix: bool,
+    /// Whether the locked package is not installed yet, which is no sign of damage.
+    pub needs_install: bool,
 }
 
 /// The provider package or module that a problem concerns. Fields that do not apply are `None`.
@@ -281,6 +283,7 @@ impl Finding {
             lock_name: None,
             fixed: false,
             needs_manual_fix: false,
+            needs_install: false,
         }
     }
 
@@ -312,6 +315,19 @@ impl Finding {
     #[must_use]
     pub fn manual(self) -> Self {
         Self { needs_manual_fix: true, ..self }
+    }
+
+    /// Marks a problem that only means that `install` has not run since the lock file has changed.
+    #[must_use]
+    pub fn not_installed(self) -> Self {
+        Self { needs_install: true, ..self }
+    }
+
+    /// Whether a plain `lock` repairs it.
+    pub fn needs_lock(&self) -> bool {
+        let is_lock_hint = |hint: &Hint| *hint == update_locks_hint(CommandLine::repair("lock"));
+        (self.kind == FindingKind::Unlocked && !self.needs_install)
+            || self.hint.as_ref().is_some_and(is_lock_hint)
     }
 
     /// What `--fix` can do about this finding.

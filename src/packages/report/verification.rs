@@ -3,14 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{CommandLine, Diagnostic, ExitCode, Hint};
+use provender_foundation::diagnostic::{CommandLine, Diagnostic, ExitCode, Fact, Hint};
 use provender_foundation::version::Version;
 use provender_protocols::signature::Verdict;
 
 use crate::report::action::Action;
 use crate::report::finding::{Finding, FindingKind, Fixability};
+use crate::report::format::pluralize;
 use crate::report::outcome::{PackageOutcome, Summary};
-use crate::report::reasons::update_locks_hint;
+use crate::report::reasons::{module_fact, outdated_lock_error, update_locks_hint};
 
 /// The checked packages and the findings of one `verify` run.
 #[derive(Debug, Default)]
@@ -118,12 +119,36 @@ impl VerifyReport {
             .filter(|finding| !self.has_nothing_installed || finding.kind != FindingKind::Missing)
     }
 
+    /// The errors, besides the findings, for lock files that `lock` would change.
+    pub fn outdated_lock_errors(&self) -> impl Iterator<Item = &Diagnostic> {
+        let errors = self.summary.errors();
+        errors.filter(|error| error.is_outdated_lock() && error.exit_code() == ExitCode::Difference)
+    }
+
+    /// Whether `lock` has to run. Its hint then also covers the packages that are not installed.
+    pub fn needs_lock(&self) -> bool {
+        self.remaining().any(Finding::needs_lock) || self.outdated_lock_errors().next().is_some()
+    }
+
     /// The error for the remaining problems, and the errors that prevented a check or a repair.
     pub fn errors(&self) -> Vec<Diagnostic> {
-        let mut errors = Vec::from_iter(self.failure());
+        let mut findings: Vec<_> =
+            self.specific_findings().filter(|finding| !finding.fixed).collect();
+
+        // Findings with the same repair as these errors are printed as a part of them.
+        let mut unlocked = Vec::new();
+        if self.outdated_lock_errors().next().is_some() {
+            findings.retain(|finding| {
+                !(finding.needs_install && finding.kind.exit_code() == ExitCode::Difference)
+            });
+            unlocked.extend(findings.extract_if(.., |finding| finding.needs_lock()));
+        }
+
+        let mut errors = Vec::from_iter(self.failure(findings));
+        errors.extend(unlocked.into_iter().map(|finding| self.unlocked_error(finding)));
         errors.extend(self.summary.errors().cloned());
 
-        if self.has_nothing_installed {
+        if self.has_nothing_installed && !self.needs_lock() {
             let message =
                 format!("nothing is installed; run {} first", CommandLine::new("install"));
             errors.push(FindingKind::Missing.exit_code().error(message));
@@ -132,22 +157,37 @@ impl VerifyReport {
         errors
     }
 
-    /// The error for the remaining problems; `None` if there are none.
-    pub(crate) fn failure(&self) -> Option<Diagnostic> {
-        let remaining = || self.specific_findings().filter(|finding| !finding.fixed);
-        let exit_code = ExitCode::most_severe(remaining().map(|finding| finding.kind.exit_code()))?;
+    fn unlocked_error(&self, finding: &Finding) -> Diagnostic {
+        let address = finding.subject.address().unwrap_or_default();
+        let predicate = "differs from the lock file";
+        let fact = match finding.subject.module {
+            Some(_) => module_fact(&address, None, predicate),
+            None => Fact::new(format!("`{address}`"), predicate),
+        };
 
-        let mut by_kind: Vec<_> = remaining().collect();
-        by_kind.sort_by_key(|finding| finding.kind);
-        let hints = Hint::merge(by_kind.into_iter().filter_map(|finding| {
-            let root = if self.is_recursive { finding.lock_name.as_deref() } else { None };
-            Some((hint_for(finding, self.fix_state)?, root))
+        outdated_lock_error(fact.to_string(), vec![fact])
+            .with_hints(hint_for(finding, self.fix_state))
+            .in_root("verify", self.root_of(finding))
+    }
+
+    fn root_of<'f>(&self, finding: &'f Finding) -> Option<&'f str> {
+        if self.is_recursive { finding.lock_name.as_deref() } else { None }
+    }
+
+    /// The error for `findings`; `None` if there are none.
+    fn failure(&self, mut findings: Vec<&Finding>) -> Option<Diagnostic> {
+        let exit_code =
+            ExitCode::most_severe(findings.iter().map(|finding| finding.kind.exit_code()))?;
+        let problems = pluralize(findings.len(), "problem");
+
+        if self.needs_lock() {
+            findings.retain(|finding| !finding.needs_install);
+        }
+        findings.sort_by_key(|finding| finding.kind);
+        let hints = Hint::merge(findings.into_iter().filter_map(|finding| {
+            Some((hint_for(finding, self.fix_state)?, self.root_of(finding)))
         }));
 
-        let problems = match remaining().count() {
-            1 => "1 problem".to_owned(),
-            count => format!("{count} problems"),
-        };
         Some(exit_code.error(format!("verification found {problems}")).with_hints(hints))
     }
 

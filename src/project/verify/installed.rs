@@ -36,7 +36,7 @@ use crate::roots::{RootContext, root_requirements};
 use crate::verify::lock_file::{
     LockFileLocation, ParsedLockFile, comparable_hashes, format_hashes,
 };
-use crate::verify::modules::{then_install, verify_modules};
+use crate::verify::modules::verify_modules;
 use crate::verify::registry_hashes::hash_package;
 
 /// The root modules whose installed packages to verify.
@@ -172,7 +172,7 @@ impl RequiredProviders {
     }
 
     /// Fails if the constraints exclude a locked version, which the tools then refuse to run.
-    fn check(&self, root: &RootContext<'_>, locks: &Locks) -> Result<(), Diagnostic> {
+    fn check(&self, locks: &Locks) -> Result<(), Diagnostic> {
         let mut problems = Vec::new();
         let mut facts = Vec::new();
         let mut needs_downgrade = false;
@@ -195,7 +195,7 @@ impl RequiredProviders {
         if problems.is_empty() {
             return Ok(());
         }
-        let hint = update_locks_hint(lock_again(needs_downgrade)).and(then_install(&root.module));
+        let hint = update_locks_hint(lock_again(needs_downgrade));
         Err(outdated_lock_error(problems.join("; "), facts).hint(hint))
     }
 }
@@ -253,7 +253,7 @@ fn plan_checks(
         findings.extend(addrs.map(unlocked_finding));
     }
 
-    let failure = lock.locks.as_ref().and_then(|locks| required.check(root, locks).err());
+    let failure = lock.locks.as_ref().and_then(|locks| required.check(locks).err());
     let findings = findings.into_iter().map(|finding| lock.label(finding));
     Ok(CheckPlan { checks, findings: findings.chain(lock.findings.clone()).collect(), failure })
 }
@@ -279,7 +279,7 @@ fn missing_finding(id: &PackageId, dir: &Path) -> Finding {
     if dir.is_symlink() {
         finding.because("it is a link that does not lead to a directory")
     } else {
-        finding.because("the lock file selects it, but it is not installed")
+        finding.because("the lock file selects it, but it is not installed").not_installed()
     }
 }
 

@@ -3,10 +3,12 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use provender_configuration::lockfile::{LockFileError, Locks, ProviderLock, no_lock_file};
+use provender_configuration::lockfile::{
+    LOCK_FILE_NAME, LockFileError, Locks, ProviderLock, no_lock_file,
+};
 use provender_configuration::{RootModule, has_configuration};
 use provender_foundation::address::{PackageId, Platform, Tool};
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, Fact, ReasonKind};
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::hash::PackageHash;
 use provender_foundation::hcl::HclProblem;
@@ -72,7 +74,10 @@ impl ParsedLockFile {
             {
                 start_walk(root)?;
             }
-            return Err(no_lock_file(&location.path));
+
+            let fact = Fact::new(format!("`{LOCK_FILE_NAME}`"), "does not exist");
+            let reason = location.root.is_some().then(|| ReasonKind::OutdatedLocks.with([fact]));
+            return Err(no_lock_file(&location.path).with_reason(reason));
         }
 
         let (locks, findings) =

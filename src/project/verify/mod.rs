@@ -6,6 +6,7 @@
 //! `lock_file`, `lock_file_set` and `results` also serve the checks against a mirror, which are in
 //! `mirror::verify`.
 
+mod hints;
 mod installed;
 mod lock_file;
 mod lock_file_set;

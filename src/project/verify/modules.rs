@@ -20,9 +20,7 @@ use provender_configuration::lockfile::{LockFileError, LockedModule, ModuleLock}
 use provender_configuration::{RootModule, TreeModule, UnresolvedCall};
 use provender_foundation::address::{CallKey, ModuleSource};
 use provender_foundation::archive::hash_module;
-use provender_foundation::diagnostic::{
-    Classify, Diagnostic, ExitCode, Hint, UserDisplay, hint, with_causes,
-};
+use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, UserDisplay, with_causes};
 use provender_foundation::secret::redact_url;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
@@ -38,8 +36,6 @@ use provender_packages::report::{
 use crate::roots::RootContext;
 use crate::verify::lock_file::parse_finding;
 
-/// Only Terragrunt updates the configuration in a working copy.
-const INIT_UNIT: &str = "`provender exec -- terragrunt init` in the unit";
 const WRONG_DIRECTORY: &str = "`modules.json` points to another directory";
 
 /// The results for the modules of one root module.
@@ -109,17 +105,8 @@ fn explain_old_working_copy(unit: &RootModule, lock: &ModuleLock, findings: &mut
 
         if start_walk(unit).is_ok_and(|mut walk| walk.advance().iter().any(is_locked)) {
             finding.explanation = Some("the working copy is older than the unit".to_owned());
-            finding.hint = Some(format!("run {INIT_UNIT}").into());
+            finding.needs_install = true;
         }
-    }
-}
-
-/// The step after `lock` that installs the locked packages of `root`.
-pub(super) fn then_install(root: &RootModule) -> Hint {
-    if root.is_unit() {
-        format!("then run {INIT_UNIT}").into()
-    } else {
-        hint!("then run ", ["install"])
     }
 }
 
@@ -254,7 +241,7 @@ impl CallCheck<'_> {
         let Some(record) = self.record else {
             let finding = self.finding(FindingKind::Missing).at(package_dir.unchecked());
             let explanation = "the module lock has it, but it is not installed";
-            return Ok(Some(finding.because(explanation)));
+            return Ok(Some(finding.because(explanation).not_installed()));
         };
         if !self.modules_dir.exists(&record.dir) {
             let finding = self.finding(FindingKind::Missing).at(package_dir.unchecked());
@@ -267,13 +254,13 @@ impl CallCheck<'_> {
         if !record.has_locked_source(&locked.source, self.finder.fetcher.resolver().tool()) {
             let finding = self.finding(FindingKind::Mismatch).at(package_dir.unchecked());
             let finding = finding.actual(&source).expected(&locked.source);
-            return Ok(Some(finding.because("another source is installed")));
+            return Ok(Some(finding.because("another source is installed").not_installed()));
         }
         if record.version != locked.version {
             let finding = self.finding(FindingKind::Mismatch).at(package_dir.unchecked());
             let finding = finding.actual(&format_version(record.version.as_ref()));
             let finding = finding.expected(&format_version(locked.version.as_ref()));
-            return Ok(Some(finding.because("another version is installed")));
+            return Ok(Some(finding.because("another version is installed").not_installed()));
         }
 
         // A value that the lock does not show has changed. Only its package tells a new token from
@@ -316,7 +303,15 @@ impl CallCheck<'_> {
 
                 let (actual, expected) = hash.differing_hashes(&self.locked.hash);
                 let finding = finding(FindingKind::Mismatch).actual(actual).expected(expected);
-                Ok(self.explain_mismatch(&package).await.map(|text| finding.because(text)))
+                let Some(changes) = self.explain_mismatch(&package).await else { return Ok(None) };
+
+                let is_outdated = locked.identity.commit().is_some()
+                    && modules_dir.is_of_other_entry(self.key, locked, &package);
+                Ok(Some(if is_outdated {
+                    finding.because("another commit is installed").not_installed()
+                } else {
+                    finding.because(changes)
+                }))
             }
             Err(error) if error.exit_code() == ExitCode::Verification => {
                 Ok(Some(finding(FindingKind::Damaged).actual(&with_causes(&error))))

@@ -5,23 +5,19 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::thread;
 
-use provender_configuration::{
-    RootModule, ToolChoice, find_backend_host, find_declared_backend_host,
-};
+use provender_configuration::{ToolChoice, find_backend_host, find_declared_backend_host};
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::{CommandLine, Diagnostic, ExitCode, Hint, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::context::{Purpose, RunContext};
-use provender_packages::report::{
-    FindingKind, FixState, Fixability, Reporter, VerifyReport, update_locks_hint,
-};
+use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport};
 use provender_protocols::registry::ModuleRegistryClient;
 
 use crate::exec::verify_unit_source;
 use crate::roots::RootSources;
+use crate::verify::hints::{add_repair_hints, merge_missing_lock_files};
 use crate::verify::installed::{VerifyInstalledRequest, verify_installed};
 use crate::verify::lock_file::LockFileLocation;
 use crate::verify::lock_file_set::VerifyLocksRequest;
-use crate::verify::modules::then_install;
 use crate::verify::registry::{PublishedProviders, VerifyPublishedRequest, verify_published};
 use crate::verify::repair::Reinstaller;
 use crate::verify::targets::{PublishedTargets, VerifyRoot, named_roots};
@@ -84,28 +80,12 @@ async fn check_and_fix(
         }
     }
 
-    for finding in &mut report.findings {
-        let root = roots.iter().find(|(name, _)| *name == finding.lock_name);
-        if let (None, Some((_, root))) = (&finding.hint, root) {
-            finding.hint = repair_hint(finding.kind, root);
-        }
-    }
+    merge_missing_lock_files(&mut report);
+    add_repair_hints(&mut report, &roots, platforms);
 
     let has_missing = report.remaining().any(|finding| finding.kind == FindingKind::Missing);
     report.has_nothing_installed = has_missing && !roots.iter().any(has_installed_packages);
     Ok(report)
-}
-
-/// The commands that repair a problem of this kind in an installation, if any do.
-fn repair_hint(kind: FindingKind, root: &RootModule) -> Option<Hint> {
-    if kind == FindingKind::Unlocked {
-        let lock = update_locks_hint(CommandLine::repair("lock"));
-        return Some(lock.and(then_install(root)));
-    }
-
-    let fix = CommandLine::repair("verify").arg("--fix");
-    (kind.fixability() == Fixability::Automatic)
-        .then(|| hint!("after finding the cause, run ").command(fix))
 }
 
 fn has_installed_packages((_, root): &VerifyRoot) -> bool {
@@ -187,6 +167,7 @@ async fn check_published(
 
     let mut report = verify_published(request).await;
     report.summary.failures.extend(failures);
+    merge_missing_lock_files(&mut report);
 
     if has_saved_host && !report.errors().is_empty() {
         context.note(

@@ -9,11 +9,13 @@ use std::path::{Path, PathBuf};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::diagnostic::UserDisplay;
 use provender_packages::report::{
-    Action, Finding, Summary, VerifiedAgainst, VerifyReport, format_bytes, pluralize,
+    Action, Finding, FindingKind, Summary, VerifiedAgainst, VerifyReport, format_bytes, pluralize,
 };
 use provender_protocols::signature::Verdict;
 
-use crate::output::abbreviation::{root_module_dir, unversioned_source};
+use crate::output::abbreviation::{
+    format_roots, is_verbose, root_module_dir, shorten_sources, unversioned_source,
+};
 use crate::output::error_report::ErrorReport;
 use crate::output::lines::Lines;
 use crate::output::table::Table;
@@ -83,7 +85,8 @@ fn group_findings(findings: &[Finding]) -> Vec<FindingGroup<'_>> {
     for finding in findings {
         let Finding { actual, expected, explanation, subject, .. } = finding;
         // The path of a module follows from its call.
-        let is_shared_call = finding.lock_name.is_some() && subject.module_key().is_some();
+        let is_shared_call = (finding.lock_name.is_some() || finding.needs_install)
+            && subject.module_key().is_some();
         let location = (!is_shared_call).then(|| (subject.module_key(), path_in_root(finding)));
         let key =
             (kind_label(finding), subject_cells(finding), location, actual, expected, explanation);
@@ -137,7 +140,7 @@ fn verification_line(verification: &VerifyReport) -> String {
     }
 
     let failures = ErrorReport::deduplicate(summary.errors()).len()
-        + usize::from(verification.has_nothing_installed);
+        + usize::from(verification.has_nothing_installed && !verification.needs_lock());
     if failures > 0 {
         parts.push(pluralize(failures, "failure"));
     }
@@ -210,7 +213,18 @@ impl FindingGroup<'_> {
         (!values.is_empty()).then(|| format_list(&Vec::from_iter(values)))
     }
 
+    /// Whether there is nothing to investigate, so that paths and calls are left out.
+    fn is_brief(&self) -> bool {
+        self.0[0].needs_install && !is_verbose()
+    }
+
     fn roots(&self) -> Option<String> {
+        let names: BTreeSet<_> =
+            self.0.iter().filter_map(|finding| finding.lock_name.clone()).collect();
+        if self.is_brief() && names.len() > 1 {
+            return Some(format_roots(&Vec::from_iter(names)));
+        }
+
         self.list(|finding| finding.lock_name.clone())
     }
 
@@ -223,6 +237,15 @@ impl FindingGroup<'_> {
 
     fn detail_lines(&self, width: Option<usize>) -> Vec<String> {
         let first = self.0[0];
+        if self.is_brief() {
+            let line = match (first.kind, &first.explanation, &first.actual) {
+                (FindingKind::Missing, _, _) | (_, None, _) => return Vec::new(),
+                (_, Some(text), Some(actual)) => shorten_sources(&format!("{text}: `{actual}`")),
+                (_, Some(text), None) => text.clone(),
+            };
+            return message_lines(INDENT, &line, width);
+        }
+
         let details = [
             ("module: ", self.list(|finding| finding.subject.module_key().cloned())),
             (
@@ -244,7 +267,6 @@ impl FindingGroup<'_> {
 #[cfg(test)]
 mod tests {
     use provender_foundation::address::PackageId;
-    use provender_packages::report::FindingKind;
 
     use super::*;
 

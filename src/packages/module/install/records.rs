@@ -113,6 +113,16 @@ impl InstallRecords {
 }
 
 impl ModulesDir {
+    /// Whether `package` was installed for another entry than `locked`, and has not changed since.
+    /// Blocks.
+    pub fn is_of_other_entry(&self, key: &CallKey, locked: &LockedModule, package: &Path) -> bool {
+        InstallRecords::read(self).get(key, None).is_some_and(|record| {
+            matches!(record.compare(locked), RecordedPackage::OtherEntry(_))
+                && record.fingerprint.is_some()
+                && record.fingerprint == read_fingerprint(package)
+        })
+    }
+
     /// The commits that `install` has recorded for these entries of the manifest. They are not
     /// verified, and only for display.
     pub fn recorded_commits(&self, manifest: &ModulesManifest) -> BTreeMap<CallKey, CommitId> {

@@ -45,14 +45,12 @@ fn root_modules_share_rows_and_are_counted() {
     code: 11
     --- stdout
     problem  address                         version  platform     root module
-    missing  registry.example.test/acme/net  2.0.0    linux_amd64  accounts/production/app-2, accounts/production/app-3, accounts/production/app-4 and 1 more
-        path: .terraform/providers/registry.example.test/acme/net/2.0.0/linux_amd64
-        the lock file selects it, but it is not installed
+    missing  registry.example.test/acme/net  2.0.0    linux_amd64  4 root modules
     verified 1 package, 4 problems
     --- stderr
     error: verification found 4 problems
 
-    hint: after finding the cause, run `provender verify --recursive --fix --platform linux_amd64`
+    hint: run `provender install --recursive --platform linux_amd64`
     ");
 
     assert_snapshot!(fixture.cx.run(["list", "--recursive"]), @"

@@ -360,3 +360,82 @@ fn unused_provider_is_neither_missing_nor_fixed() {
         run(fixture, "verify").expect_code(0);
     }
 }
+
+/// Four installed root modules, in which a provider and a module are then raised.
+fn with_raised_versions() -> ModuleFixture {
+    let modules = ModuleFixture::standard();
+    let net = modules.repository("net");
+    let write = |version: &str| {
+        net.commit([("main.tf", format!("# {version}").as_str())], version);
+        for dir in ["a", "b", "c", "d"] {
+            let call = call(dir, &net.source(&format!("?ref={version}")));
+            modules
+                .fixture
+                .cx
+                .write(&format!("{dir}/main.tf"), module([("acme/net", version)]) + &call);
+        }
+    };
+
+    write("1.0.0");
+    run(&modules.fixture, "lock -r").expect_code(0);
+    run(&modules.fixture, "install -r").expect_code(0);
+    write("1.1.0");
+    modules
+}
+
+#[test]
+fn verify_has_one_hint_for_changed_new_and_uninstalled_root_modules() {
+    for (line, uninstalled) in [
+        ("verify -C a", &[][..]),
+        ("verify -r", &["b"]),
+        ("verify -r", &["a", "b", "c", "d"]),
+        ("verify -r --registry", &[]),
+    ] {
+        let modules = with_raised_versions();
+        let fixture = &modules.fixture;
+        fixture.root_in("new", [("acme/net", "")]);
+        fixture.backend_in("new");
+        for dir in uninstalled {
+            std::fs::remove_dir_all(fixture.cx.work_dir().join(dir).join(".terraform")).unwrap();
+        }
+
+        let failure = repair(fixture, line, 11);
+        assert_eq!(failure.stderr.matches("`provender lock").count(), 1, "{failure}");
+    }
+}
+
+#[test]
+fn verify_tells_an_older_commit_of_a_branch_from_an_edit() {
+    for (is_edited, command) in [(false, "`provender install`"), (true, "`provender verify --fix`")]
+    {
+        let modules = ModuleFixture::new();
+        let net = modules.repository("net");
+        net.commit([("main.tf", "# one")], "v1");
+        modules.root(".", [("net", net.source("?ref=main").as_str())]);
+        run(&modules.fixture, "lock").expect_code(0);
+        run(&modules.fixture, "install").expect_code(0);
+
+        net.commit([("main.tf", "# two")], "v2");
+        run(&modules.fixture, "lock --upgrade").expect_code(0);
+        if is_edited {
+            std::fs::write(modules.installed(".", "net/added.tf"), "").unwrap();
+        }
+
+        let failure = repair(&modules.fixture, "verify", 10);
+        assert!(failure.stderr.contains(command), "{failure}");
+    }
+}
+
+#[test]
+fn verify_asks_for_install_after_new_versions_are_locked() {
+    let modules = with_raised_versions();
+    run(&modules.fixture, "lock -r").expect_code(0);
+
+    let failure = repair(&modules.fixture, "verify -r", 10);
+
+    assert_eq!(failure.stdout.lines().count(), 5, "{failure}");
+    assert!(
+        failure.stderr.ends_with("\n\nhint: run `provender install --recursive`\n"),
+        "{failure}"
+    );
+}

@@ -387,13 +387,11 @@ fn problems_show_actual_and_expected_values() {
     --- stdout
     problem  address                         version  platform
     missing  registry.example.test/acme/dns  2.0.0    linux_amd64
-        path: .terraform/providers/registry.example.test/acme/dns/2.0.0/linux_amd64
-        the lock file selects it, but it is not installed
     verified 1 package, 1 problem
     --- stderr
     error: verification found 1 problem
 
-    hint: after finding the cause, run `provender verify --fix --platform linux_amd64`
+    hint: run `provender install --platform linux_amd64`
     ");
 }
 
@@ -424,13 +422,11 @@ fn every_lock_file_below_is_verified() {
     --- stdout
     problem  address                         version  platform     root module
     missing  registry.example.test/acme/net  1.0.0    linux_amd64  b/c
-        path: .terraform/providers/registry.example.test/acme/net/1.0.0/linux_amd64
-        the lock file selects it, but it is not installed
     verified 1 package, 1 problem
     --- stderr
     error: verification found 1 problem
 
-    hint: after finding the cause, run `provender verify --root b/c --fix --platform linux_amd64`
+    hint: run `provender install --root b/c --platform linux_amd64`
     ");
 
     assert_eq!(problems(&verify(&["--fix", "--json"])), ["missing 1.0.0 linux_amd64 fixed"]);

@@ -1,0 +1,101 @@
+//! The hints of `verify`. One covers all lock files that are out of date, and all packages that are
+//! not installed yet.
+
+use std::collections::BTreeSet;
+
+use provender_foundation::address::Platform;
+use provender_foundation::diagnostic::{CommandLine, ExitCode, Hint, HintTarget, Scope, hint};
+use provender_packages::report::{Fixability, VerifyReport, update_locks_hint};
+
+use crate::verify::targets::VerifyRoot;
+
+/// Only Terragrunt updates the configuration in a working copy.
+const INIT_UNIT: &str = "`provender exec -- terragrunt init` in the unit";
+
+/// If `lock` has to run anyway, a missing lock file is one more difference, and no sign of a wrong
+/// directory.
+pub(super) fn merge_missing_lock_files(report: &mut VerifyReport) {
+    if !report.needs_lock() {
+        return;
+    }
+
+    for error in &mut report.summary.failures {
+        if error.is_outdated_lock() && error.exit_code() == ExitCode::Local {
+            let difference = error.clone().with_exit_code(ExitCode::Difference);
+            *error = difference.map_hints(|_| update_locks_hint(CommandLine::repair("lock")));
+        }
+    }
+}
+
+/// Adds the commands that repair an installation.
+pub(super) fn add_repair_hints(
+    report: &mut VerifyReport,
+    roots: &[VerifyRoot],
+    platforms: &BTreeSet<Platform>,
+) {
+    let install = |text| install_hint(text, report, roots, platforms);
+    let only_install = install("run ");
+    let then_install = install("then run ");
+
+    for finding in &mut report.findings {
+        finding.hint = if finding.needs_lock() {
+            Some(update_locks_hint(CommandLine::repair("lock")).and(then_install.clone()))
+        } else if finding.needs_install {
+            Some(only_install.clone())
+        } else {
+            (finding.kind.fixability() == Fixability::Automatic)
+                .then(|| hint!("after finding the cause, run ").command(fix_command()))
+        };
+    }
+
+    for error in &mut report.summary.failures {
+        if error.is_outdated_lock() && error.exit_code() == ExitCode::Difference {
+            *error = error.clone().map_hints(|hint| hint.and(then_install.clone()));
+        }
+    }
+}
+
+/// `text`, and the command that installs the locked packages in all root modules that lack some.
+fn install_hint(
+    text: &str,
+    report: &VerifyReport,
+    roots: &[VerifyRoot],
+    platforms: &BTreeSet<Platform>,
+) -> Hint {
+    let names = outdated_roots(report);
+    let outdated = roots.iter().filter(|(name, _)| names.contains(name));
+    let (units, others): (Vec<_>, Vec<_>) = outdated.partition(|(_, root)| root.is_unit());
+    if others.is_empty() {
+        return hint!("{text}{INIT_UNIT}");
+    }
+
+    // `install` takes one platform, and only fills the cache for a stack.
+    let needs_fix = platforms.len() > 1 || others.iter().any(|(_, root)| root.is_cache_only());
+    let command = if needs_fix { fix_command() } else { CommandLine::repair("install") };
+
+    let mut hint = Hint::from(text).command(command);
+    if let Some(dirs) = others.iter().map(|(name, _)| name.clone()).collect() {
+        hint = hint.for_roots(&HintTarget::Found(dirs));
+    }
+    if units.is_empty() { hint } else { hint.text(format_args!(", and {INIT_UNIT}")) }
+}
+
+/// The names of the root modules that need `lock` or `install`.
+fn outdated_roots(report: &VerifyReport) -> BTreeSet<Option<String>> {
+    let findings =
+        report.remaining().filter(|finding| finding.needs_install || finding.needs_lock());
+    let mut names: BTreeSet<_> = findings.map(|finding| finding.lock_name.clone()).collect();
+
+    for error in report.outdated_lock_errors() {
+        names.insert(if let Some(Scope::Root { dir, .. }) = error.scope() {
+            Some(dir.clone())
+        } else {
+            None
+        });
+    }
+    names
+}
+
+fn fix_command() -> CommandLine {
+    CommandLine::repair("verify").arg("--fix")
+}
