@@ -7,7 +7,10 @@ use url::Url;
 use provender_foundation::diagnostic::{Diagnostic, Fact, ReasonKind};
 use provender_foundation::version::VersionSortKey;
 
-use crate::output::abbreviation::{format_list, format_long_list, format_roots};
+use crate::output::abbreviation::{format_list, format_long_list, format_roots, is_verbose};
+
+/// How many changes of one package are listed without `-v`.
+const MAX_CHANGES: usize = 5;
 
 /// The values of the facts that share a line, and their root modules.
 #[derive(Default)]
@@ -78,10 +81,15 @@ fn describe_roots(roots: &BTreeSet<&str>) -> String {
 /// The facts of `errors`, which come with their root modules. A line names these unless it is about
 /// all of them.
 pub(super) fn fact_lines(errors: &[(&Diagnostic, Option<&str>)]) -> Vec<String> {
-    let mut lines = BTreeMap::<_, FactValues<'_>>::new();
+    let mut groups = BTreeMap::<_, BTreeMap<_, FactValues<'_>>>::new();
     for (error, root) in errors {
         for fact in facts(error) {
-            let values = lines.entry((&fact.subject, &fact.predicate)).or_default();
+            // Two lists would not show which values belong together.
+            let change = fact.version.as_ref().zip(fact.object.as_ref());
+            let change = change.map(|(old, new)| (VersionSortKey::new(old), old, new));
+
+            let group = groups.entry((&fact.subject, &fact.predicate)).or_default();
+            let values = group.entry(change).or_default();
             values.versions.extend(&fact.version);
             values.objects.extend(&fact.object);
             values.roots.extend(*root);
@@ -89,19 +97,29 @@ pub(super) fn fact_lines(errors: &[(&Diagnostic, Option<&str>)]) -> Vec<String> 
     }
 
     let all_roots: BTreeSet<_> = errors.iter().filter_map(|(_, root)| *root).collect();
-    let lines = lines.into_iter().map(|((subject, predicate), values)| {
-        let fact = Fact {
-            version: value_list(values.versions),
-            object: value_list(values.objects),
-            ..Fact::new(subject, predicate)
-        };
+    let limit = if is_verbose() { usize::MAX } else { MAX_CHANGES };
 
-        if values.roots == all_roots || values.roots.is_empty() {
-            return fact.to_string();
-        }
-        format!("{fact} (in {})", describe_roots(&values.roots))
-    });
-    lines.collect()
+    let mut lines = Vec::new();
+    for ((subject, predicate), group) in groups {
+        let omitted = group.len().saturating_sub(limit);
+        let shown = group.into_values().take(limit);
+
+        lines.extend(
+            shown.map(|values| fact_line(Fact::new(subject, predicate), values, &all_roots)),
+        );
+        lines.extend((omitted > 0).then(|| format!("and {omitted} more for {subject}")));
+    }
+    lines
+}
+
+fn fact_line(fact: Fact, values: FactValues<'_>, all_roots: &BTreeSet<&str>) -> String {
+    let fact =
+        Fact { version: value_list(values.versions), object: value_list(values.objects), ..fact };
+
+    if values.roots == *all_roots || values.roots.is_empty() {
+        return fact.to_string();
+    }
+    format!("{fact} (in {})", describe_roots(&values.roots))
 }
 
 /// One line with the packages of `errors`, or the messages of those that name none.

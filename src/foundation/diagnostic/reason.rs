@@ -36,7 +36,7 @@ pub enum ReasonKind {
 }
 
 /// A statement about a package or a file, e.g. `` `acme/net` 1.0.0 does not match `~> 2.0` ``.
-/// Facts that differ only in their values share a line.
+/// Facts with a single value share a line if they differ only in that.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Fact {
     pub subject: String,

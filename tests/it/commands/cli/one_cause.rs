@@ -439,3 +439,27 @@ fn verify_asks_for_install_after_new_versions_are_locked() {
         "{failure}"
     );
 }
+
+#[test]
+fn each_distinct_change_has_a_line_up_to_a_limit() {
+    let fixture = Fixture::standard();
+    for number in 1..=7 {
+        fixture.root_in(&format!("r{number}"), [("acme/net", ["1.0.0", "1.1.0"][number % 2])]);
+    }
+    run(&fixture, "lock -r").expect_code(0);
+    for number in 1..=7 {
+        fixture.root_in(&format!("r{number}"), [("acme/net", &format!("2.0.{number}"))]);
+    }
+
+    assert_snapshot!(run(&fixture, "install --locked -r").stderr, @"
+error: lock files are out of date in 7 root modules
+  `registry.example.test/acme/net` 1.0.0 does not match `2.0.2` (in `r2`)
+  `registry.example.test/acme/net` 1.0.0 does not match `2.0.4` (in `r4`)
+  `registry.example.test/acme/net` 1.0.0 does not match `2.0.6` (in `r6`)
+  `registry.example.test/acme/net` 1.1.0 does not match `2.0.1` (in `r1`)
+  `registry.example.test/acme/net` 1.1.0 does not match `2.0.3` (in `r3`)
+  and 2 more for `registry.example.test/acme/net`
+
+hint: run `provender lock --recursive` and commit the result
+    ");
+}
