@@ -4,9 +4,8 @@
 //! reads (promise 3). A repository with both tools therefore needs one run for each.
 
 use provender_configuration::{ChosenBy, ToolChoice};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint, shell_word};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, UserDisplay, hint, shell_word};
 use provender_packages::context::RunContext;
-use provender_settings::PROJECT_FILE_NAME;
 
 use crate::roots::outcome::RootsSummary;
 use crate::roots::root_context::RootContext;
@@ -24,25 +23,43 @@ impl RootsSummary {
             let summary = &mut outcome.summary;
             let modules = summary.modules.iter_mut().filter_map(|module| module.error.as_mut());
 
-            if let Some(error) = modules.chain(&mut summary.failures).find(is_difference)
-                && let Some(hint) = other_tool_hint(context, root)
+            let errors: Vec<_> =
+                modules.chain(&mut summary.failures).filter(is_difference).collect();
+
+            if !errors.is_empty()
+                && let Some(OtherTool { hint, replaces_lock }) = find_other_tool(context, root)
             {
-                *error = error.clone().hint_first(hint);
+                for error in errors {
+                    *error = if replaces_lock && error.is_outdated_lock() {
+                        error.clone().map_hints(|_| hint.clone())
+                    } else {
+                        error.clone().hint_first(hint.clone())
+                    };
+                }
             }
         }
     }
 }
 
-fn other_tool_hint(context: &RunContext<'_>, root: &RootContext<'_>) -> Option<Hint> {
+struct OtherTool {
+    hint: Hint,
+    /// Whether `lock` is no repair, because one of several root modules has a project file for the
+    /// other tool. Otherwise the user may be switching tools.
+    replaces_lock: bool,
+}
+
+fn find_other_tool(context: &RunContext<'_>, root: &RootContext<'_>) -> Option<OtherTool> {
     let RootContext { name, module: root, .. } = root;
     if root.tool_choice().chosen_by != ChosenBy::User {
         return None;
     }
 
     let project = context.settings.project_files.for_dir(&root.dir).ok()?;
-    let (own, evidence) = match project.tool() {
-        Some((tool, _)) => (tool, format!("`{PROJECT_FILE_NAME}` names")),
-        None => (ToolChoice::detect_in_repository(&root.dir)?.tool, "its files are for".to_owned()),
+    let (own, evidence) = if let Some((tool, path)) = project.tool() {
+        (tool, hint!("the tool is `{tool}` in ").item(format!("`{}`", path.user_display())))
+    } else {
+        let tool = ToolChoice::detect_in_repository(&root.dir)?.tool;
+        (tool, hint!("its files are for `{tool}`"))
     };
 
     let named = root.tool;
@@ -50,13 +67,12 @@ fn other_tool_hint(context: &RunContext<'_>, root: &RootContext<'_>) -> Option<H
         return None;
     }
 
-    let cause = hint!("{evidence} `{own}`, but `--tool` or `PROVENDER_TOOL` selects `{named}`");
-    Some(
-        cause.and(match name {
-            Some(name) => hint!("leave it out with ")
-                .item(format!("`--exclude {}`", shell_word(name)))
-                .text(format_args!(", and check it in a second run with `--tool {own}`")),
-            None => hint!("check it with `--tool {own}`"),
-        }),
-    )
+    let cause = evidence.text(format_args!(", but `--tool` or `PROVENDER_TOOL` selects `{named}`"));
+    let hint = cause.and(match name {
+        Some(name) => hint!("leave it out with ")
+            .item(format!("`--exclude {}`", shell_word(name)))
+            .text(format_args!(", and check it in a second run with `--tool {own}`")),
+        None => hint!("check it with `--tool {own}`"),
+    });
+    Some(OtherTool { hint, replaces_lock: name.is_some() && project.tool().is_some() })
 }

@@ -140,7 +140,11 @@ fn check_says_that_a_root_module_is_for_the_other_tool() {
 
     let check = |tool| fixture.run(["--tool", tool, "lock", "--check", "-r", "--platform", LINUX]);
 
-    assert!(check("tofu").expect_code(11).stderr.contains("second run with `--tool terraform`"));
+    let stderr = check("tofu").expect_code(11).stderr;
+    assert!(stderr.contains("second run with `--tool terraform`"), "{stderr}");
+    assert!(stderr.replace('\\', "/").contains("`old/provender.hcl`"), "{stderr}");
+    assert!(!stderr.contains("provender lock"), "{stderr}");
+
     check("terraform").expect_code(0);
 }
 
