@@ -20,7 +20,7 @@ pub(crate) trait Report: Serialize {
     /// Prints the result, without the errors.
     fn print_text(&self, printer: &Printer);
 
-    /// Prints the closing lines of the text, which follow the errors.
+    /// Prints the closing lines of the text, which follow most errors.
     fn print_summary(&self, _printer: &Printer) {}
 
     /// Prints the result in the command's third format, if it has one.
@@ -92,6 +92,12 @@ impl Printer {
         }
 
         match self.format() {
+            // One command repairs such a run, so its hint comes last.
+            Format::Text if errors.iter().all(Diagnostic::is_outdated_lock) => {
+                report.print_text(self);
+                report.print_summary(self);
+                self.errors(&errors);
+            }
             Format::Text => {
                 report.print_text(self);
                 self.errors(&errors);

@@ -133,7 +133,10 @@ impl SummaryFormat {
 
         let errors = summaries.iter().flat_map(|summary| summary.errors());
         let failed = ErrorReport::deduplicate(errors).len();
-        if failed > 0 {
+        let failed_roots = summaries.iter().filter(|summary| summary.exit_code().is_some()).count();
+        if failed_roots > 1 {
+            parts.push(format!("{failed_roots} root modules failed"));
+        } else if failed > 0 {
             parts.push(pluralize(failed, "failure"));
         }
 

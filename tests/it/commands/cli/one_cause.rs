@@ -463,3 +463,14 @@ error: lock files are out of date in 7 root modules
 hint: run `provender lock --recursive` and commit the result
     ");
 }
+
+#[test]
+fn summary_counts_the_root_modules_that_have_failed() {
+    let modules = with_raised_versions();
+    modules.fixture.root_in("fine", [("acme/net", "")]);
+    run(&modules.fixture, "lock -C fine").expect_code(0);
+
+    let outcome = run(&modules.fixture, "install --locked -r").expect_code(11);
+
+    assert!(outcome.stdout.ends_with(", 4 root modules failed\n"), "{outcome}");
+}

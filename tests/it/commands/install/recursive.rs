@@ -194,7 +194,7 @@ fn failing_root_module_does_not_stop_the_others() {
     assert_snapshot!(recursive(&fixture, []), @"
     code: 12
     --- stdout
-    installed 1 provider into a in [TIME], 3 failures
+    installed 1 provider into a in [TIME], 3 root modules failed
     --- stderr
     + registry.example.test/acme/net 1.1.0
     error: cannot install the root module `b/c`
@@ -240,7 +240,7 @@ hint: a proxy or artifact store may have changed the package; if the error persi
         let expected = format!(
             "code: 10
 --- stdout
-installed 1 provider into a, c in [TIME], 1 failure
+installed 1 provider into a, c in [TIME], 2 root modules failed
 --- stderr
 + registry.example.test/acme/dns 1.0.0 (2 root modules)
 error: cannot install the root modules `a`, `b`
