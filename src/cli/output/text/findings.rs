@@ -4,7 +4,7 @@
 //! that several root modules or module calls have is shown once.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::diagnostic::UserDisplay;
@@ -266,6 +266,8 @@ impl FindingGroup<'_> {
 
 #[cfg(test)]
 mod tests {
+    use std::path::Path;
+
     use provender_foundation::address::PackageId;
 
     use super::*;
