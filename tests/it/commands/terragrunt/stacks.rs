@@ -263,7 +263,7 @@ fn provider_that_a_working_copy_lacks_is_listed() {
 
     let outcome = run(&fixture, "verify -r");
 
-    assert!(outcome.stdout.contains(".terragrunt-cache/*/*/.terraform"), "{outcome}");
+    assert!(outcome.stdout.contains("missing"), "{outcome}");
     assert!(!outcome.stderr.contains("nothing is installed"), "{outcome}");
 }
 

@@ -491,7 +491,7 @@ fn excluded_example_holds_its_module_back_only_with_a_lock_file() {
     fixture.root([("acme/net", "~> 1.0")]);
     fixture.cx.write("examples/a/main.tf", call("it", "../.."));
     fixture.backend_in("examples/a");
-    fixture.run(["lock", "--root", ".", "examples/a", "--platform", LINUX]).expect_code(0);
+    fixture.run(["lock", "--root=.", "--root=examples/a", "--platform", LINUX]).expect_code(0);
 
     let stderr = upgrade(&fixture, &["--major"]).expect_code(0).stderr;
     assert!(stderr.contains("or delete its lock files"), "{stderr}");
