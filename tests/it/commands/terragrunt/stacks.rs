@@ -257,6 +257,16 @@ fn working_copy_from_before_an_upgrade_is_repaired_by_init() {
 }
 
 #[test]
+fn path_in_a_working_copy_is_printed_without_its_hashes() {
+    let fixture = initialized_unit();
+    fs::write(fixture.installed_in(COPY, "1.0.0", "added"), "").unwrap();
+
+    let outcome = run(&fixture, "verify -r").expect_code(10);
+
+    assert!(outcome.stdout.contains(".terragrunt-cache/*/*/.terraform"), "{outcome}");
+}
+
+#[test]
 fn provider_that_a_working_copy_lacks_is_listed() {
     let fixture = initialized_unit();
     fs::remove_dir_all(fixture.cx.work_dir().join(COPY).join(".terraform/providers")).unwrap();
