@@ -4,6 +4,7 @@ use std::fs;
 
 use crate::commands::fixture::Fixture;
 use crate::support::registry::paths;
+use crate::support::repository::git;
 use crate::support::{Outcome, Reply, tree};
 
 const NET: &str = "registry.example.test/acme/net";
