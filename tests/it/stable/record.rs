@@ -135,6 +135,12 @@ fn record_mirror(cx: &TestContext) {
 
 fn record_transfer(cx: &TestContext) {
     record(cx, "mirror-receipt", "mirror receipt receipt.json", 0);
+
+    // The sample must not name a temporary directory.
+    let mut receipt: Value = serde_json::from_str(&cx.read("receipt.json")).unwrap();
+    *receipt.get_mut("mirror").unwrap() = json!("/srv/mirror");
+    cx.write("receipt.json", format!("{receipt}\n"));
+
     record(cx, "mirror-copy", "mirror copy --from mirror --to copy", 0);
 
     let export = record(cx, "mirror-export", "mirror export export.tar", 0);
