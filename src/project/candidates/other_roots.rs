@@ -10,7 +10,7 @@ use provender_foundation::diagnostic::UserDisplay;
 use provender_foundation::fs;
 use provender_packages::module::start_walk;
 
-use crate::candidates::files::with_originals;
+use crate::candidates::files::{EditedFile, with_originals};
 
 /// The root modules of the repository that are not in the run.
 #[derive(Debug, Default)]
@@ -23,13 +23,13 @@ pub(crate) struct OtherRoots {
     pub(crate) templates: BTreeMap<PathBuf, String>,
 }
 
-/// A root module whose files an upgrade must not edit.
+/// A root module that an upgrade does not lock.
 #[derive(Debug)]
 pub(crate) struct OtherRoot {
     pub(crate) name: String,
     pub(crate) module: RootModule,
-    /// Tells the user how to include it in the upgrade.
-    pub(crate) hint: &'static str,
+    /// Tells the user how to include it in the upgrade. `None` if its files may be edited without it.
+    pub(crate) hint: Option<&'static str>,
 }
 
 /// The files that must not be edited, by their paths without links, each with the reason.
@@ -89,11 +89,27 @@ impl<'r> ProtectedFiles<'r> {
         self.others.get_or_init(self.find_other_roots)
     }
 
+    /// The names of the excluded root modules that use one of the `edited` files. Blocks.
+    pub(super) fn excluded_users(&self, edited: &[EditedFile]) -> Vec<&str> {
+        if edited.is_empty() {
+            return Vec::new();
+        }
+
+        let is_affected = |root: &&OtherRoot| {
+            let used = used_files(&root.module, &self.originals);
+            edited.iter().any(|file| used.contains(&file.path))
+        };
+        let excluded = self.others().roots.iter().filter(|root| root.hint.is_none());
+        excluded.filter(is_affected).map(|root| root.name.as_str()).collect()
+    }
+
     /// Why `file` must not be edited. Blocks.
     pub(super) fn reason(&self, file: &Path) -> Option<&String> {
         let used_by_others = self.used_by_others.get_or_init(|| {
             let mut files = BTreeMap::new();
             for OtherRoot { name, module, hint } in &self.others().roots {
+                let Some(hint) = hint else { continue };
+
                 for file in used_files(module, &self.originals) {
                     let reason = |file: &PathBuf| format!("{}; {hint}", describe_use(name, file));
                     files.entry(file).or_insert_with_key(reason);

@@ -51,10 +51,10 @@ pub(crate) fn find_other_roots(context: &RunContext<'_>, roots: &[RootContext<'_
     let in_run: BTreeSet<_> =
         roots.iter().filter_map(|root| fs::canonicalize(&root.module.dir).ok()).collect();
     let others = found.roots.into_iter().filter(|root| !in_run.contains(&root.dir));
-    let others = others.filter_map(|root| {
+    let others = others.map(|root| {
         let module = context.root_module(root.dir, root.tool);
-        let hint = inclusion_hint(context, &module, top)?;
-        Some(OtherRoot { name: root.name, module, hint })
+        let hint = inclusion_hint(context, &module, top);
+        OtherRoot { name: root.name, module, hint }
     });
 
     let mut templates = BTreeMap::new();

@@ -90,6 +90,7 @@ async fn upgrade_roots(
     };
 
     let files = planner.edited_files();
+    planner.warn_about_excluded_roots(&files);
     if request.options.write_mode == WriteMode::Write {
         write_upgrade(&files, &locks.values().collect::<Vec<_>>()).await?;
         warn_about_written_locks(&locks.values().map(|lock| &lock.state).collect::<Vec<_>>());

@@ -14,6 +14,7 @@ use futures_util::{FutureExt, StreamExt, stream};
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::provider::ProviderFetcher;
+use provender_packages::report::format_names;
 
 use crate::candidates::choice::choose_all;
 use crate::candidates::conflicts::Search;
@@ -142,6 +143,17 @@ impl<'r> Planner<'r> {
     /// The configuration files that the plan changes, sorted by path.
     pub(crate) fn edited_files(&self) -> Vec<EditedFile> {
         self.files.edit(&self.roots.iter().flat_map(UpgradePlan::edits).collect())
+    }
+
+    /// Names the excluded root modules that the edits may break. Blocks.
+    pub(crate) fn warn_about_excluded_roots(&self, edited: &[EditedFile]) {
+        let names = self.protected.excluded_users(edited);
+        if !names.is_empty() {
+            tracing::warn!(
+                "the edits also affect excluded root modules; check the constraints in {}",
+                format_names(names)
+            );
+        }
     }
 
     fn choose(&mut self) {

@@ -497,6 +497,7 @@ fn excluded_example_holds_its_module_back_only_with_a_lock_file() {
     assert!(stderr.contains("or delete its lock files"), "{stderr}");
 
     std::fs::remove_file(fixture.cx.work_dir().join("examples/a").join(LOCK)).unwrap();
-    upgrade(&fixture, &["--major"]).expect_code(0);
+    let stderr = upgrade(&fixture, &["--major"]).expect_code(0).stderr;
+    assert!(stderr.contains("check the constraints in `examples/a`"), "{stderr}");
     assert!(is_locked(&fixture, ".", "2.0.0"));
 }
