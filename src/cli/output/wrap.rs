@@ -81,7 +81,8 @@ impl WrappedLines {
             };
 
             let reserved = if index + 1 < parts.len() { CONTINUATION.len() } else { 0 };
-            if length(line) + 1 + length(part) + reserved <= self.width {
+            let starts_command = index > 0 && parts[index - 1] == "&&";
+            if !starts_command && length(line) + 1 + length(part) + reserved <= self.width {
                 line.extend([" ", part]);
                 continue;
             }
@@ -186,6 +187,7 @@ mod tests {
     fn commands_continue_between_their_arguments() {
         for (text, expected) in [
             ("`provender lock -C a/b --upgrade`", "`provender lock \\\n  -C a/b --upgrade`"),
+            ("`git gc && git add --all`", "`git gc && \\\n  git add --all`"),
             ("(`git add 'one two three'`)", "(`git add \\\n  'one two three'`)"),
             (r"`git add 'a'\''s b' c\ d`", "`git add \\\n  'a'\\''s b' c\\ d`"),
         ] {
