@@ -10,7 +10,7 @@ use provender_packages::report::{Fixability, VerifyReport, update_locks_hint};
 use crate::verify::targets::VerifyRoot;
 
 /// Only Terragrunt updates the configuration in a working copy.
-const INIT_UNIT: &str = "`provender exec -- terragrunt init` in the unit";
+const INIT_UNIT: &str = "`provender exec -- terragrunt init` in each affected unit";
 
 /// If `lock` has to run anyway, a missing lock file is one more difference, and no sign of a wrong
 /// directory.
