@@ -63,10 +63,6 @@ fn shim(
                 None => real_tool.replace_process(&args),
             })
         }
-        Ok(NextStep::SavePlan(record)) => Err(real_tool.run(args, |_| {
-            record.write();
-            None
-        })),
         Ok(NextStep::Stop(errors)) => Ok(fail_like_tool(tool, &call, &errors, &printer)),
         Err(error) if error.exit_code() == ExitCode::Interrupted => Err(error),
         Err(error) => Ok(fail_like_tool(tool, &call, &[error], &printer)),

@@ -37,7 +37,6 @@ pub use install::installer::{
 };
 pub use install::manifest_format::{ModuleRecord, ModulesManifest, ModulesManifestError};
 pub use install::modules_dir::ModulesDir;
-pub use install::plan_record::PlanRecord;
 pub use install::tracked_files::is_tracked_file;
 pub use job::{ModuleJob, ModulePackage, ResolvedModuleJob};
 pub use lock::current::check_current_package;

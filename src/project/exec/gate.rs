@@ -1,15 +1,24 @@
 //! Keeps the tool from evaluating other modules than the locked ones (promise 4).
 
-use std::path::Path;
-
 use provender_configuration::RootModule;
 use provender_configuration::lockfile::ModuleLock;
+use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::normalize_path;
 use provender_packages::cache::PackageCache;
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::{ChangedFiles, ModuleCheck, ModuleInstaller, ModuleResolver};
 use provender_packages::report::SilentReporter;
+
+/// How thoroughly a shim compares modules with the module lock.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum CheckMode {
+    /// The tool loads the configuration from disk, so every locked module has to match.
+    Full,
+    /// The tool applies a saved plan, which has its own copy of the configuration, but may run the
+    /// scripts of installed modules. The check makes no request, and a module passes if it is
+    /// missing or cannot be compared.
+    SavedPlan,
+}
 
 /// Compares the installed modules of `root` with `lock`, and names the changed files that stay.
 /// Changes nothing in the root module.
@@ -20,6 +29,7 @@ pub(super) async fn check_modules(
     context: &RunContext<'_>,
     root: &RootModule,
     lock: Option<&ModuleLock>,
+    mode: CheckMode,
 ) -> Result<ModuleCheck, Diagnostic> {
     let no_lock = ModuleLock::default();
     let check = async |resolver: &ModuleResolver, cache: Option<PackageCache>| {
@@ -35,16 +45,21 @@ pub(super) async fn check_modules(
     };
 
     // A job that only applies may have no access to the sources, and rarely needs them.
-    let mut offline = ModuleResolver::offline(root.tool);
-    offline.policy = context.policy();
-    offline.getter.git = context.local_git();
-
+    let offline = offline_resolver(context, root.tool);
     let mut result = match check(&offline, context.existing_cache()).await {
         // The tool may accept a data directory that we do not read, such as a symlink.
         Err(_) if lock.is_none() => ModuleCheck::default(),
         result => result?,
     };
-    if !result.failures.is_empty() {
+
+    if mode == CheckMode::SavedPlan {
+        result.missing.clear();
+        for (key, _) in result.uncompared.drain(..) {
+            context.note(&format!(
+                "note: the files of module `{key}` are not compared, because its package is not in the cache"
+            ));
+        }
+    } else if !result.uncompared.is_empty() {
         let clients = context.clients(Purpose::Install)?;
         result = check(&clients.modules, context.writable_cache()).await?;
     }
@@ -55,31 +70,10 @@ pub(super) async fn check_modules(
     Ok(result)
 }
 
-/// Compares a saved `plan` with the locked source of `unit`, which has been checked in
-/// `working_copy`. The unit's own and generated files may differ from run to run.
-///
-/// Fails if the plan has other configuration. Only warns if a hook may have edited it.
-pub(super) fn check_saved_source(
-    plan: &Path,
-    modules: &ModuleCheck,
-    unit: &RootModule,
-    working_copy: &Path,
-) -> Result<(), Diagnostic> {
-    let download = unit.read_download();
-    let is_from_source = |path: &Path| {
-        let name = normalize_path(path.strip_prefix(working_copy).unwrap_or(path));
-        let is_generated = download.generated.keys().any(|file| Path::new(file) == name);
-        let is_own =
-            name.is_relative() && !name.starts_with("..") && unit.dir.join(&name).is_file();
-
-        !(is_generated || is_own)
-    };
-
-    match modules.check_saved_source(plan, &is_from_source) {
-        Err(error) if download.has_other_edits => {
-            tracing::warn!("{error}; make the plan again, unless a hook writes that file");
-            Ok(())
-        }
-        result => result,
-    }
+/// A resolver that finds packages only in the cache and on this machine's disk.
+pub(super) fn offline_resolver(context: &RunContext<'_>, tool: Tool) -> ModuleResolver {
+    let mut resolver = ModuleResolver::offline(tool);
+    resolver.policy = context.policy();
+    resolver.getter.git = context.local_git();
+    resolver
 }

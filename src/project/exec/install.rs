@@ -6,12 +6,12 @@ use provender_configuration::lockfile::{LOCK_FILE_NAME, ModuleLock};
 use provender_configuration::{
     ModuleWalk, PartKind, RootKind, RootModule, data_dir, find_backend_host,
 };
-use provender_foundation::address::{CallKey, Platform};
+use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, HintTarget, hint, with_causes};
 use provender_foundation::fs::RootedPath;
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::{
-    ChangedFiles, ModulesDir, PlanRecord, locked_versions_note, read_module_lock,
+    ChangedFiles, ModulesDir, locked_versions_note, read_module_lock,
 };
 use provender_packages::provider::{LockMode, ProvidersDir};
 use provender_packages::report::{Action, Reporter, SilentReporter, Summary, Warnings, WriteMode};
@@ -21,7 +21,7 @@ use crate::exec::audit::{Selections, StateUse};
 use crate::exec::checkpoint::Checkpoint;
 use crate::exec::denied::denial_errors;
 use crate::exec::from_module::{copy_into, is_empty_target, parse_source};
-use crate::exec::gate::{check_modules, check_saved_source};
+use crate::exec::gate::{CheckMode, check_modules};
 use crate::exec::lock_file_state::LockFileState;
 use crate::exec::restrictions::Restriction;
 use crate::exec::source_lock::{SourceLock, accept_source_lock};
@@ -39,8 +39,6 @@ pub enum NextStep {
     /// Runs the tool, with `args` after the user's arguments. `checkpoint` says what to check or undo
     /// afterwards.
     RunTool { args: Vec<OsString>, checkpoint: Option<Box<Checkpoint>> },
-    /// Runs the tool, and adds this record to the plan that it saves.
-    SavePlan(PlanRecord),
     /// Fails with these errors, without starting the tool.
     Stop(Vec<Diagnostic>),
 }
@@ -223,19 +221,15 @@ impl<'a> CallInstaller<'a> {
     /// The working copy of a `unit` is first brought up to the lock files that Terragrunt does not
     /// know. It runs no `init` when they change, or after an `init` without the shim.
     async fn before_run(&self, unit: Option<&RootModule>) -> Result<NextStep, Diagnostic> {
-        let check = || check_modules(&self.context, &self.root, self.module_lock.as_ref());
+        let mode = self.call.check_mode;
+        let check = || check_modules(&self.context, &self.root, self.module_lock.as_ref(), mode);
         let mut modules = check().await?;
 
-        if unit.is_some() && !modules.outdated.is_empty() {
-            if self.call.saved_plan.is_some() {
-                tracing::warn!(
-                    "the saved plan may have read data files of other modules than the locked ones"
-                );
-            }
-
+        // A saved plan may have been made with the installed modules, so they are not replaced.
+        if unit.is_some() && mode == CheckMode::Full && modules.needs_install() {
             let errors = self.refresh(DependencyScope::Modules, LockMode::Keep).await?;
             modules = check().await?;
-            if !modules.outdated.is_empty() && !errors.is_empty() {
+            if modules.needs_install() && !errors.is_empty() {
                 return Ok(NextStep::Stop(errors));
             }
         }
@@ -247,15 +241,15 @@ impl<'a> CallInstaller<'a> {
             );
         }
 
-        let mut hint: Hint =
-            if unit.is_some() { UPDATE_HINT.into() } else { hint!("run ", ["install"]) };
-        if self.call.saved_plan.is_some() {
-            // A plan keeps what it has read from data files.
-            hint = hint.and("then make the plan again");
-        }
-
-        let mut errors = modules.failures.clone();
-        errors.extend(modules.outdated.iter().map(|error| error.clone().hint(hint.clone())));
+        let hint: Hint = match (unit, mode) {
+            (None, _) => hint!("run ", ["install"]),
+            (Some(_), CheckMode::Full) => UPDATE_HINT.into(),
+            (Some(_), CheckMode::SavedPlan) => "run Terragrunt's `init` through `exec`".into(),
+        };
+        let mut errors = modules.into_errors(&match mode {
+            CheckMode::Full => hint,
+            CheckMode::SavedPlan => hint.and("then make the plan again"),
+        });
         if errors.is_empty() {
             errors = denial_errors(&self.root, &self.context.policy().rules);
         }
@@ -263,27 +257,11 @@ impl<'a> CallInstaller<'a> {
             return Ok(NextStep::Stop(errors));
         }
 
-        if let Some(plan) = &self.call.saved_plan {
-            let plan = self.root.dir.join(plan);
-            modules.check_saved_plan(&plan)?;
-
-            if let Some((unit, lock)) = unit.zip(self.module_lock.as_ref())
-                && lock.calls.contains_key(&CallKey::unit_source())
-            {
-                check_saved_source(&plan, &modules, unit, &self.root.dir)?;
-            }
-        }
-
         self.mark_packages_used();
-        if let Some(unit) = unit
-            && let stop @ NextStep::Stop(_) = self.refresh_providers(unit).await?
-        {
-            return Ok(stop);
+        match unit {
+            Some(unit) => self.refresh_providers(unit).await,
+            None => Ok(NextStep::run_tool(Vec::new())),
         }
-
-        let new_plan = self.call.value("out").map(|file| self.root.dir.join(file));
-        let record = new_plan.and_then(|path| modules.plan_record(path));
-        Ok(record.map_or_else(|| NextStep::run_tool(Vec::new()), NextStep::SavePlan))
     }
 
     /// Keeps `cache gc` from deleting the packages of a job that only plans or applies. Blocks.

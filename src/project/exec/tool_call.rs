@@ -10,6 +10,8 @@ use provender_configuration::{
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_settings::{Environment, environment};
 
+use crate::exec::gate::CheckMode;
+
 /// The commands that are known not to evaluate the modules of a root module. Any other one may, also
 /// one that a later version of the tools adds.
 const NON_EVALUATING_COMMANDS: &[&str] = &[
@@ -32,6 +34,25 @@ const NON_EVALUATING_COMMANDS: &[&str] = &[
     "workspace",
 ];
 
+/// The flags of `apply` that take no value from the next word. Any other flag may, also one that a
+/// later version of the tools adds.
+const APPLY_SWITCHES: &[&str] = &[
+    "auto-approve",
+    "compact-warnings",
+    "concise",
+    "consolidate-errors",
+    "consolidate-warnings",
+    "destroy",
+    "input",
+    "json",
+    "lock",
+    "no-color",
+    "refresh",
+    "refresh-only",
+    "show-sensitive",
+    "suppress-forget-errors",
+];
+
 /// The commands of the tools that download or run packages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum ToolCommand {
@@ -49,8 +70,7 @@ pub struct ToolCall {
     pub(super) command: ToolCommand,
     /// `-chdir`; empty without it.
     pub dir: PathBuf,
-    /// The argument of `apply` that may name a saved plan.
-    pub(super) saved_plan: Option<PathBuf>,
+    pub(super) check_mode: CheckMode,
     /// The arguments of the command, after those from the environment.
     words: Vec<String>,
     parsed: ParsedFlags,
@@ -104,8 +124,11 @@ impl ToolCall {
             return None;
         }
 
-        let saved_plan = if name == "apply" { plan_argument(&words) } else { None };
-        Some(Self { command, dir: dir.into(), saved_plan, words, parsed, unreadable_variable })
+        let applies_plan = name == "apply"
+            && plan_argument(&words).is_some_and(|file| Path::new(dir).join(file).is_file());
+        let check_mode = if applies_plan { CheckMode::SavedPlan } else { CheckMode::Full };
+
+        Some(Self { command, dir: dir.into(), check_mode, words, parsed, unreadable_variable })
     }
 
     /// If the command line has no command, the tools take it from `TF_CLI_ARGS`.
@@ -198,12 +221,41 @@ fn may_have_packages(dir: &Path, environment: &Environment) -> bool {
         || dir.join(data_dir(environment)).exists()
 }
 
-/// The last argument of `apply`, unless it is a flag, or a file that belongs to one.
-fn plan_argument(words: &[String]) -> Option<PathBuf> {
-    let (last, others) = words.split_last()?;
-    let flag = others.last().map(|word| word.trim_start_matches('-'));
-    let is_value =
-        matches!(flag, Some("backup" | "json-into" | "state" | "state-out" | "var-file"));
+/// The first argument of `apply` that is neither a flag nor the value of one.
+fn plan_argument(words: &[String]) -> Option<&String> {
+    let mut words = words.iter();
+    while let Some(word) = words.next() {
+        if word == "--" {
+            return words.next();
+        }
+        if !word.starts_with('-') {
+            return Some(word);
+        }
+        if !word.contains('=') && !APPLY_SWITCHES.contains(&word.trim_start_matches('-')) {
+            words.next();
+        }
+    }
 
-    (!is_value && !last.starts_with('-')).then(|| last.into())
+    None
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn value_of_an_option_is_no_plan() {
+        for (line, expected) in [
+            ("saved", Some("saved")),
+            ("-auto-approve --no-color saved", Some("saved")),
+            ("-lock-timeout 5m -input=false -- saved", Some("saved")),
+            ("saved -no-color", Some("saved")),
+            ("-target module.x", None),
+            ("-auto-approve -exclude-file list", None),
+            ("-not-invented-yet file", None),
+        ] {
+            let words = split_words(line).unwrap();
+            assert_eq!(plan_argument(&words).map(String::as_str), expected, "{line}");
+        }
+    }
 }

@@ -7,6 +7,7 @@ use provender_packages::context::RunContext;
 use provender_packages::report::{Warnings, WriteMode};
 use provender_settings::home_dir;
 
+use crate::exec::gate::CheckMode;
 use crate::exec::tool_call::{ToolCall, ToolCommand};
 use crate::exec::unit_source::check_unit_source;
 use crate::exec::working_dir::WorkingDir;
@@ -38,11 +39,13 @@ pub(super) async fn prepare_unit(
     // Terragrunt runs `init` before the other commands, so that says everything once.
     let warnings = if call.command == ToolCommand::Run { Warnings::Hide } else { Warnings::Show };
     if let Some(downloaded) = &dir.downloaded {
-        let add_hint = |error: Diagnostic| match call.saved_plan {
-            Some(_) => error.hint("then make the plan again"),
-            None => error,
+        let add_hint = |error: Diagnostic| match call.check_mode {
+            CheckMode::SavedPlan => error.hint("then make the plan again"),
+            CheckMode::Full => error,
         };
-        check_unit_source(context, unit, downloaded, warnings).await.map_err(add_hint)?;
+        check_unit_source(context, unit, downloaded, call.check_mode, warnings)
+            .await
+            .map_err(add_hint)?;
     }
 
     // A hook may run the tool in another directory of the download.

@@ -4,9 +4,10 @@ use std::fs;
 
 use super::exec::write_program;
 use super::module_fixture::ModuleFixture;
+use crate::support::archive::zip;
 use crate::support::module::call;
 use crate::support::repository::Repository;
-use crate::support::{Outcome, terraform, tree};
+use crate::support::{Outcome, tree};
 
 /// The root module `a`, with the locked and installed call `x` of a branch.
 fn installed() -> (ModuleFixture, Repository) {
@@ -122,77 +123,55 @@ fn unit_gets_the_locked_module_even_beside_an_unlocked_call() {
 }
 
 #[test]
-fn saved_plan_of_an_older_lock_is_not_applied() {
-    let Some(real) = terraform::all().pop() else { return };
+fn saved_plan_is_neither_read_nor_written() {
+    let (modules, _) = installed();
+    let plan = modules.fixture.cx.write("made", zip(&[]));
+    write_program(&modules.fixture, "bin/terraform", "cp made a/saved");
+
+    tool(&modules, "plan -out=saved").expect_code(0);
+    assert_eq!(fs::read(plan.with_file_name("a/saved")).unwrap(), fs::read(plan).unwrap());
+
+    modules.fixture.cx.write("a/saved", "encrypted");
+    assert_eq!(tool(&modules, "apply saved").expect_code(0).stderr, "");
+}
+
+#[test]
+fn saved_plan_is_not_applied_beside_another_commit() {
     let (modules, net) = installed();
-    let plan = || {
-        let arguments = ["-chdir=a", "plan", "-out=saved"];
-        modules.fixture.cx.run_program(&real.program, arguments).expect_code(0);
-    };
+    modules.fixture.cx.write("a/saved", "");
+    net.commit([("env.txt", "two")], "v2");
+    lock(&modules);
 
-    for name in ["sub/main.tf", "added.tf"] {
-        plan();
-        let outcome = tool(&modules, "apply saved").expect_code(0);
-        assert!(outcome.stderr.contains("make plans with `provender exec`"), "{outcome}");
+    for written in ["a/elsewhere", "a/.terraform/modules/x/built.zip"] {
+        modules.fixture.cx.write(written, "");
 
-        net.commit([(name, "# newer")], "v2");
-        lock(&modules);
         let outcome = tool(&modules, "apply saved").expect_code(1);
         assert!(outcome.stderr.contains("then make the plan again"), "{outcome}");
-
-        let outcome = modules.install("a", []).expect_code(0);
-        assert!(outcome.stderr.contains("make any saved plan again"), "{outcome}");
-
-        let outcome = tool(&modules, "apply -no-color saved").expect_code(1);
-        assert!(outcome.stderr.contains("make the plan again"), "{outcome}");
     }
 }
 
 #[test]
-fn saved_plan_of_a_release_with_other_data_files_is_not_applied() {
-    let Some(real) = terraform::all().pop() else { return };
-    let (modules, net) = installed();
-    modules
-        .fixture
-        .cx
-        .run_program(&real.program, ["-chdir=a", "plan", "-out=saved"])
-        .expect_code(0);
+fn only_a_saved_plan_is_applied_without_its_modules() {
+    let (modules, _) = installed();
+    modules.fixture.cx.write("a/saved", "");
+    modules.fixture.uninstall_in("a");
 
-    net.commit([("env.txt", "two")], "v2");
-    modules.root("a", [("x", &net.source("?ref=v2"))]);
-    lock(&modules);
-    modules.install("a", []).expect_code(0);
+    assert_eq!(tool(&modules, "apply -auto-approve saved").expect_code(0).stderr, "");
 
-    let outcome = tool(&modules, "apply saved").expect_code(1);
-    assert!(outcome.stderr.contains("another source or version"), "{outcome}");
+    for arguments in ["apply -target saved", "apply -target-file saved", "apply absent"] {
+        let outcome = tool(&modules, arguments).expect_code(1);
+        assert!(outcome.stderr.contains("it is missing"), "{outcome}");
+    }
 }
 
 #[test]
-fn saved_plan_of_another_commit_with_other_data_files_is_not_applied() {
-    for real in terraform::all() {
-        let (modules, net) = installed();
-        let script = format!("exec '{}' \"$@\"", real.program.display());
-        write_program(&modules.fixture, "bin/terraform", &script);
-        modules.fixture.cx.write("a/output.tf", "output \"changed\" { value = 1 }\n");
-        tool(&modules, "plan -detailed-exitcode -out saved").expect_code(2);
-        let arguments = ["-chdir=a", "plan", "-out=plain"];
-        modules.fixture.cx.run_program(&real.program, arguments).expect_code(0);
+fn saved_plan_is_applied_beside_a_module_that_needs_the_network_to_be_compared() {
+    let (modules, _) = installed();
+    modules.fixture.cx.write("a/saved", "");
+    fs::remove_dir_all(modules.installed("a", ".provender")).unwrap();
+    fs::write(modules.installed("a", "x/built.zip"), "").unwrap();
 
-        net.commit([("env.txt", "two")], "v2");
-        lock(&modules);
-        modules.fixture.uninstall_in("a");
-        modules.install("a", []).expect_code(0);
+    let outcome = tool(&modules, "apply saved").expect_code(0);
 
-        let outcome = tool(&modules, "apply saved").expect_code(1);
-        assert!(outcome.stderr.contains("its package had other files"), "{outcome}");
-
-        // A failed call must not add a record to an older plan.
-        let plain = || fs::read(modules.fixture.cx.work_dir().join("a/plain")).unwrap();
-        let before = plain();
-        tool(&modules, "plan -out=plain -unknown").expect_code(1);
-        assert_eq!(plain(), before);
-
-        tool(&modules, "plan -out=saved").expect_code(0);
-        assert_eq!(tool(&modules, "apply saved").expect_code(0).stderr, "");
-    }
+    assert!(outcome.stderr.starts_with("note: the files of module `x` are not"), "{outcome}");
 }

@@ -301,36 +301,27 @@ fn exec_and_verify_find_a_working_copy_in_a_shared_directory() {
 }
 
 #[test]
-fn saved_plan_of_an_older_source_is_not_applied() {
+fn saved_plan_needs_no_request_but_the_locked_source() {
     let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
     let Some(live) = Live::new(&registry) else { return };
     let context = &live.fixture.context;
-    let saved = context.path("saved");
-    let plan = || live.exec("unit", &format!("-- plan -out={}", saved.display())).expect_code(0);
-    let apply = || live.exec("unit", &format!("--source-update -- apply {}", saved.display()));
-
-    let call = "module \"sub\" {\n  source = \"./sub\"\n}\n";
-    let release = |main, sub, data| {
-        let files = [("call.tf", call), ("main.tf", main), ("sub/main.tf", sub), ("env.txt", data)];
-        publish_archive(&registry, &files);
+    let release = |script| {
+        publish_archive(&registry, &[("main.tf", ""), ("run.sh", script)]);
         live.fixture.provender(&["lock", "-r", "--upgrade"]);
     };
     context.write("unit/terragrunt.hcl", unit(&registry.url("/module.zip//app"), ""));
-    release("", "", "");
+    release("one");
+    live.exec("unit", "-- plan -out=saved").expect_code(0);
 
-    for (main, sub, data) in [("# new", "", ""), ("# new", "# new", ""), ("# new", "# new", "new")]
-    {
-        plan();
-        release(main, sub, data);
+    // As after the working copy has moved to another machine.
+    context.write(&live.copied_file("unit", "run.sh"), "one");
+    registry.clear_requests();
+    let outcome = live.exec("unit", "--no-auto-init -- apply saved").expect_code(0);
+    assert!(!outcome.stderr.contains("warning"), "{outcome}");
+    assert_eq!(registry.request_lines(), [""; 0]);
 
-        let outcome = apply();
-        assert!(outcome.code != 0 && outcome.stderr.contains("make the plan again"), "{outcome}");
-    }
-
-    // The unit's own files are not locked.
-    plan();
-    context.write("unit/own.tf", "");
-    apply().expect_code(0);
+    release("two");
+    assert_is_stopped(&live.exec("unit", "--no-auto-init -- apply saved"));
 }
 
 #[test]

@@ -3,13 +3,13 @@
 //! It follows the calls as `install` does. Where a call cannot be followed, the manifest stands in
 //! for it, because the tool only runs if the two agree.
 
-use std::path::{Path, PathBuf};
-
-use provender_configuration::lockfile::ModuleLock;
+use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{ModuleWalk, RootModule, UnresolvedCall};
-use provender_foundation::address::{CallKey, ModuleSource, Origin, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Fact, Location, ReasonKind};
+use provender_foundation::address::{CallKey, ModuleSource, Origin};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Fact, Hint, Location, ReasonKind};
 use provender_foundation::fs;
+use provender_foundation::hash::CommitId;
+use provender_protocols::git::checked_out_commit;
 
 use crate::module::error::ModuleInstallError;
 use crate::module::install::changes::ModuleChanges;
@@ -17,8 +17,6 @@ use crate::module::install::installed::{InstallState, InstalledTree, KeptModule}
 use crate::module::install::installer::ModuleInstaller;
 use crate::module::install::manifest_format::MODULES_MANIFEST_NAME;
 use crate::module::install::modules_dir::ModulesDir;
-use crate::module::install::plan_record::{PackageHashes, PlanRecord};
-use crate::module::install::saved_plan::{CheckedModule, check_saved_plan};
 use crate::module::install::unlocked::pinned_commit;
 use crate::module::lock::entries::{find_lock_entry, pins_package};
 use crate::report::WriteMode;
@@ -28,45 +26,33 @@ use crate::report::WriteMode;
 pub struct ModuleCheck {
     /// One error for each module that `install` would replace.
     pub outdated: Vec<Diagnostic>,
-    /// One error for each module that is denied, or could not be compared.
-    pub failures: Vec<Diagnostic>,
+    /// One error for each module that is not installed.
+    pub missing: Vec<Diagnostic>,
+    /// One error for each module that a `deny` rule forbids.
+    pub denied: Vec<Diagnostic>,
+    /// The modules whose files could not be compared, each with the cause.
+    pub uncompared: Vec<(CallKey, Diagnostic)>,
     /// One line for each module whose changed files stay.
     pub warnings: Vec<String>,
     /// The calls that no longer match their lock entries, and so are not compared with them.
     pub unmatched: Vec<CallKey>,
-    /// The modules in locked and pinned packages.
-    modules: Vec<CheckedModule>,
-    /// The root module, and the modules that it calls by path.
-    local_modules: Vec<CheckedModule>,
-    /// Of the locked calls whose sources name no commit. A unit's source has the root module's key.
-    hashes: PackageHashes,
-    tool: Tool,
 }
 
 impl ModuleCheck {
-    /// What to add to the plan that the tool will save at `path`, if anything. Blocks.
-    pub fn plan_record(&self, path: PathBuf) -> Option<PlanRecord> {
-        (!self.hashes.is_empty()).then(|| PlanRecord::new(path, self.hashes.clone()))
+    /// Whether `install` would add or replace a module.
+    pub fn needs_install(&self) -> bool {
+        !self.outdated.is_empty() || !self.missing.is_empty()
     }
 
-    /// Compares the saved plan at `path` with the modules that have passed. Warns if it cannot be
-    /// read. Blocks.
-    ///
-    /// Fails if the plan has another source, version, package or configuration for one of them.
-    pub fn check_saved_plan(&self, path: &Path) -> Result<(), Diagnostic> {
-        check_saved_plan(path, self.tool, &self.modules, &self.hashes, &|_| true)
-    }
+    /// All errors. Those of outdated and missing modules get `install_hint`.
+    pub fn into_errors(self, install_hint: &Hint) -> Vec<Diagnostic> {
+        let mut errors = self.denied;
+        errors.extend(self.uncompared.into_iter().map(|(_, error)| error));
+        for error in self.outdated.into_iter().chain(self.missing) {
+            errors.push(error.hint(install_hint.clone()));
+        }
 
-    /// Like [`Self::check_saved_plan`], for the root module and the modules that it calls by path.
-    /// In a unit's working copy, they are its source. `is_compared` selects their files by path.
-    ///
-    /// Fails if the plan has another text for one of these files.
-    pub fn check_saved_source(
-        &self,
-        path: &Path,
-        is_compared: &dyn Fn(&Path) -> bool,
-    ) -> Result<(), Diagnostic> {
-        check_saved_plan(path, self.tool, &self.local_modules, &self.hashes, is_compared)
+        errors
     }
 }
 
@@ -87,15 +73,11 @@ impl ModuleInstaller<'_> {
             fixed: Vec::new(),
             unread: Vec::new(),
             changed: Vec::new(),
-            result: ModuleCheck { tool: root.tool, ..ModuleCheck::default() },
+            result: ModuleCheck::default(),
         };
 
         if lock.calls.is_empty() && !checker.lists_pinned_commit() {
             return Ok(checker.result);
-        }
-
-        if let Some(source) = lock.calls.get(&CallKey::unit_source()) {
-            checker.result.hashes.insert(CallKey::root().to_string(), source.hash.all.to_string());
         }
 
         match ModuleWalk::start(root, &root.inputs()) {
@@ -103,12 +85,6 @@ impl ModuleInstaller<'_> {
             Err(error) => {
                 tracing::info!("going by the module manifest: {error}");
                 checker.unread.push(String::new());
-                checker.result.local_modules.push(CheckedModule {
-                    key: CallKey::root(),
-                    dir: root.dir.clone(),
-                    files: Vec::new(),
-                    record: None,
-                });
             }
         }
         checker.check_unread_calls().await;
@@ -130,7 +106,6 @@ struct TreeChecker<'c> {
 
 impl TreeChecker<'_> {
     async fn follow_calls(&mut self, walk: &mut ModuleWalk) {
-        let mut remote: Vec<CallKey> = Vec::new();
         loop {
             let calls = walk.advance();
             if let Some((key, changes)) = self.tree.find_changed_input(walk, &self.changed) {
@@ -141,7 +116,6 @@ impl TreeChecker<'_> {
                 break;
             }
 
-            remote.extend(calls.iter().map(|call| call.key.clone()));
             for call in calls {
                 let Some(kept) = self.check_call(&call).await else {
                     walk.skip_call(&call.key);
@@ -159,20 +133,6 @@ impl TreeChecker<'_> {
         self.unread.extend(walk.failures.iter().map(|failure| failure.key.clone()));
         for (key, module) in &walk.modules {
             self.check_dir(key, &module.dir);
-
-            let checked = CheckedModule {
-                key: key.clone(),
-                dir: self.root.dir.join(&module.dir),
-                files: module.scan.declarations.files.clone(),
-                record: self.tree.manifest.records.get(key).cloned(),
-            };
-
-            let modules_dir = self.tree.finder.modules_dir;
-            if self.fixed.iter().any(|fixed| modules_dir.is_in_own_package(fixed, &module.dir)) {
-                self.result.modules.push(checked);
-            } else if !remote.iter().any(|call| is_at_or_below(key, call)) {
-                self.result.local_modules.push(checked);
-            }
         }
     }
 
@@ -186,14 +146,6 @@ impl TreeChecker<'_> {
                 && let Some(kept) = self.check_call(&call).await
             {
                 self.check_dir(key, &kept.entry.dir);
-
-                let dir = self.root.dir.join(&kept.entry.dir);
-                self.result.modules.push(CheckedModule {
-                    key: key.clone(),
-                    dir,
-                    files: Vec::new(),
-                    record: self.tree.manifest.records.get(key).cloned(),
-                });
             }
         }
     }
@@ -238,44 +190,67 @@ impl TreeChecker<'_> {
             self.result.unmatched.push(call.key.clone());
         }
 
-        let state = match locked {
-            None => tree.check_unlocked(call, &tree.manifest).await,
-            Some(locked) => {
-                match resolver.policy.rules.check_call(&call.source, locked.version.as_ref()) {
-                    Ok(()) => tree.check_locked(call, lock, locked).await,
-                    Err(denied) => Err(ModuleInstallError::Call(denied)),
-                }
-            }
-        };
-
         let listed = tree.manifest.records.get(&call.key);
         let is_listed = listed.is_some_and(|entry| entry.satisfies(&call.written_source(), None));
         let is_fixed = locked.is_some() || (is_listed && pinned_commit(call).is_some());
         if is_fixed {
             self.fixed.push(call.key.clone());
         }
-        if let (Some(locked), None) = (locked, pinned_commit(call)) {
-            self.result.hashes.insert(call.key.to_string(), locked.hash.all.to_string());
+
+        let rules = &resolver.policy.rules;
+        let call_error = |error| resolver.call_error("verify", call, Some(lock), error);
+        if let Some(locked) = locked
+            && let Err(denied) = rules.check_call(&call.source, locked.version.as_ref())
+        {
+            self.result.denied.push(call_error(ModuleInstallError::Call(denied)));
+            return None;
         }
 
+        let state = match locked {
+            Some(locked) => tree.check_locked(call, lock, locked).await,
+            None => tree.check_unlocked(call, &tree.manifest).await,
+        };
         let difference = match state {
             Ok(InstallState::UpToDate(mut kept)) => {
                 self.result.warnings.extend(kept.warning.take());
                 return Some(*kept);
             }
-            Ok(InstallState::Missing) => "it is missing".to_owned(),
+            Ok(_) if !is_fixed => return None,
+            Ok(InstallState::Missing) => {
+                self.result.missing.push(outdated_error(&call.key, "it is missing"));
+                return None;
+            }
             Ok(InstallState::Outdated) => "another package is installed".to_owned(),
             Ok(InstallState::Changed { difference, .. }) => difference,
             Err(error) => {
-                self.result.failures.push(resolver.call_error("verify", call, Some(lock), error));
-                return None;
+                self.result.uncompared.push((call.key.clone(), call_error(error)));
+                format!("it is commit {}", self.find_other_commit(call, locked)?)
             }
         };
 
-        if is_fixed {
-            self.result.outdated.push(outdated_error(&call.key, &difference));
-        }
+        self.result.outdated.push(outdated_error(&call.key, &difference));
         None
+    }
+
+    /// The installed commit of `call`, if it is not the locked or pinned one. A clone or the install
+    /// record shows that even if the locked package is not available.
+    fn find_other_commit(
+        &self,
+        call: &UnresolvedCall,
+        locked: Option<&LockedModule>,
+    ) -> Option<CommitId> {
+        let expected = match locked {
+            Some(locked) => locked.identity.commit()?.clone(),
+            None => pinned_commit(call)?,
+        };
+
+        let tree = &self.tree;
+        let package = tree.finder.modules_dir.package_dir(&call.key);
+        let record = tree.records.get(&call.key, tree.manifest.records.get(&call.key));
+        let installed = checked_out_commit(package.unchecked())
+            .or_else(|| record?.commit.as_ref()?.parse().ok())?;
+
+        (installed != expected).then_some(installed)
     }
 
     /// The tools load each module from the directory in the manifest, even a local one. In a locked

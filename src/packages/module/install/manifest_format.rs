@@ -108,17 +108,9 @@ impl ModulesManifest {
         if bytes.is_empty() {
             return Ok(Self::default());
         }
-        Self::from_raw(json::from_slice::<RawManifest>(bytes)?.modules, tool)
-    }
 
-    /// Reads the copy in a saved plan, which has only the list of records.
-    pub(super) fn parse_planned(bytes: &[u8], tool: Tool) -> Result<Self, ModulesManifestError> {
-        Self::from_raw(json::from_slice(bytes)?, tool)
-    }
-
-    fn from_raw(records: Vec<RawRecord>, tool: Tool) -> Result<Self, ModulesManifestError> {
         let mut manifest = Self::default();
-        for raw in records {
+        for raw in json::from_slice::<RawManifest>(bytes)?.modules {
             let Some(key) = parse_call_key(&raw.key) else {
                 manifest.foreign.insert(raw.key.clone(), raw);
                 continue;

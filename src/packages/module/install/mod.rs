@@ -3,8 +3,7 @@
 //! - `installer` fills `.terraform/modules` (`modules_dir`, `manifest_format`).
 //! - `installed` and `unlocked` observe an installed module, with `records`, `changes`, `clones` and
 //!   `tracked_files`. `decision` says whether it stays.
-//! - `check` reports the modules that would not stay, for the shim. `saved_plan` extends that to a plan.
-//! - `plan_record` adds the locked hashes to a plan.
+//! - `check` reports the modules that would not stay, for the shim.
 //! - `by_address` installs one module into a directory.
 
 pub(super) mod by_address;
@@ -18,8 +17,6 @@ pub(super) mod installer;
 pub(super) mod manifest_format;
 pub(super) mod modules_dir;
 pub(super) mod persist;
-pub(super) mod plan_record;
 mod records;
-mod saved_plan;
 pub(super) mod tracked_files;
 mod unlocked;

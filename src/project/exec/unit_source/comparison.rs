@@ -18,6 +18,7 @@ use provender_packages::module::{
 use provender_protocols::git::checked_out_commit;
 
 use crate::RootContext;
+use crate::exec::gate::{CheckMode, offline_resolver};
 use crate::exec::unit_source::decision::{Change, Decision, Evidence, FileKind, decide};
 use crate::exec::unit_source::files::{Difference, DownloadFiles, Record};
 use crate::roots::MovingSource;
@@ -34,6 +35,7 @@ pub(super) struct Comparison<'c> {
     pub(super) call: &'c UnresolvedCall,
     pub(super) lock: &'c ModuleLock,
     pub(super) locked: &'c LockedModule,
+    pub(super) mode: CheckMode,
 }
 
 impl Comparison<'_> {
@@ -66,6 +68,10 @@ impl Comparison<'_> {
         };
         if let Some(earlier) = earlier {
             self.reject_earlier_package(&files, &earlier, &differences)?;
+        }
+        if self.mode == CheckMode::SavedPlan {
+            // The source was not asked, so added files count as the plan's, and nothing is recorded.
+            return self.report(&differences, Evidence::Locked, &expected);
         }
         self.report(&differences, evidence, &expected)?;
 
@@ -139,10 +145,13 @@ impl Comparison<'_> {
             return Ok(package);
         }
 
-        let clients = self.context.clients(Purpose::Install)?;
+        let resolver = match self.mode {
+            CheckMode::Full => &self.context.clients(Purpose::Install)?.modules,
+            CheckMode::SavedPlan => &offline_resolver(self.context, self.unit.tool),
+        };
         let cache = self.context.writable_cache();
         let finder = ChangeFinder {
-            fetcher: &CachedModuleFetcher::for_install(&clients.modules, cache.as_ref()),
+            fetcher: &CachedModuleFetcher::for_install(resolver, cache.as_ref()),
             scratch: &ScratchDir::new(&self.context.temp_dir()),
             modules_dir: &ModulesDir::for_root(self.unit),
             lock: self.lock,
@@ -152,12 +161,19 @@ impl Comparison<'_> {
         Ok(FileList::read(&package, &self.locked.identity)?)
     }
 
-    /// Fails, unless the commit has been compared. `error` is why the locked package is missing.
+    /// Fails, unless the commit has been compared or a saved plan is applied. `error` is why the
+    /// locked package is missing.
     fn without_files(
         &self,
         error: ModuleInstallError,
         evidence: Option<Evidence>,
     ) -> Result<(), Diagnostic> {
+        if self.mode == CheckMode::SavedPlan {
+            self.context.note(
+                "note: the files of the unit's source are not compared, because its package is not in the cache",
+            );
+            return Ok(());
+        }
         if evidence.is_some() {
             tracing::warn!(
                 "the unit's source has the locked commit, but its files are not compared: {}",
@@ -180,6 +196,10 @@ impl Comparison<'_> {
 
     /// Fails if Terragrunt would not get the locked package now. The cache cannot tell that.
     async fn ask_source(&self, difference: &str) -> Result<Evidence, Diagnostic> {
+        if self.mode == CheckMode::SavedPlan {
+            return Ok(Evidence::Missing);
+        }
+
         let clients = self.context.clients(Purpose::Install)?;
         let root = RootContext::new(&clients, self.unit.clone());
         let Err(error) = self.check_source(&root).await else { return Ok(Evidence::SourceAgrees) };

@@ -19,6 +19,7 @@ use provender_packages::module::{find_lock_entry, read_module_lock};
 use provender_packages::report::Warnings;
 
 use crate::exec::denied::check_source_rules;
+use crate::exec::gate::CheckMode;
 use comparison::Comparison;
 pub(super) use comparison::UPDATE_HINT;
 
@@ -28,6 +29,7 @@ pub(super) async fn check_unit_source(
     context: &RunContext<'_>,
     unit: &RootModule,
     downloaded: &DownloadedSource,
+    mode: CheckMode,
     warnings: Warnings,
 ) -> Result<(), Diagnostic> {
     let lock = read_module_lock(unit)?;
@@ -41,7 +43,8 @@ pub(super) async fn check_unit_source(
     let Some(lock) = &lock else { return Ok(()) };
     let download = &unit.read_download();
     let compare = async |call: &UnresolvedCall, locked: &LockedModule| {
-        Box::pin(Comparison { context, unit, downloaded, download, call, lock, locked }.run()).await
+        Box::pin(Comparison { context, unit, downloaded, download, call, lock, locked, mode }.run())
+            .await
     };
 
     let Some(call) = &call else {
@@ -97,7 +100,9 @@ pub(crate) async fn verify_unit_source(
     }
 
     let context = &context.for_root(&unit.dir, context.tool_choice())?;
-    Box::pin(Comparison { context, unit, downloaded, download, call, lock, locked }.verify()).await
+    let mode = CheckMode::Full;
+    Box::pin(Comparison { context, unit, downloaded, download, call, lock, locked, mode }.verify())
+        .await
 }
 
 /// The call that stands for the source of `unit`; `None` if that is local or unknown.
