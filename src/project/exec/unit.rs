@@ -43,7 +43,7 @@ pub(super) async fn prepare_unit(
             CheckMode::SavedPlan => error.hint("then make the plan again"),
             CheckMode::Full => error,
         };
-        check_unit_source(context, unit, downloaded, call.check_mode, warnings)
+        check_unit_source(context, unit, downloaded, &dir.path, call.check_mode, warnings)
             .await
             .map_err(add_hint)?;
     }

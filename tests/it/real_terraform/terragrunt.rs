@@ -325,6 +325,33 @@ fn saved_plan_needs_no_request_but_the_locked_source() {
 }
 
 #[test]
+fn only_configuration_that_the_run_loads_stops_a_unit() {
+    let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
+    let Some(live) = Live::new(&registry) else { return };
+    let context = &live.fixture.context;
+    let call = "module \"sub\" {\n  source = \"../sub\"\n}\n";
+    let files = [("own/call.tf", call), ("sub/main.tf", "# sub"), ("other/main.tf", "# other")];
+    publish_archive(&registry, &files);
+    context.write("unit/terragrunt.hcl", unit(&registry.url("/module.zip//app/own"), ""));
+    live.fixture.provender(&["lock", "-r"]);
+    live.exec("unit", "-- init").expect_code(0);
+    let app = live.copied_file("unit", "own/call.tf").replace("/own/call.tf", "");
+
+    for name in ["other/old.tf", "own/examples/main.tf", "own/examples/files/README"] {
+        context.write(&format!("{app}/{name}"), "");
+    }
+    fs::remove_file(context.work_dir().join(&app).join("other/main.tf")).unwrap();
+    let outcome = live.exec("unit", "-- plan").expect_code(0);
+    assert!(!outcome.stderr.contains("warning"), "{outcome}");
+
+    let outcome = context.run(["verify", "-r"]).expect_code(10);
+    assert!(outcome.stderr.contains("added `app/other/old.tf`"), "{outcome}");
+
+    context.write(&format!("{app}/sub/old.tf"), "");
+    assert_is_stopped(&live.exec("unit", "-- plan"));
+}
+
+#[test]
 fn verify_finds_changes_in_the_downloaded_source() {
     let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
     let Some(live) = Live::new(&registry) else { return };

@@ -21,6 +21,7 @@ use crate::RootContext;
 use crate::exec::gate::{CheckMode, offline_resolver};
 use crate::exec::unit_source::decision::{Change, Decision, Evidence, FileKind, decide};
 use crate::exec::unit_source::files::{Difference, DownloadFiles, Record};
+use crate::exec::unit_source::loaded::LoadedModules;
 use crate::roots::MovingSource;
 
 pub(crate) const UPDATE_HINT: &str =
@@ -39,10 +40,11 @@ pub(super) struct Comparison<'c> {
 }
 
 impl Comparison<'_> {
-    /// Names the files that differ and may stay. Fails if the tool must not start.
-    pub(super) async fn run(self) -> Result<(), Diagnostic> {
+    /// Names the files that differ and may stay. Fails if the tool must not start. Without
+    /// `loaded`, the configuration of every module in the package counts.
+    pub(super) async fn run(self, loaded: Option<&LoadedModules>) -> Result<(), Diagnostic> {
         let evidence = self.check_commit().await?;
-        let files = self.files();
+        let files = DownloadFiles { loaded, ..self.files() };
 
         let mut record = files.read_record();
         let earlier = record.take_if(|record| !record.package.matches(&self.locked.hash.all));
@@ -118,7 +120,16 @@ impl Comparison<'_> {
         let data_dir = fs::normalize_path(&module_dir.join(data_dir(self.context.environment)));
 
         let unit_dir = &self.unit.dir;
-        DownloadFiles { dir, subdir, module_dir, data_dir, unit_dir, download, locked }
+        DownloadFiles {
+            dir,
+            subdir,
+            module_dir,
+            data_dir,
+            unit_dir,
+            download,
+            locked,
+            loaded: None,
+        }
     }
 
     /// Fails for a clone at another commit. `None` if no commit decides.
@@ -240,7 +251,8 @@ impl Comparison<'_> {
         let written: BTreeSet<_> = written.iter().map(|file| &file.name).collect();
 
         let old = differences.iter().filter(|file| !written.contains(&file.name));
-        let old = describe(old.filter(|file| is_package_file(file)), &package);
+        let old = old.filter(|file| is_package_file(file) && file.kind != FileKind::OtherModule);
+        let old = describe(old, &package);
         if old.is_empty() { Ok(()) } else { Err(self.mismatch(&old.to_string()).hint(UPDATE_HINT)) }
     }
 

@@ -24,12 +24,14 @@ pub(super) enum Change {
 pub(super) enum FileKind {
     /// Configuration of a module, in a unit that has no way to edit it.
     Configuration,
-    /// Configuration that a hook may have edited, or that is in no known module.
+    /// Configuration that a hook may have edited, or that the run is not known to load.
     EditableConfiguration,
     /// Terragrunt may have generated it.
     Generated,
     /// The tool writes it: the lock file, the state and the data directory.
     Tool,
+    /// An added or missing file in a module that the run does not load.
+    OtherModule,
     Data,
 }
 
@@ -44,6 +46,7 @@ pub(super) enum Decision {
 pub(super) fn decide(kind: FileKind, change: Change, evidence: Evidence) -> Decision {
     match kind {
         FileKind::Configuration => Decision::Stop,
+        FileKind::OtherModule => Decision::Pass,
         FileKind::Tool | FileKind::Generated if evidence != Evidence::Missing => Decision::Pass,
         FileKind::Data if change == Change::Added && evidence == Evidence::Locked => Decision::Pass,
         FileKind::EditableConfiguration | FileKind::Generated | FileKind::Tool | FileKind::Data => {
@@ -61,6 +64,7 @@ mod tests {
     fn file_passes_only_if_it_has_not_come_with_the_download() {
         for (kind, change, expected) in [
             (FileKind::Configuration, Change::Added, [Stop, Stop, Stop]),
+            (FileKind::OtherModule, Change::Added, [Pass, Pass, Pass]),
             (FileKind::EditableConfiguration, Change::Added, [Name, Name, Name]),
             (FileKind::Data, Change::Changed, [Name, Name, Name]),
             (FileKind::Data, Change::Removed, [Name, Name, Name]),

@@ -15,6 +15,7 @@ use provender_foundation::archive::{FileChanges, FileList, HiddenFiles, ModuleHa
 use provender_foundation::fs::{self, Durability, RootedPath};
 
 use crate::exec::unit_source::decision::{Change, FileKind};
+use crate::exec::unit_source::loaded::LoadedModules;
 
 /// The record is in the download, so that `--source-update` removes both.
 const RECORD_FILE: &str = ".provender-source.json";
@@ -58,6 +59,8 @@ pub(super) struct DownloadFiles<'d> {
     pub(super) unit_dir: &'d Path,
     pub(super) download: &'d UnitDownload,
     pub(super) locked: &'d LockedModule,
+    /// `None` if every module in the download counts as loaded.
+    pub(super) loaded: Option<&'d LoadedModules>,
 }
 
 impl DownloadFiles<'_> {
@@ -125,9 +128,9 @@ impl DownloadFiles<'_> {
     }
 
     fn classify(&self, changes: FileChanges, expected: &FileList) -> Vec<Difference> {
-        let configuration = expected.names().filter(|name| is_configuration_file(name));
-        let modules = configuration.filter_map(|name| Some(self.dir.join(name).parent()?.into()));
-        let modules: BTreeSet<PathBuf> = modules.collect();
+        let modules = self.module_dirs(expected.names());
+        let mut all_modules = self.module_dirs(changes.added.iter().cloned());
+        all_modules.extend(modules.iter().cloned());
 
         let FileChanges { changed, removed, added } = changes;
         let all = [(Change::Changed, changed), (Change::Removed, removed), (Change::Added, added)];
@@ -136,14 +139,38 @@ impl DownloadFiles<'_> {
         for (change, names) in all {
             for name in names {
                 let path = self.dir.join(&name);
-                if !self.is_explained(&path) {
-                    let kind = self.kind(&path, change, &modules);
-                    differences.push(Difference { name, change, kind });
+                if self.is_explained(&path) {
+                    continue;
                 }
+
+                let kind =
+                    if change != Change::Changed && self.is_in_other_module(&path, &all_modules) {
+                        FileKind::OtherModule
+                    } else {
+                        self.kind(&path, change, &modules)
+                    };
+                differences.push(Difference { name, change, kind });
             }
         }
 
         differences
+    }
+
+    /// The directories of the configuration files among `names`.
+    fn module_dirs(&self, names: impl Iterator<Item = String>) -> BTreeSet<PathBuf> {
+        let configuration = names.filter(|name| is_configuration_file(name));
+        configuration.filter_map(|name| Some(self.dir.join(name).parent()?.into())).collect()
+    }
+
+    /// Whether the nearest of the `modules` above `path` is one that the run does not load.
+    fn is_in_other_module(&self, path: &Path, modules: &BTreeSet<PathBuf>) -> bool {
+        let Some(loaded) = self.loaded else { return false };
+        if self.is_tool_file(path) || loaded.files.contains(path) {
+            return false;
+        }
+
+        let mut dirs = path.ancestors().take_while(|dir| !loaded.dirs.contains(*dir));
+        dirs.any(|dir| modules.contains(dir))
     }
 
     fn kind(&self, path: &Path, change: Change, modules: &BTreeSet<PathBuf>) -> FileKind {
@@ -152,8 +179,12 @@ impl DownloadFiles<'_> {
             Some(GenerateEffect::Replaces | GenerateEffect::Unknown) => true,
             None => false,
         };
-        let is_module = |dir: &Path| {
-            modules.contains(dir) || self.in_unit(dir).is_some_and(|own| has_configuration(&own))
+        let is_loaded = |dir: &Path| match self.loaded {
+            Some(loaded) => loaded.dirs.contains(dir) || loaded.files.contains(path),
+            None => {
+                modules.contains(dir)
+                    || self.in_unit(dir).is_some_and(|own| has_configuration(&own))
+            }
         };
 
         if self.is_tool_file(path) {
@@ -162,7 +193,7 @@ impl DownloadFiles<'_> {
             FileKind::Generated
         } else if !is_configuration_file(&path.to_string_lossy()) {
             FileKind::Data
-        } else if !self.download.has_other_edits && path.parent().is_some_and(is_module) {
+        } else if !self.download.has_other_edits && path.parent().is_some_and(is_loaded) {
             FileKind::Configuration
         } else {
             FileKind::EditableConfiguration

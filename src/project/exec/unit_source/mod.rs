@@ -3,10 +3,14 @@
 //! `files` finds the files that differ from the locked package, and that the unit does not explain.
 //! They may have come with the download, or a plan or a hook may have written them. Only the commit
 //! of a clone or the source itself can tell, so `comparison` asks these. `decision` has the rules.
+//! Only the configuration that the run loads can stop it, and `loaded` finds that configuration.
 
 mod comparison;
 mod decision;
 mod files;
+mod loaded;
+
+use std::path::Path;
 
 use provender_configuration::lockfile::{LockedModule, MODULE_LOCK_NAME};
 use provender_configuration::{
@@ -22,13 +26,16 @@ use crate::exec::denied::check_source_rules;
 use crate::exec::gate::CheckMode;
 use comparison::Comparison;
 pub(super) use comparison::UPDATE_HINT;
+use loaded::LoadedModules;
 
 /// Fails if the source of `unit` is denied, or if it is locked and `downloaded` is another one or
-/// cannot be compared. `warnings` applies only to a source that is not locked.
+/// cannot be compared. The tool runs in `working_dir`. `warnings` applies only to a source without
+/// any lock entry.
 pub(super) async fn check_unit_source(
     context: &RunContext<'_>,
     unit: &RootModule,
     downloaded: &DownloadedSource,
+    working_dir: &Path,
     mode: CheckMode,
     warnings: Warnings,
 ) -> Result<(), Diagnostic> {
@@ -43,8 +50,10 @@ pub(super) async fn check_unit_source(
     let Some(lock) = &lock else { return Ok(()) };
     let download = &unit.read_download();
     let compare = async |call: &UnresolvedCall, locked: &LockedModule| {
-        Box::pin(Comparison { context, unit, downloaded, download, call, lock, locked, mode }.run())
-            .await
+        let loaded = LoadedModules::read(context, working_dir);
+        let comparison =
+            Comparison { context, unit, downloaded, download, call, lock, locked, mode };
+        Box::pin(comparison.run(loaded.as_ref())).await
     };
 
     let Some(call) = &call else {
