@@ -36,7 +36,7 @@ pub(super) async fn prepare_unit(
 ) -> Result<(), Diagnostic> {
     check_generating_stacks(context, std::slice::from_ref(&unit.dir), SearchMode::Lenient)?;
 
-    // Terragrunt runs `init` before the other commands, so that says everything once.
+    // Terragrunt runs `init` before the other commands, so only `init` suggests locking a source.
     let warnings = if call.command == ToolCommand::Run { Warnings::Hide } else { Warnings::Show };
     if let Some(downloaded) = &dir.downloaded {
         let add_hint = |error: Diagnostic| match call.check_mode {

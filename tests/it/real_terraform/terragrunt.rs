@@ -352,6 +352,22 @@ fn only_configuration_that_the_run_loads_stops_a_unit() {
 }
 
 #[test]
+fn source_that_no_longer_matches_its_entry_is_named_by_every_run() {
+    let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
+    let Some(live) = Live::new(&registry) else { return };
+    let context = &live.fixture.context;
+    publish_archive(&registry, &[("main.tf", ""), ("next/main.tf", "")]);
+    context.write("unit/terragrunt.hcl", unit(&registry.url("/module.zip//app"), ""));
+    live.fixture.provender(&["lock", "-r"]);
+    context.write("unit/terragrunt.hcl", unit(&registry.url("/module.zip//app/next"), ""));
+
+    for command in ["plan -out=saved", "apply saved"] {
+        let outcome = live.exec("unit", &format!("--no-auto-init -- {command}")).expect_code(0);
+        assert!(outcome.stderr.contains("the unit's source runs unlocked"), "{outcome}");
+    }
+}
+
+#[test]
 fn verify_finds_changes_in_the_downloaded_source() {
     let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
     let Some(live) = Live::new(&registry) else { return };

@@ -17,7 +17,9 @@ use provender_configuration::{
     DownloadedSource, ModuleWalk, RootModule, UnitSource, UnresolvedCall,
 };
 use provender_foundation::address::{CallKey, ModuleSource, Origin};
-use provender_foundation::diagnostic::{CommandLine, Diagnostic, Location, UserDisplay};
+use provender_foundation::diagnostic::{
+    CommandLine, Diagnostic, HintTarget, Location, UserDisplay, hint,
+};
 use provender_packages::context::RunContext;
 use provender_packages::module::{find_lock_entry, read_module_lock};
 use provender_packages::report::Warnings;
@@ -59,7 +61,9 @@ pub(super) async fn check_unit_source(
     let Some(call) = &call else {
         let Some(locked) = lock.calls.get(&CallKey::unit_source()) else { return Ok(()) };
         if has_local_source(unit) {
-            warnings.log("the unit's source is local, so it is not compared with the module lock");
+            tracing::warn!(
+                "the unit's source is local, so it is not compared with the module lock"
+            );
             return Ok(());
         }
 
@@ -72,6 +76,12 @@ pub(super) async fn check_unit_source(
         context.note("note: `--source` or `--source-map` replaces the unit's source, so it is not compared with the module lock");
     } else if let Some(locked) = locked {
         compare(call, locked).await?;
+    } else if lock.calls.contains_key(&call.key) {
+        let target = HintTarget::Named(vec![unit.dir.display().to_string()]);
+        tracing::warn!(
+            "the unit's source runs unlocked, because its lock entry does not match it; {}",
+            hint!("run ", ["lock"]).for_roots(&target)
+        );
     } else if call.needs_lock_entry() {
         warnings.log(&format!(
             "the unit's source is not in `{MODULE_LOCK_NAME}`; run {} to lock it",
