@@ -196,7 +196,7 @@ init() {
     ;;
   provender*)
     command="$tool exec -- $init_tool -chdir=$1 init -input=false"
-    recipe="$tool --tool $init_tool -C $1 install --locked && ${command/exec/--offline exec}"
+    recipe="$tool --tool $init_tool -C $1 install --locked && $command"
     ;;
   *) return ;;
   esac

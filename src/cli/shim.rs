@@ -41,7 +41,7 @@ fn shim(
     args: &[OsString],
     environment: &Environment,
 ) -> Result<ExitCode, Diagnostic> {
-    let real_tool = RealTool::for_call(tool, args, environment)?;
+    let mut real_tool = RealTool::for_call(tool, args, environment)?;
     let tool = real_tool.tool;
 
     let mut printer = plain_printer(Format::Text);
@@ -56,7 +56,11 @@ fn shim(
     };
 
     match shim.install() {
-        Ok(NextStep::RunTool { args: added, checkpoint }) => {
+        Ok(NextStep::RunTool { args: added, data_dirs, checkpoint }) => {
+            if let Some(dirs) = data_dirs {
+                real_tool.set_data_dirs(&dirs);
+            }
+
             let args = call.with_flags(args, &added);
             Err(match checkpoint {
                 Some(checkpoint) => real_tool.run(&args, |status| shim.finish(*checkpoint, status)),

@@ -58,7 +58,7 @@ pub(crate) const XDG_DATA_HOME: &str = "XDG_DATA_HOME";
 
 /// The system's data directories on Unix, separated by colons, which may contain local mirrors.
 /// Ignored if empty.
-pub(crate) const XDG_DATA_DIRS: &str = "XDG_DATA_DIRS";
+pub const XDG_DATA_DIRS: &str = "XDG_DATA_DIRS";
 
 /// The proxy settings that `git` reads.
 pub const PROXIES: [&str; 6] =

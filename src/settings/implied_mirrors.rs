@@ -48,11 +48,14 @@ fn configuration_dir(environment: &Environment) -> Option<PathBuf> {
     Some(home_dir(environment)?.join(".terraform.d"))
 }
 
+/// The value of `XDG_DATA_DIRS`, or its default: directories separated by `:`.
+pub fn system_data_dirs(environment: &Environment) -> &str {
+    environment.non_empty(environment::XDG_DATA_DIRS).unwrap_or("/usr/local/share:/usr/share")
+}
+
 /// The system-wide directories. Relative entries are dropped.
 fn system_dirs(environment: &Environment) -> Vec<PathBuf> {
-    let data_dirs = environment.non_empty(environment::XDG_DATA_DIRS);
-    let data_dirs = data_dirs.unwrap_or("/usr/local/share:/usr/share");
-    let dirs = data_dirs.split(':').map(Path::new);
+    let dirs = system_data_dirs(environment).split(':').map(Path::new);
     let absolute = dirs.filter(|dir| dir.is_absolute());
     absolute.map(|dir| dir.join("terraform/plugins")).collect()
 }

@@ -32,7 +32,7 @@ pub use cli_config::{
 };
 pub use duration::parse_duration;
 pub use environment::{Environment, TF_TOKEN_PREFIX};
-pub use implied_mirrors::implied_mirror_dirs;
+pub use implied_mirrors::{implied_mirror_dirs, system_data_dirs};
 pub use netrc::{NetrcEntry, netrc_passwords, read_netrc};
 pub use project_file::{
     AgeLimit, BlockReason, BlockedRelease, KnownProviders, LoadedProjectFile, PROJECT_FILE_NAME,

@@ -22,6 +22,7 @@ use crate::exec::checkpoint::Checkpoint;
 use crate::exec::denied::denial_errors;
 use crate::exec::from_module::{copy_into, is_empty_target, parse_source};
 use crate::exec::gate::{CheckMode, check_modules};
+use crate::exec::implied_mirror::create_implied_mirror;
 use crate::exec::lock_file_state::LockFileState;
 use crate::exec::restrictions::Restriction;
 use crate::exec::source_lock::{SourceLock, accept_source_lock};
@@ -36,9 +37,15 @@ use crate::{DependencyScope, InstallRequest, RootContext, UnusedEntries, install
 
 /// What a shim does after the installation.
 pub enum NextStep {
-    /// Runs the tool, with `args` after the user's arguments. `checkpoint` says what to check or undo
-    /// afterwards.
-    RunTool { args: Vec<OsString>, checkpoint: Option<Box<Checkpoint>> },
+    /// Runs the tool.
+    RunTool {
+        /// The arguments to add after the user's.
+        args: Vec<OsString>,
+        /// A new value for `XDG_DATA_DIRS`.
+        data_dirs: Option<String>,
+        /// The state to check or restore after the tool has run.
+        checkpoint: Option<Box<Checkpoint>>,
+    },
     /// Fails with these errors, without starting the tool.
     Stop(Vec<Diagnostic>),
 }
@@ -46,7 +53,7 @@ pub enum NextStep {
 impl NextStep {
     /// Runs the tool with the additional `args`, and checks nothing afterwards.
     pub fn run_tool(args: Vec<OsString>) -> Self {
-        Self::RunTool { args, checkpoint: None }
+        Self::RunTool { args, data_dirs: None, checkpoint: None }
     }
 }
 
@@ -101,18 +108,13 @@ pub async fn install_for_call(
     let mut step = Box::pin(prepare_call(context, call, dir, unit.as_ref(), progress)).await;
     let Some(source_lock) = source_lock else { return step };
 
-    if let Ok(NextStep::RunTool { args, .. }) = step {
+    if let Ok(run @ NextStep::RunTool { .. }) = step {
         let installer = CallInstaller::new(context, call, dir, unit.as_ref(), progress)?;
 
         // A failure of the tool must not restore the unchecked file.
-        step =
-            accept_source_lock(&installer.context, &installer.root, &source_lock).await.map(|()| {
-                installer.with_checkpoint(
-                    NextStep::run_tool(args),
-                    installer.read_lock_file(),
-                    Vec::new(),
-                )
-            });
+        step = accept_source_lock(&installer.context, &installer.root, &source_lock)
+            .await
+            .map(|()| installer.with_checkpoint(run, installer.read_lock_file(), Vec::new()));
     }
 
     if !matches!(step, Ok(NextStep::RunTool { .. })) {
@@ -332,7 +334,7 @@ impl<'a> CallInstaller<'a> {
         original: Option<LockFileState>,
         installed: Vec<RootedPath>,
     ) -> NextStep {
-        let NextStep::RunTool { args, .. } = step else { return step };
+        let NextStep::RunTool { args, data_dirs, .. } = step else { return step };
 
         let has_rules = self.module_lock.is_some() || self.context.policy().rules.can_block();
         let is_init = self.call.command == ToolCommand::Init;
@@ -349,13 +351,18 @@ impl<'a> CallInstaller<'a> {
             state_use: if skips_state { StateUse::Skipped } else { StateUse::Read },
             checks_kept_packages: is_init && self.context.policy().rules.can_deny(),
         };
-        NextStep::RunTool { args, checkpoint: checkpoint.is_needed().then(|| Box::new(checkpoint)) }
+        NextStep::RunTool {
+            args,
+            data_dirs,
+            checkpoint: checkpoint.is_needed().then(|| Box::new(checkpoint)),
+        }
     }
 
     /// Adds the directories of the providers that it installs to `installed`.
     async fn run_passes(&self, installed: &mut Vec<RootedPath>) -> Result<NextStep, Diagnostic> {
         let providers_dir = ProvidersDir::new(self.root.data_dir.join("providers"));
 
+        let mut packages = Vec::new();
         for pass in self.passes() {
             let summary = match self.run_pass(pass).await? {
                 Ok(summary) => summary,
@@ -369,9 +376,20 @@ impl<'a> CallInstaller<'a> {
                 return Ok(self.after_failures(&summary));
             }
             self.explain_module_lock(&summary, pass);
+            packages.extend(summary.packages);
         }
 
-        Ok(self.after_success())
+        let mut step = self.after_success();
+        if let NextStep::RunTool { data_dirs, .. } = &mut step
+            && self.has_selected_providers()
+            && !self.forbids_registry()
+        {
+            match create_implied_mirror(&self.context, self.call, &self.root, &packages) {
+                Ok(dirs) => *data_dirs = dirs,
+                Err(error) => tracing::info!("`init` asks the registry: {}", with_causes(&error)),
+            }
+        }
+        Ok(step)
     }
 
     /// Stops if a part that is not understood would make the tool go around a [`Restriction`].
@@ -647,15 +665,15 @@ impl<'a> CallInstaller<'a> {
 
         // The tool would download all modules again, and ignore the module lock and the policy.
         if call.upgrades() {
-            let is_done = is_init && !call.is_read_only() && !self.leaves_upgrade_to_tool();
+            let is_done = self.has_selected_providers();
             args.push(if is_done { "-upgrade=false" } else { call.keep_modules_flag() }.into());
         }
 
-        // The tool asks the registry for versions even if everything is installed. Allow that where
-        // possible, because only the tool learns which providers a remote state needs.
+        // `-plugin-dir` also keeps the tool from downloading a provider that only a remote state
+        // needs, so it is not passed otherwise.
         let providers = data_dir(context.environment).join("providers");
         if is_init
-            && (context.installs_from_mirror() || !context.is_online())
+            && self.forbids_registry()
             && call.value("plugin-dir").is_none()
             && context.resolve_path(&providers).is_dir()
         {
@@ -663,6 +681,19 @@ impl<'a> CallInstaller<'a> {
         }
 
         args
+    }
+
+    /// Whether the settings forbid the tool to contact a registry.
+    fn forbids_registry(&self) -> bool {
+        self.context.installs_from_mirror() || !self.context.is_online()
+    }
+
+    /// Whether the call is an `init` in which the tool keeps the versions that the shim has locked.
+    fn has_selected_providers(&self) -> bool {
+        let call = self.call;
+        let tool_upgrades =
+            call.upgrades() && (call.is_read_only() || self.leaves_upgrade_to_tool());
+        call.command == ToolCommand::Init && !tool_upgrades
     }
 
     /// Whether the tool has to finish `-upgrade`, because a state that only it reads may need a

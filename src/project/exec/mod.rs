@@ -9,6 +9,7 @@
 //! - `unit` applies the lock files of a Terragrunt unit, and `unit_source` checks its source.
 //!   `source_lock` checks the lock file that comes with that source.
 //! - `gate` compares the installed modules with the module lock, before `plan` and the like.
+//! - `implied_mirror` keeps `init` from asking the registry about installed providers.
 //! - `restrictions` decides whether the tool may download what is left.
 //! - `denied` applies the `deny` rules to everything that would run.
 //! - `audit` checks what the tool has added. `checkpoint` undoes that, or the shim's changes if the
@@ -22,6 +23,7 @@ mod denied;
 mod files;
 mod from_module;
 mod gate;
+mod implied_mirror;
 mod install;
 mod invocation;
 mod lock_file_state;

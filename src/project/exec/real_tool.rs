@@ -48,6 +48,11 @@ impl RealTool {
         Ok(Self { tool: target.as_ref().unwrap_or(tool).tool, command })
     }
 
+    /// Sets `XDG_DATA_DIRS` for the tool.
+    pub fn set_data_dirs(&mut self, dirs: &str) {
+        self.command.env(environment::XDG_DATA_DIRS, dirs);
+    }
+
     /// Runs the tool in place of this process. Returns only if it cannot start.
     pub fn replace_process(mut self, args: &[OsString]) -> Diagnostic {
         self.command.args(args);

@@ -18,7 +18,6 @@ fn commands_work_in_order() {
     deploy(&mut page, &laptop, INTRODUCTION, PROD);
     deploy(&mut page, &laptop, "GitHub Actions", TOP);
     deploy(&mut page, &laptop, "GitLab CI", TOP);
-    deploy(&mut page, &laptop, "Make init faster", PROD);
 
     laptop.fresh_clone().follow_all(&page.section("Check pull requests"));
     check_a_missing_platform(&mut page, &laptop.fresh_clone());

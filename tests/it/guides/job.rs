@@ -30,7 +30,6 @@ impl Job {
             Self::new(ci, INTRODUCTION, PROD),
             Self::new(ci, "GitHub Actions", TOP),
             Self::new(ci, "GitLab CI", TOP),
-            Self::new(ci, "Make init faster", PROD),
         ]
     }
 

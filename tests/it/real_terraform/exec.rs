@@ -61,6 +61,47 @@ fn init_needs_only_the_mirror() {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
+fn warm_init_asks_the_registry_only_about_other_providers() {
+    let state = serde_json::json!({ "version": 4, "resources": [{
+        "mode": "managed", "type": "dns_a", "name": "a", "instances": [{ "attributes": {} }],
+        "provider": format!("provider[\"{HOST}/acme/dns\"]"),
+    }] });
+
+    for tool in terraform::all() {
+        let net = provider("acme/net").version("1.0.0");
+        let registry = TestRegistry::new([net.clone(), provider("acme/dns").version("1.0.0")]);
+        let fixture = Fixture::with_tool(&tool, &registry);
+        symlink(&tool.program, fixture.context.path(&format!("bin/{}", tool.name))).unwrap();
+        let init = |dir, flag| fixture.provender(&["exec", "-C", dir, tool.name, "init", flag]);
+        for dir in ["first", "clone", "foreign"] {
+            fixture.root(dir, &[(&format!("{HOST}/acme/net"), "")]);
+        }
+        fixture.install("first");
+        fixture.context.write("clone/.terraform.lock.hcl", fixture.lock("first"));
+
+        registry.clear_requests();
+        init("clone", "-input=false");
+        assert_eq!(registry.request_lines(), [""; 0]);
+        assert_eq!(fixture.lock("clone"), fixture.lock("first"));
+
+        // Without the `h1:` of this platform, the tool installs the package again.
+        fixture.provender(&["lock", "-C", "foreign", "--platform", super::fixture::FOREIGN[0]]);
+        init("foreign", "-lockfile=readonly");
+
+        registry.route("/state", Reply::json(&state));
+        fixture.context.write("clone/backend.tf", "terraform {\n  backend \"http\" {}\n}\n");
+        let address = format!("-backend-config=address={}", registry.url("/state"));
+        init("clone", &address);
+        assert!(fixture.lock("clone").contains("acme/dns"));
+
+        registry.publish(&net.version("2.0.0"));
+        fixture.terraform("clone", &["init", "-upgrade"]).expect_code(0);
+        assert!(fixture.lock("clone").contains("\"2.0.0\""));
+    }
+}
+
+#[test]
 fn init_from_module_needs_only_the_mirror() {
     for tool in terraform::all() {
         let fixture = behind_mirror(&tool);

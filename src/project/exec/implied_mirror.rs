@@ -1,0 +1,98 @@
+//! Offers the installed providers to `init` as an implied local mirror.
+//!
+//! The tools ask the registry for the versions of every provider, even if it is installed. But on
+//! Linux they search `terraform/plugins` below each entry of `XDG_DATA_DIRS`, and ask no registry
+//! about the providers that they find there (facts/providers 6.7). Unlike with `-plugin-dir`, they
+//! still download any other provider, such as one that only a remote state needs.
+
+use std::path::{Path, PathBuf};
+
+use provender_configuration::RootModule;
+use provender_foundation::address::PackageId;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::{self, TempDir};
+use provender_packages::context::RunContext;
+use provender_packages::provider::ProvidersDir;
+use provender_packages::report::{Action, PackageOutcome};
+use provender_settings::system_data_dirs;
+
+use crate::exec::tool_call::ToolCall;
+use crate::roots::read_locks;
+
+/// The new entry of `XDG_DATA_DIRS`, below the data directory of the root module.
+const SHARE_DIR: &str = "provender/share";
+
+/// The path to `providers` in the data directory, from the directory of a link:
+/// `SHARE_DIR/terraform/plugins/HOST/NAMESPACE/TYPE/VERSION`.
+const PROVIDERS_FROM_LINK: &str = "../../../../../../../../providers";
+
+/// Rebuilds the mirror with the `packages` that this `call` has installed or checked. Returns the
+/// value of `XDG_DATA_DIRS` for the tool, or `None` if the tool would not use the mirror. Blocks.
+///
+/// Fails if the lock file or a package cannot be read, or the links cannot be written.
+pub(super) fn create_implied_mirror(
+    context: &RunContext<'_>,
+    call: &ToolCall,
+    root: &RootModule,
+    packages: &[PackageOutcome],
+) -> Result<Option<String>, Diagnostic> {
+    let is_searched = cfg!(target_os = "linux")
+        && context.cli_config().provider_installations.is_empty()
+        && call.value("plugin-dir").is_none();
+    if !is_searched {
+        return Ok(None);
+    }
+
+    let dir = root.data_dir.join(SHARE_DIR);
+    let ids = with_locked_h1(context, call, root, packages)?;
+    let entry = dir.unchecked().to_str().filter(|path| !path.contains(':'));
+    let (Some(entry), false) = (entry, ids.is_empty()) else {
+        fs::remove_dir_all(&dir)?;
+        return Ok(None);
+    };
+
+    let staged = TempDir::create_beside(&dir)?;
+    for id in ids {
+        let path = package_path(id);
+        let link = staged.path().join("terraform/plugins").join(&path);
+        fs::link_dir(&Path::new(PROVIDERS_FROM_LINK).join(path), &link)?;
+    }
+    staged.persist(&dir)?;
+
+    Ok(Some(format!("{}:{entry}", system_data_dirs(context.environment))))
+}
+
+/// The packages whose `h1:` hash is in the lock file. The tool would install any other package
+/// again, and replace its directory with a link to itself.
+fn with_locked_h1<'p>(
+    context: &RunContext<'_>,
+    call: &ToolCall,
+    root: &RootModule,
+    packages: &'p [PackageOutcome],
+) -> Result<Vec<&'p PackageId>, Diagnostic> {
+    let locks = read_locks(root)?;
+    let cache = context.existing_cache();
+    let providers_dir = ProvidersDir::new(root.data_dir.join("providers"));
+
+    let mut ids = Vec::new();
+    for PackageOutcome { id, action, .. } in packages {
+        let Some(lock) = locks.providers.get(&id.addr) else { continue };
+
+        // The installation has found or written the hash, unless the lock file is read-only.
+        let is_locked = *action == Action::Kept
+            || !call.is_read_only()
+            || providers_dir.hash(id, cache.as_ref())?.is_some_and(|h1| lock.hashes.contains(&h1));
+        if is_locked {
+            ids.push(id);
+        }
+    }
+
+    Ok(ids)
+}
+
+/// The directory of a package in the unpacked layout, as a relative path.
+fn package_path(id: &PackageId) -> PathBuf {
+    let PackageId { addr, version, platform } = id;
+    let host = addr.hostname().for_display();
+    format!("{host}/{}/{}/{version}/{platform}", addr.namespace(), addr.ty()).into()
+}
