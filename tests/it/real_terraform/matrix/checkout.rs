@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::support::repository::git;
+use crate::support::terraform::RealTool;
 use crate::support::{Outcome, TestContext, symlink, tree};
 
 use super::cell::Runner;
@@ -18,13 +19,15 @@ const EXEC: &str = "provender exec --";
 
 /// The paths of the real programs.
 pub(super) struct Tools {
-    pub(super) terraform: PathBuf,
+    pub(super) tool: RealTool,
     pub(super) terragrunt: PathBuf,
 }
 
 /// A repository with one root module, unit or stack, in whose directory all commands run.
 pub(super) struct Checkout {
     context: TestContext,
+    /// `terraform` or `tofu`.
+    tool: &'static str,
     runner: Runner,
     /// Every command so far, with its exit code and standard error.
     pub(super) transcript: String,
@@ -33,13 +36,14 @@ pub(super) struct Checkout {
 impl Checkout {
     /// A checkout that has locked the newest release, and installed nothing.
     pub(super) fn locked(tools: &Tools, runner: Runner, upstream: &Upstream) -> Self {
+        let tool = tools.tool.name;
         let mut context = TestContext::new(env!("CARGO_BIN_EXE_provender"));
-        symlink(&tools.terraform, context.path("bin/terraform")).unwrap();
+        symlink(&tools.tool.program, context.path(&format!("bin/{tool}"))).unwrap();
         symlink(&tools.terragrunt, context.path("bin/terragrunt")).unwrap();
         fs::write(context.home().join(".gitconfig"), upstream.git_config()).unwrap();
 
-        context.env("PROVENDER_TOOL", "terraform");
-        context.env("TG_TF_PATH", "terraform");
+        context.env("PROVENDER_TOOL", tool);
+        context.env("TG_TF_PATH", tool);
         for name in ["TG_NON_INTERACTIVE", "TG_NO_COLOR", "TG_TF_FORWARD_STDOUT"] {
             context.env(name, "true");
         }
@@ -51,7 +55,7 @@ impl Checkout {
         context.write(".gitignore", ".terraform\n.terragrunt-*\n");
         context.set_work_dir(context.work_dir().join("live"));
 
-        let mut checkout = Self { context, runner, transcript: String::new() };
+        let mut checkout = Self { context, tool, runner, transcript: String::new() };
         checkout.configure(upstream);
         if runner == Runner::Stack {
             checkout.run("terragrunt stack generate").expect_code(0);
@@ -171,7 +175,7 @@ impl Checkout {
 
     fn tool_command(&self, terragrunt_options: &str, arguments: &str) -> String {
         let program = match self.runner {
-            Runner::Install | Runner::Exec => "terraform".to_owned(),
+            Runner::Install | Runner::Exec => self.tool.to_owned(),
             Runner::Unit { .. } => format!("terragrunt run {terragrunt_options} --"),
             Runner::Stack => format!("terragrunt stack run {terragrunt_options} --"),
         };

@@ -35,9 +35,10 @@ const DEFAULT_CELLS: &str = "
 
 #[test]
 fn locked_marks_are_applied_or_a_hint_repairs_the_failure() {
-    let Some(terraform) = terraform::find() else { return };
+    let name = env::var("PROVENDER_MATRIX_TOOL").unwrap_or_else(|_| "terraform".to_owned());
+    let Some(tool) = terraform::all().into_iter().find(|tool| tool.name == name) else { return };
     let Some(terragrunt) = programs::find("terragrunt") else { return };
-    let tools = Tools { terraform, terragrunt };
+    let tools = Tools { tool, terragrunt };
     let cells = selected_cells();
 
     let mut wrong = 0;
