@@ -12,7 +12,7 @@ use crate::run_arguments::OwnArguments;
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
-#[command(mut_arg("check", |arg| arg.help("Write nothing, and exit with 11 if a lock file would change")))]
+#[command(mut_arg("check", |arg| arg.help("Write nothing, and exit with 11 if a lock file is out of date")))]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct LockArgs {
     /// Lock only these providers, `[HOST/]NAMESPACE/TYPE`; with `--upgrade`, also modules,

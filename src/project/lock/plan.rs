@@ -132,7 +132,7 @@ impl<'r> LockPlan<'r> {
                 state.record_written_locks(&new);
                 self.note_removed_providers();
             }
-            Ok(WriteOutcome::WouldChange) => state.add_difference(self.provider_difference(&new)),
+            Ok(WriteOutcome::WouldChange) => state.add_difference(self.provider_difference()),
             Err(error) => {
                 state.revert_locked_outcomes();
                 state.fail(error);
@@ -167,20 +167,19 @@ impl<'r> LockPlan<'r> {
         }
     }
 
-    /// Why the dependency lock file differs from `new`.
-    fn provider_difference(&self, new: &Locks) -> Diagnostic {
+    /// Why the dependency lock file would change.
+    fn provider_difference(&self) -> Diagnostic {
         let resolved = &self.state.resolved;
         let file = &self.state.root.module.lock_files.providers;
         let file_fact = |problem| Fact::new(format!("`{LOCK_FILE_NAME}`"), problem);
 
         let mut facts = self.diff.provider_facts(resolved);
         if file.source_dir().is_none() {
-            facts.extend(constraint_facts(&resolved.locks().on_disk, new));
             facts.extend((!file.own.unchecked().exists()).then(|| file_fact("does not exist")));
         }
         facts.extend(missing_hash_facts(&self.state));
         if facts.is_empty() {
-            facts.push(file_fact("differs in its formatting"));
+            facts.push(file_fact("differs in its formatting or in a `constraints` line"));
         }
 
         let changes = facts.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ");
@@ -260,26 +259,6 @@ fn kept_constraints(resolved: &ResolvedRoot, keep: &Keep) -> ProviderConstraints
     }
 
     kept
-}
-
-/// The entries that keep their version but get other constraints.
-fn constraint_facts(old: &Locks, new: &Locks) -> Vec<Fact> {
-    let mut changes = Vec::new();
-    for (addr, new) in &new.providers {
-        let Some(old) = old.providers.get(addr).filter(|old| old.version == new.version) else {
-            continue;
-        };
-
-        // `3.5` and `3.5.0` have the same text in a lock file.
-        let old = old.constraints.to_string();
-        let new = new.constraints.to_string();
-        if old != new {
-            let fact = Fact::new(format!("`{addr}` constraints"), "->");
-            changes.push(fact.version(&format!("`{old}`")).object(format!("`{new}`")));
-        }
-    }
-
-    changes
 }
 
 /// The platforms for which the lock file has too few hashes. If a platform is new to the whole root

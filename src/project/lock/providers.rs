@@ -12,6 +12,7 @@ use std::cell::{RefCell, RefMut};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::rc::Rc;
+use std::sync::Arc;
 
 use futures_util::{StreamExt, stream};
 
@@ -378,9 +379,18 @@ impl<'a> LockRun<'a, '_> {
             (false, WriteMode::DryRun) => Action::WouldLock,
         };
 
+        // A check accepts stale constraints, because `init` does not update them. A line that the
+        // tools reject still differs from its canonical form.
+        let mut lock = state.new_lock(id, new);
+        if self.is_check
+            && let Some(existing) = state.existing_lock(id)
+        {
+            Arc::make_mut(&mut lock).constraints.clone_from(&existing.constraints);
+        }
+
         let verdict = Some(hashed.verdict.clone());
         let outcome = PackageOutcome::new(id.clone(), action, verdict, hashed.size);
-        state.record(outcome, Some(state.new_lock(id, new)));
+        state.record(outcome, Some(lock));
     }
 
     /// Records that a package could not be hashed. If it is only not published, the other hashes

@@ -119,6 +119,24 @@ fn check_writes_nothing_and_reports_what_would_change() {
 }
 
 #[test]
+fn check_accepts_stale_constraints_unless_the_tools_reject_them() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", ">= 1.0.0")]);
+    lock(&fixture, []).expect_code(0);
+    let current = fixture.lock_file().unwrap();
+
+    for (constraints, code) in [(">= 1.0", 11), ("nonsense", 11), ("~> 0.9", 0)] {
+        fixture.cx.write(".terraform.lock.hcl", current.replace(">= 1.0.0", constraints));
+
+        let outcome = lock(&fixture, ["--check"]).expect_code(code);
+        assert_eq!(outcome.stderr.contains("`constraints` line"), code != 0, "{outcome}");
+    }
+
+    lock(&fixture, []).expect_code(0);
+    assert_eq!(fixture.lock_file(), Some(current));
+}
+
+#[test]
 fn root_module_that_failed_is_not_taken_for_a_library_afterwards() {
     let fixture = Fixture::standard();
     fixture.root_in("a", [("acme/net", "1.0.0")]);
