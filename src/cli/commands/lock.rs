@@ -7,7 +7,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::report::WriteMode;
 use provender_project::{DependencyScope, LockOptions, LockReport, LockRules, LockSelection, lock};
 
-use crate::args::{KeyArgs, MissingPlatform, PreviewArgs, RootArgs, SourceArgs, VariableArgs};
+use crate::args::{KeyArgs, PreviewArgs, RootArgs, SourceArgs, VariableArgs};
 use crate::run_arguments::OwnArguments;
 use crate::session::{CommandOptions, Session};
 
@@ -61,10 +61,6 @@ pub(crate) struct LockArgs {
     #[command(flatten)]
     pub(crate) roots: RootArgs,
 
-    /// What to do if a version is not published for a platform
-    #[arg(long, value_name = "WHAT", default_value = "error", hide_short_help = true)]
-    pub(crate) missing_platform: MissingPlatform,
-
     /// Lock only providers, using the modules that are already installed
     #[arg(long, conflicts_with = "modules_only", hide_short_help = true)]
     pub(crate) providers_only: bool,
@@ -94,8 +90,7 @@ impl LockArgs {
                 .flag("--allow-downgrade", self.allow_downgrade)
                 .flag("--prune", self.prune)
                 .flag("--providers-only", self.providers_only)
-                .flag("--modules-only", self.modules_only)
-                .flag("--missing-platform skip", self.missing_platform == MissingPlatform::Skip),
+                .flag("--modules-only", self.modules_only),
             expiry: self.expiry,
             platforms: &self.platform,
             source: self.source.source(),
@@ -114,7 +109,7 @@ impl LockArgs {
             rules: self.rules(),
         };
 
-        lock(session, &selection, lock_options(session, self.preview, self.missing_platform)).await
+        lock(session, &selection, lock_options(session, self.preview)).await
     }
 
     fn rules(&self) -> LockRules<'_> {
@@ -132,16 +127,8 @@ fn parse_template(text: &str) -> Result<RepositoryTemplate, OciNameError> {
 }
 
 /// Converts the options that `lock` and `upgrade` share.
-pub(super) fn lock_options(
-    session: &Session<'_>,
-    preview: PreviewArgs,
-    missing_platform: MissingPlatform,
-) -> LockOptions {
+pub(super) fn lock_options(session: &Session<'_>, preview: PreviewArgs) -> LockOptions {
     let write_mode = if preview.is_preview() { WriteMode::DryRun } else { WriteMode::Write };
 
-    LockOptions {
-        is_check: preview.check,
-        missing_platform: missing_platform.policy(),
-        ..LockOptions::new(session, write_mode)
-    }
+    LockOptions { is_check: preview.check, ..LockOptions::new(session, write_mode) }
 }

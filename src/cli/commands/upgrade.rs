@@ -7,7 +7,7 @@ use provender_project::{
     Goal, UpgradeGoals, UpgradeOptions, UpgradeReport, reject_directories, upgrade,
 };
 
-use crate::args::{KeyArgs, MissingPlatform, PreviewArgs, RootArgs, SourceArgs, VariableArgs};
+use crate::args::{KeyArgs, PreviewArgs, RootArgs, SourceArgs, VariableArgs};
 use crate::commands::lock::lock_options;
 use crate::output::Format;
 use crate::run_arguments::OwnArguments;
@@ -38,10 +38,6 @@ pub(crate) struct UpgradeArgs {
     #[arg(long, value_name = "OS_ARCH", value_delimiter = ',')]
     pub(crate) platform: Vec<String>,
 
-    /// What to do if a version is not published for a platform; `error` holds a new one back
-    #[arg(long, value_name = "WHAT", default_value = "error", hide_short_help = true)]
-    pub(crate) missing_platform: MissingPlatform,
-
     /// Which root modules to find
     #[command(flatten)]
     pub(crate) roots: RootArgs,
@@ -64,8 +60,7 @@ impl UpgradeArgs {
         CommandOptions {
             own: OwnArguments::new("upgrade", &self.addresses, &self.platform)
                 .values("except", &self.except)
-                .flag("--major", self.major)
-                .flag("--missing-platform skip", self.missing_platform == MissingPlatform::Skip),
+                .flag("--major", self.major),
             expiry: self.expiry,
             platforms: &self.platform,
             source: self.source.source(),
@@ -78,7 +73,7 @@ impl UpgradeArgs {
 
         let options = UpgradeOptions {
             goals: self.goals()?,
-            lock: lock_options(session, self.preview, self.missing_platform),
+            lock: lock_options(session, self.preview),
             needs_details: session.printer.format() == Format::Markdown,
         };
         upgrade(session, options).await

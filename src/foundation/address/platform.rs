@@ -36,6 +36,32 @@ static COMMON: LazyLock<[(&str, Platform); 6]> = LazyLock::new(|| {
     names.map(|(name, os, arch)| (name, Platform::new(os, arch)))
 });
 
+/// The values of `GOOS`.
+const GO_SYSTEMS: &[&str] = &[
+    "aix",
+    "android",
+    "darwin",
+    "dragonfly",
+    "freebsd",
+    "illumos",
+    "ios",
+    "js",
+    "linux",
+    "netbsd",
+    "openbsd",
+    "plan9",
+    "solaris",
+    "wasip1",
+    "windows",
+    "zos",
+];
+
+/// The values of `GOARCH`.
+const GO_ARCHITECTURES: &[&str] = &[
+    "386", "amd64", "arm", "arm64", "loong64", "mips", "mips64", "mips64le", "mipsle", "ppc64",
+    "ppc64le", "riscv64", "s390x", "wasm",
+];
+
 impl Platform {
     fn new(os: &str, arch: &str) -> Self {
         Self(Arc::new(Parts { os: os.to_owned(), arch: arch.to_owned() }))
@@ -49,6 +75,11 @@ impl Platform {
     /// The architecture, e.g. `amd64` or `arm64`.
     pub fn arch(&self) -> &str {
         &self.0.arch
+    }
+
+    /// Whether Go knows both names. Any other platform is probably misspelled.
+    pub fn has_go_names(&self) -> bool {
+        GO_SYSTEMS.contains(&self.os()) && GO_ARCHITECTURES.contains(&self.arch())
     }
 
     /// Parses a command-line argument.

@@ -100,11 +100,8 @@ impl AddRequest<'_> {
 
         let from = context.settings.source_mirror().map(|from| StoredNames::new(context, from));
         for group in &all.groups {
-            let platforms = self.targets.platforms(group, all, &mirrored);
             let selection = PackageSelection {
-                platforms: platforms.choice,
-                missing_platform: platforms.if_unpublished,
-                missing_platform_of_match: platforms.if_match_unpublished,
+                platforms: self.targets.platforms(group, all, &mirrored),
                 prereleases: self.prereleases,
             };
 
@@ -158,14 +155,7 @@ impl AddRequest<'_> {
         update.selected.add_modules(&wanted.modules.entries);
 
         let mut providers = Box::pin(writer.add(&wanted.providers, selection, &*reporter)).await;
-        if !self.targets.all_platforms && context.named_platforms().is_none() {
-            let absent = providers.summary.skipped_version_errors();
-            providers.summary.failures.extend(absent);
-        }
-
-        if self.targets.missing_platform.is_none() {
-            update.summary.failures.extend(providers.summary.unusable_module_errors());
-        }
+        update.summary.failures.extend(providers.summary.unusable_module_errors());
         for refused in providers.refused.drain(..) {
             update.summary.failures.push(refusal_error(refused, &group.roots, &wanted));
         }

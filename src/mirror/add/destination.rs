@@ -6,8 +6,8 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::Prereleases;
 use provender_packages::context::{Clients, MirrorAccess, Purpose, RunContext};
 use provender_packages::provider::{
-    MissingPlatformPolicy, PlatformChoice, ProviderFetcher, ProviderRequirement, SignaturePolicy,
-    add_for_new_providers, add_signers,
+    PlatformChoice, ProviderFetcher, ProviderRequirement, SignaturePolicy, add_for_new_providers,
+    add_signers,
 };
 use provender_packages::report::Reporter;
 use provender_protocols::signature::{KnownSigners, KnownSignersFile};
@@ -36,8 +36,6 @@ pub struct Destination<'a> {
 #[derive(Clone)]
 pub(crate) struct PackageSelection {
     pub(crate) platforms: PlatformChoice,
-    pub(crate) missing_platform: MissingPlatformPolicy,
-    pub(crate) missing_platform_of_match: MissingPlatformPolicy,
     pub(crate) prereleases: Prereleases,
 }
 
@@ -141,8 +139,6 @@ impl<'a> ProviderWriter<'a> {
         let options = ProviderOptions {
             check: destination.check,
             overwrite: destination.overwrite,
-            missing_platform: selection.missing_platform,
-            missing_platform_of_match: selection.missing_platform_of_match,
             mode: destination.mode.write_mode(),
             collects_keys: destination.keys_file.is_some() && reads_registries(context),
             jobs: context.settings.jobs,

@@ -1,15 +1,15 @@
 //! The entry of a provider version.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use provender_foundation::address::Platform;
+use provender_foundation::address::{Platform, ProviderAddr, parse_packed_name};
 use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
 use provender_foundation::version::Version;
 use provender_protocols::registry::ReportedPackage;
-use provender_protocols::signature::Verdict;
+use provender_protocols::signature::{Shasums, Verdict};
 
 use crate::catalog::unknown::StrictVerdict;
 use crate::catalog::{ExternalArchive, ForeignName};
@@ -100,6 +100,28 @@ impl ProviderRelease {
             packages: BTreeMap::new(),
             external: BTreeMap::new(),
         }
+    }
+
+    pub(crate) fn stored_platforms(&self) -> impl Iterator<Item = Platform> {
+        self.packages.keys().chain(self.external.keys()).cloned()
+    }
+
+    /// The platforms in the publisher's checksums, and the stored ones. `None` without checksums, or
+    /// if their file names do not show the platforms.
+    pub(crate) fn published_platforms(&self, addr: &ProviderAddr) -> Option<BTreeSet<Platform>> {
+        let checksums = Shasums::parse(&self.checksums.as_ref()?.document);
+
+        let mut platforms = BTreeSet::new();
+        for name in checksums.digests().into_keys() {
+            let parsed = parse_packed_name(&String::from_utf8_lossy(name), addr.ty());
+            platforms.extend(parsed.map(|(_, platform)| platform));
+        }
+        if platforms.is_empty() {
+            return None;
+        }
+
+        platforms.extend(self.stored_platforms());
+        Some(platforms)
     }
 
     /// The reported `packages` to pass on with the package for `platform`. `None` unless they

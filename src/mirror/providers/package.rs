@@ -149,8 +149,8 @@ impl Run<'_> {
             return Ok((outcome, None));
         }
 
-        if self.may_be_unpublished(&job.id) && error.is_missing_platform() {
-            return Ok((PackageOutcome::new(job.id.clone(), Action::Skipped, None, None), None));
+        if error.is_unpublished(&job.id.platform) {
+            return Ok((self.unpublished(job.id.clone(), error), None));
         }
 
         Err(error.into())

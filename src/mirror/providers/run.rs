@@ -11,14 +11,14 @@ use parking_lot::Mutex;
 use tracing::Instrument;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr, Tool, parse_packed_name};
-use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::Prereleases;
 use provender_packages::provider::verify::TrustSource;
 use provender_packages::provider::{
-    CachedFetcher, MissingPlatformPolicy, PackageSource, PlatformChoice, Prepared, ProviderFetcher,
-    ProviderRequirement, Resolution, SourceError, VersionChoice, resolve, run_largest_first,
+    CachedFetcher, PackageSource, PlatformChoice, Prepared, ProviderFetcher, ProviderRequirement,
+    Resolution, SourceError, VersionChoice, resolve, run_largest_first,
 };
 use provender_packages::report::{
     Action, MatchedReleases, PackageOutcome, Summary, WriteMode, package_span, provider_span,
@@ -59,9 +59,6 @@ pub struct ProviderOptions {
     pub check: PresentCheck,
     /// Whether a release that its publisher has replaced is accepted.
     pub overwrite: Overwrite,
-    pub missing_platform: MissingPlatformPolicy,
-    /// The same for the releases that only patterns lead to.
-    pub missing_platform_of_match: MissingPlatformPolicy,
     pub mode: WriteMode,
     /// Whether to find out who signs the providers that the user's list of keys lacks.
     pub collects_keys: bool,
@@ -76,8 +73,6 @@ impl Default for ProviderOptions {
         Self {
             check: PresentCheck::Size,
             overwrite: Overwrite::Refuse,
-            missing_platform: MissingPlatformPolicy::Error,
-            missing_platform_of_match: MissingPlatformPolicy::Skip,
             mode: WriteMode::Write,
             collects_keys: false,
             jobs: 4,
@@ -114,6 +109,10 @@ pub(super) struct Run<'a> {
     /// The keys with which registries have signed the packages that were accepted.
     pub(crate) signers: Mutex<KnownSigners>,
     matched: MatchedReleases,
+    /// `false` if every package is required, whether or not it is published.
+    skips_unpublished: bool,
+    /// The unpublished packages, which are reported last.
+    skipped: Mutex<Vec<PackageOutcome>>,
     refused: Mutex<Vec<BlockedRelease>>,
     summary: Mutex<Summary>,
 }
@@ -176,7 +175,12 @@ impl ProviderMirror<'_> {
         let optional = std::mem::take(&mut resolution.optional);
 
         let unindexed = UnindexedPackages::new(temp_dir);
-        let run = Run { unindexed: Some(&unindexed), matched, ..Run::new(self, &locked) };
+        let run = Run {
+            unindexed: Some(&unindexed),
+            matched,
+            skips_unpublished: true,
+            ..Run::new(self, &locked)
+        };
         let summary = run.run(resolution).await;
         selected.retain(|id| !unindexed.is_kept(id));
 
@@ -232,6 +236,8 @@ impl<'a> Run<'a> {
             unindexed: None,
             signers: Mutex::default(),
             matched: MatchedReleases::new(),
+            skips_unpublished: false,
+            skipped: Mutex::default(),
             refused: Mutex::default(),
             summary: Mutex::default(),
         }
@@ -257,6 +263,7 @@ impl<'a> Run<'a> {
             WriteMode::Write => self.run_jobs(jobs).await,
             WriteMode::DryRun => self.preview_jobs(jobs, &unlisted).await,
         }
+        self.report_unpublished();
 
         let mut summary = std::mem::take(&mut *self.summary.lock());
 
@@ -536,7 +543,7 @@ impl<'a> Run<'a> {
         let is_denied = rules.check_provider(&outcome.id.addr, &outcome.id.version).is_err();
 
         if is_requested || (outcome.is_refused && !is_denied) {
-            self.report(outcome);
+            self.report_or_defer(outcome);
         } else if let Some(error) = &outcome.error {
             let reason = provender_foundation::diagnostic::with_causes(error);
             tracing::warn!("an archive in the mirror is not listed: {reason}");
@@ -582,7 +589,8 @@ impl<'a> Run<'a> {
             let outcome = if job.state == FileState::Stray || self.is_intact(&job).await {
                 self.kept(&job.provider, job.id)
             } else if unlisted.contains(&job.id) {
-                self.not_published(job.id)
+                // Only the response tells an unpublished package from one that a mirror lacks.
+                self.preview_download(job).await
             } else {
                 let take = |left: usize| left.checked_sub(1);
                 let may_ask = sizes_left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take);
@@ -597,7 +605,7 @@ impl<'a> Run<'a> {
                     PackageOutcome::new(job.id, Action::WouldFetch, None, None)
                 }
             };
-            self.report(outcome);
+            self.report_or_defer(outcome);
         };
 
         stream::iter(requested).for_each_concurrent(self.context.options.jobs, preview).await;
@@ -617,7 +625,10 @@ impl<'a> Run<'a> {
             Err(SourceError::Unsupported(error)) => {
                 return PackageOutcome::failed("mirror", id, error);
             }
-            Err(error) if error.is_missing_platform() => return self.not_published(id),
+            Err(error) if error.is_unpublished(&id.platform) => return self.unpublished(id, error),
+            Err(error) if error.is_missing_platform() => {
+                return PackageOutcome::failed("mirror", id, error);
+            }
             Err(error) => {
                 tracing::info!("cannot find the size of {id}: {error}");
                 None
@@ -627,27 +638,36 @@ impl<'a> Run<'a> {
         PackageOutcome::new(id, Action::WouldFetch, None, size)
     }
 
-    /// Whether a package is skipped if its release lacks its platform.
-    pub(super) fn may_be_unpublished(&self, id: &PackageId) -> bool {
-        let options = &self.context.options;
-        let is_matched = self.matched.contains_key(&(id.addr.clone(), id.version.clone()));
-
-        let policy =
-            if is_matched { options.missing_platform_of_match } else { options.missing_platform };
-        policy == MissingPlatformPolicy::Skip
+    /// The outcome for a package that its publisher has not built. A skipped package keeps its error
+    /// until [`Self::report_unpublished`] has seen the other platforms.
+    pub(super) fn unpublished(&self, id: PackageId, error: SourceError) -> PackageOutcome {
+        let action = if self.skips_unpublished { Action::Skipped } else { Action::Failed };
+        PackageOutcome { action, ..PackageOutcome::failed("mirror", id, error) }
     }
 
-    /// The outcome for a package that does not exist according to its source.
-    fn not_published(&self, id: PackageId) -> PackageOutcome {
-        if self.may_be_unpublished(&id) {
-            return PackageOutcome::new(id, Action::Skipped, None, None);
-        }
+    /// Reports the skipped packages. They fail if their version has none of the platforms, unless
+    /// only patterns lead to it.
+    fn report_unpublished(&self) {
+        let release = |row: &PackageOutcome| (row.id.addr.clone(), row.id.version.clone());
+        let published: BTreeSet<_> = self.summary.lock().packages.iter().map(release).collect();
 
-        let PackageId { addr, version, platform } = &id;
-        let message = format!("`{addr}` {version} is not available for `{platform}`");
-        let hint = hint!("run ", ["versions", addr], " to list the available versions")
-            .or("use `--missing-platform skip`");
-        PackageOutcome::failed("mirror", id, ExitCode::NotFound.error(message).hint(hint))
+        let skipped = std::mem::take(&mut *self.skipped.lock());
+        for outcome in skipped {
+            let key = release(&outcome);
+            if published.contains(&key) || self.matched.contains_key(&key) {
+                self.report(PackageOutcome { error: None, ..outcome });
+            } else {
+                self.report(PackageOutcome { action: Action::Failed, ..outcome });
+            }
+        }
+    }
+
+    fn report_or_defer(&self, outcome: PackageOutcome) {
+        if outcome.action == Action::Skipped {
+            self.skipped.lock().push(outcome);
+        } else {
+            self.report(outcome);
+        }
     }
 
     fn report(&self, outcome: PackageOutcome) {

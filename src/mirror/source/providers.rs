@@ -96,10 +96,20 @@ impl MirrorSource {
             return self.cataloged_meta(id, &catalog, release, file).await;
         }
 
-        let Some(source) = self.uncataloged.source(&catalog) else {
-            return Err(SourceError::not_mirrored(id, &self.reader.location, entry.is_some()));
+        let published =
+            entry.and_then(release).and_then(|release| release.published_platforms(&id.addr));
+        let is_published = published.is_some_and(|platforms| platforms.contains(&id.platform));
+
+        let response = match self.uncataloged.source(&catalog) {
+            Some(source) => source.package_meta(id).await,
+            None => Err(SourceError::not_mirrored(id, &self.reader.location, entry.is_some())),
         };
-        let meta = source.package_meta(id).await?;
+        let meta = match response {
+            Err(SourceError::NoPlatform(error)) if is_published => {
+                return Err(SourceError::PlatformNotMirrored(error));
+            }
+            response => response?,
+        };
         self.trust.check_signer(&id.addr, None).map_err(|error| self.untrusted(id, error))?;
         Ok(meta)
     }

@@ -8,21 +8,19 @@ use std::sync::Arc;
 
 use futures_util::{StreamExt, stream};
 
-use provender_foundation::address::{PackageId, Platform, ProviderAddr, parse_packed_name};
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
 use provender_foundation::version::Version;
 use provender_packages::provider::{
-    MissingPlatformPolicy, Necessity, PackageSource, PlatformChoice, ProviderRequirement,
-    VersionCandidates, VersionChoice,
+    Necessity, PackageSource, PlatformChoice, ProviderRequirement, VersionCandidates, VersionChoice,
 };
 use provender_packages::report::{Finding, FindingKind, FindingSubject};
-use provender_protocols::signature::Shasums;
 
 use crate::catalog::ProviderRelease;
 use crate::source::MirrorReader;
 use crate::verify::roots::WantedCheck;
 use crate::verify::unusable::{Candidates, note_unusable};
-use crate::wanted::{TargetGroup, WantedPlatforms};
+use crate::wanted::TargetGroup;
 use crate::{Catalog, CatalogId, Contents};
 
 /// The providers of a mirror, as one group sees them.
@@ -46,12 +44,9 @@ impl StoredProviders<'_> {
         let mut selected = Selected::default();
         let releases = self.select_versions(requirements, &mut selected).await;
         let wanted = self.wanted_platforms(requirements).await;
-        let for_match =
-            WantedPlatforms { if_unpublished: wanted.if_match_unpublished, ..wanted.clone() };
 
         for ((addr, version), is_only_matched) in releases {
-            let wanted = if is_only_matched { &for_match } else { &wanted };
-            match self.release_platforms(addr, &version, wanted).await {
+            match self.release_platforms(addr, &version, &wanted, is_only_matched).await {
                 Ok(platforms) => selected.packages.extend(platforms.into_iter().map(|platform| {
                     PackageId { addr: addr.clone(), version: version.clone(), platform }
                 })),
@@ -133,7 +128,7 @@ impl StoredProviders<'_> {
     }
 
     /// If the mirror cannot be listed, only the wanted providers show which platforms it has.
-    async fn wanted_platforms(&self, requirements: &[ProviderRequirement]) -> WantedPlatforms {
+    async fn wanted_platforms(&self, requirements: &[ProviderRequirement]) -> PlatformChoice {
         let WantedCheck { targets, all, mirrored, .. } = self.check;
         let context = &self.group.context;
 
@@ -143,11 +138,13 @@ impl StoredProviders<'_> {
         }
 
         for addr in requirements.iter().map(|required| &required.addr).collect::<BTreeSet<_>>() {
-            platforms.extend(releases(&*self.catalog(addr).await).flat_map(stored_platforms));
+            platforms.extend(
+                releases(&*self.catalog(addr).await).flat_map(ProviderRelease::stored_platforms),
+            );
         }
 
         let wanted = targets.platforms(self.group, all, &platforms);
-        if let PlatformChoice::Listed(platforms) = &wanted.choice {
+        if let PlatformChoice::Listed(platforms) = &wanted {
             let names = quote(platforms);
             context
                 .note(&format!("note: checking {names}; name other platforms with `--platform`"));
@@ -159,28 +156,26 @@ impl StoredProviders<'_> {
         &self,
         addr: &ProviderAddr,
         version: &Version,
-        wanted: &WantedPlatforms,
+        wanted: &PlatformChoice,
+        is_only_matched: bool,
     ) -> Result<BTreeSet<Platform>, Diagnostic> {
-        if let PlatformChoice::Listed(listed) = &wanted.choice
-            && wanted.if_unpublished == MissingPlatformPolicy::Error
-        {
-            return Ok(listed.clone());
-        }
-
         let catalog = self.catalog(addr).await;
         let release = releases(&catalog).find(|release| release.version == *version);
-        let published = release.and_then(|release| published_platforms(addr, release));
+        let published = release.and_then(|release| release.published_platforms(addr));
 
-        match (&wanted.choice, published) {
+        match (wanted, published) {
             (PlatformChoice::Listed(listed), Some(published)) => {
-                let skipped = listed - &published;
-                if !skipped.is_empty() {
-                    let context = &self.group.context;
-                    let addr = addr.for_display(context.tool);
-                    let names = quote(&skipped);
-                    context.note(&format!("note: `{addr}` {version} is not published for {names}"));
+                if listed.is_disjoint(&published) && !is_only_matched {
+                    return Ok(listed.clone());
                 }
-                Ok(listed & &published)
+
+                let mut skipped = listed - &published;
+                skipped.retain(Platform::has_go_names);
+                if !skipped.is_empty() {
+                    let addr = addr.for_display(self.group.context.tool);
+                    tracing::warn!("`{addr}` {version} is not published for {}", quote(&skipped));
+                }
+                Ok(listed - &skipped)
             }
             (PlatformChoice::Listed(listed), None) => Ok(listed.clone()),
             (PlatformChoice::All, Some(published)) => Ok(published),
@@ -206,30 +201,6 @@ fn releases(catalog: &Catalog) -> impl Iterator<Item = &ProviderRelease> {
     catalog.entries().filter_map(|entry| {
         if let Contents::Provider(release) = &entry.contents { Some(release) } else { None }
     })
-}
-
-fn stored_platforms(release: &ProviderRelease) -> impl Iterator<Item = Platform> {
-    release.packages.keys().chain(release.external.keys()).cloned()
-}
-
-/// `None` without checksums, or if their file names do not show the platforms.
-fn published_platforms(
-    addr: &ProviderAddr,
-    release: &ProviderRelease,
-) -> Option<BTreeSet<Platform>> {
-    let checksums = Shasums::parse(&release.checksums.as_ref()?.document);
-
-    let mut platforms = BTreeSet::new();
-    for name in checksums.digests().into_keys() {
-        let parsed = parse_packed_name(&String::from_utf8_lossy(name), addr.ty());
-        platforms.extend(parsed.map(|(_, platform)| platform));
-    }
-    if platforms.is_empty() {
-        return None;
-    }
-
-    platforms.extend(stored_platforms(release));
-    Some(platforms)
 }
 
 fn quote(platforms: &BTreeSet<Platform>) -> String {

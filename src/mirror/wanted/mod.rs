@@ -17,7 +17,6 @@ mod targets;
 
 pub(crate) use expand::{Matches, NameSource, warn_if_only_providers};
 pub(crate) use named::NamedPackages;
-pub(crate) use platforms::WantedPlatforms;
 pub use roots::LockFileRule;
 pub(crate) use stored_names::StoredNames;
 pub use targets::Targets;

@@ -8,7 +8,6 @@ use provender_configuration::{DiscoveredRootModule, ToolChoice};
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
 use provender_foundation::fs::{normalize_path, real_path};
 use provender_packages::context::{MirrorLocation, RunContext};
-use provender_packages::provider::MissingPlatformPolicy;
 use provender_project::{
     FoundRoots, LockFileLocation, NamedRoot, Symlinks, add_root_dirs, find_readable_roots,
     locate_lock_files, named_lock_files, warn_about_unknown_parts,
@@ -27,8 +26,6 @@ pub struct Targets<'a> {
     pub lock_files: &'a [PathBuf],
     /// Whether every published platform counts instead of those of the run.
     pub all_platforms: bool,
-    /// `None` to skip a platform only if the user has not named it.
-    pub missing_platform: Option<MissingPlatformPolicy>,
     /// Whether to leave out the modules of root modules and of the project file.
     pub providers_only: bool,
 }

@@ -37,9 +37,7 @@ pub use install::providers_dir::{HardLinks, ProvidersDir, StagedPackage};
 pub use locked_hashes::{LockMode, LockedHashes};
 pub use select::release_policy::ReleasePolicy;
 pub use select::requirement::{Necessity, ProviderRequirement, VersionLimit};
-pub use select::resolution::{
-    MissingPlatformPolicy, PlatformChoice, Resolution, RetainedVersions, SkipReason, resolve,
-};
+pub use select::resolution::{PlatformChoice, Resolution, RetainedVersions, SkipReason, resolve};
 pub use select::version_selection::check_provider_release;
 pub(crate) use select::version_selection::with_min_age_hint;
 pub use select::version_selection::{

@@ -17,7 +17,7 @@ pub enum Action {
     Kept,
     /// Would be downloaded (`--dry-run`).
     WouldFetch,
-    /// Not published for the platform (`--missing-platform skip`).
+    /// Not published for the platform.
     Skipped,
     /// Deleted from the package cache, or removed from a module lock.
     Removed,

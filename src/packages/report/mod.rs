@@ -24,7 +24,6 @@ pub use document::{ErrorRow, PackageRow, SummaryDocument, Totals};
 pub use finding::{Finding, FindingKind, FindingSubject, Fixability, ModuleSubject};
 pub use format::{format_bytes, format_names, pluralize};
 pub use module_outcome::ModuleOutcome;
-pub(crate) use outcome::NAME_PLATFORMS_HINT;
 pub use outcome::{
     MatchedReleases, PackageOutcome, Releases, Summary, deny_hint, is_broken_release, package_error,
 };

@@ -14,10 +14,6 @@ use crate::report::module_outcome::ModuleOutcome;
 use crate::report::policy_outcome::PolicyOutcome;
 use crate::report::reasons::attribute_to_registry;
 
-/// The hint for a version whose platforms cannot be chosen automatically.
-pub(crate) const NAME_PLATFORMS_HINT: &str =
-    "name the platforms instead, e.g. `--platform linux_amd64`";
-
 /// Versions of providers.
 pub type Releases = BTreeSet<(ProviderAddr, Version)>;
 
@@ -185,23 +181,6 @@ impl Summary {
         };
 
         self.skipped_releases().iter().filter_map(error).collect()
-    }
-
-    /// Errors for the versions that were skipped for every platform, unless only patterns lead to
-    /// them.
-    pub fn skipped_version_errors(&self) -> Vec<Diagnostic> {
-        let skipped = self.skipped_releases().into_iter();
-        let absent = skipped.filter(|release| !self.matched.contains_key(release));
-
-        // Without `--platform`, a mirror gets only the platforms that it has.
-        let error = |release: (ProviderAddr, Version)| {
-            let (addr, version) = &release;
-            let message =
-                format!("`{addr}` {version} is not published for any platform of the mirror");
-            let deny = self.optional.contains(&release).then(|| deny_hint(addr, version));
-            ExitCode::NotFound.error(message).hint(NAME_PLATFORMS_HINT).with_hints(deny)
-        };
-        absent.map(error).collect()
     }
 
     /// Adds the `deny` block to the permanent failures of optional releases. If all packages of a

@@ -223,6 +223,29 @@ fn selected_release(selection: VersionSelection<Release>) -> Option<Release> {
     }
 }
 
+/// The platforms of `root` that a `new` release must have. It may lack those that the `current` one
+/// is not published for either, but not all.
+pub(super) async fn required_platforms(
+    root: &RootContext<'_>,
+    addr: &ProviderAddr,
+    current: &Release,
+    new: &Release,
+) -> BTreeSet<Platform> {
+    let mut required = root.platforms.clone();
+    let Some(version) = current.provider_version() else { return required };
+
+    for platform in root.platforms.iter().filter(|platform| !new.platforms().contains(platform)) {
+        let id =
+            PackageId { addr: addr.clone(), version: version.clone(), platform: platform.clone() };
+
+        if root.source.package_meta(&id).await.is_err_and(|error| error.is_unpublished(platform)) {
+            required.remove(platform);
+        }
+    }
+
+    if required.is_empty() { root.platforms.clone() } else { required }
+}
+
 /// One of `platforms` for which a provider's `release` is not published. The list of versions is
 /// only informative, so the source is asked about each platform that it leaves out.
 pub(super) async fn missing_platform(

@@ -134,7 +134,10 @@ pub async fn lock(
             LockRules::Default | LockRules::Prune => RejectedVersions::Raise,
             LockRules::LikeTool { .. } => RejectedVersions::Refuse,
         },
-        options,
+        options: LockOptions {
+            requires_all_platforms: matches!(selection.rules, LockRules::LikeTool { .. }),
+            ..options
+        },
     };
 
     let reporter = context.reporter();

@@ -1,9 +1,10 @@
 //! Finds the hashes of the selected providers for all requested platforms, as the tools'
 //! `providers lock` does (facts/providers 5.13).
 //!
-//! Hashes are added but never removed. Unlike with the tools, a package that is not published for a
-//! platform is reported and the rest is written. After any other failure, the lock file does not
-//! change. All root modules share one limit on parallel work, and each package is hashed once.
+//! Hashes are added but never removed. Unlike with the tools, an unpublished platform is a warning if
+//! the version has another requested one. If a package is missing, the rest is written. After any
+//! other failure, the lock file does not change. All root modules share one limit on parallel work,
+//! and each package is hashed once.
 //!
 //! A package that matches no locked hash of its version is either for a new platform, or has
 //! replaced a locked one (promise 3). That is decided last, when most hashes are known.
@@ -22,8 +23,7 @@ use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
 use provender_packages::provider::verify::PublishedHashes;
 use provender_packages::provider::{
-    MirrorUse, MissingPlatformPolicy, PackageError, PackageMeta, Prepared, ProviderFetcher,
-    WorkerSlot, run_largest_first,
+    MirrorUse, PackageError, PackageMeta, Prepared, ProviderFetcher, WorkerSlot, run_largest_first,
 };
 use provender_packages::report::{
     Action, PackageOutcome, WriteMode, package_error, package_span, release_span,
@@ -61,12 +61,14 @@ pub(crate) async fn hash_providers<'a>(
         temp_dir: &options.temp_dir,
         write_mode: options.write_mode,
         is_check: options.is_check,
-        missing_platform: options.missing_platform,
+        requires_all_platforms: options.requires_all_platforms,
+        unpublished: RefCell::default(),
         releases: RefCell::default(),
     };
     let prepare = |((_, id), states)| run.prepare(id, states);
     let hash = |package, slot| run.hash(package, slot);
     run_largest_first(packages, options.jobs, |((_, id), _)| package_span(id), prepare, hash).await;
+    run.record_unpublished();
 
     let mut releases = run.releases.take();
     releases.retain(|_, release| !release.unmatched.is_empty() || !release.unattributed.is_empty());
@@ -131,7 +133,8 @@ struct LockRun<'a, 'r> {
     temp_dir: &'r Path,
     write_mode: WriteMode,
     is_check: bool,
-    missing_platform: MissingPlatformPolicy,
+    requires_all_platforms: bool,
+    unpublished: RefCell<BTreeMap<(SourceId, PackageId), UnpublishedPackage<'a>>>,
     releases: RefCell<BTreeMap<(SourceId, ProviderAddr, Version), HashedRelease<'a>>>,
 }
 
@@ -149,6 +152,14 @@ struct UnhashedPackage<'a> {
     id: PackageId,
     states: Vec<&'a RootState<'a>>,
     meta: PackageMeta,
+}
+
+/// A package that its publisher has not built, and the root modules that need it.
+struct UnpublishedPackage<'a> {
+    states: Vec<&'a RootState<'a>>,
+    warning: String,
+    /// Replaces the warning in a root module that gets no package of this version.
+    error: Diagnostic,
 }
 
 impl<'a> LockRun<'a, '_> {
@@ -212,7 +223,7 @@ impl<'a> LockRun<'a, '_> {
     ) {
         let mirror_use = states[0].root.source.mirror_use(&id.addr).await;
 
-        match hashed.map_err(|failure| package_error(states[0].options.verb(), id, failure)) {
+        match hashed {
             Ok(hashed) => {
                 let hashed = Rc::new(hashed);
                 for &state in states {
@@ -233,15 +244,47 @@ impl<'a> LockRun<'a, '_> {
                     self.note_unlocked_platforms(states, id, &hashed);
                 }
             }
-            Err(mut error) => {
+            Err(failure) => {
+                let may_skip = !self.requires_all_platforms
+                    && matches!(&failure, PackageError::Source(cause) if cause.is_unpublished(&id.platform));
+                let warning = may_skip.then(|| failure.to_string());
+
+                let mut error = package_error(states[0].options.verb(), id, failure);
                 if mirror_use == MirrorUse::InsteadOfRegistry
                     && error.exit_code() == ExitCode::NotFound
                 {
                     error = error.hint(MISSING_IN_MIRROR_HINT);
                 }
 
-                for state in states {
-                    self.record_error(state, id, &error);
+                if let Some(warning) = warning {
+                    let key = (states[0].root.source_id, id.clone());
+                    let package = UnpublishedPackage { states: states.to_vec(), warning, error };
+                    self.unpublished.borrow_mut().insert(key, package);
+                } else {
+                    for state in states {
+                        record_error(state, id, &error);
+                    }
+                }
+            }
+        }
+    }
+
+    /// Skips the unpublished packages, except where a version has none of the requested platforms.
+    fn record_unpublished(&self) {
+        let unpublished = self.unpublished.take();
+
+        for ((source_id, id), package) in &unpublished {
+            let is_unpublished = |platform: &Platform| {
+                let id = PackageId { platform: platform.clone(), ..id.clone() };
+                unpublished.contains_key(&(*source_id, id))
+            };
+
+            for state in &package.states {
+                if state.root.platforms.iter().all(is_unpublished) {
+                    record_error(state, id, &package.error);
+                } else {
+                    tracing::warn!("{}", package.warning);
+                    record_skipped(state, id);
                 }
             }
         }
@@ -392,23 +435,22 @@ impl<'a> LockRun<'a, '_> {
         let outcome = PackageOutcome::new(id.clone(), action, verdict, hashed.size);
         state.record(outcome, Some(lock));
     }
+}
 
-    /// Records that a package could not be hashed. If it is only not published, the other hashes
-    /// are still written.
-    fn record_error(&self, state: &RootState<'_>, id: &PackageId, error: &Diagnostic) {
-        let is_missing = error.exit_code() == ExitCode::NotFound;
-        let error = error.clone();
-        if !is_missing {
-            state.record_failure(id, error);
-        } else if self.missing_platform == MissingPlatformPolicy::Skip
-            || !state.root.platforms.contains(&id.platform)
-        {
-            let skipped = PackageOutcome::new(id.clone(), Action::Skipped, None, None);
-            state.record(skipped, None);
-        } else {
-            state.record_missing(id, error);
-        }
+/// Records that a package could not be hashed. If it is only missing, the other hashes are still
+/// written.
+fn record_error(state: &RootState<'_>, id: &PackageId, error: &Diagnostic) {
+    if error.exit_code() != ExitCode::NotFound {
+        state.record_failure(id, error.clone());
+    } else if state.root.platforms.contains(&id.platform) {
+        state.record_missing(id, error.clone());
+    } else {
+        record_skipped(state, id);
     }
+}
+
+fn record_skipped(state: &RootState<'_>, id: &PackageId) {
+    state.record(PackageOutcome::new(id.clone(), Action::Skipped, None, None), None);
 }
 
 /// Fails if a package has replaced a locked one, or if the source has failed before that was known.

@@ -5,7 +5,6 @@ use std::path::PathBuf;
 
 use provender_foundation::address::ProviderAddr;
 use provender_packages::context::RunContext;
-use provender_packages::provider::MissingPlatformPolicy;
 use provender_packages::report::WriteMode;
 
 use crate::resolve::{ModuleSelector, Pins, RejectedVersions, Unpinned, UnusedEntries};
@@ -34,7 +33,8 @@ pub struct LockOptions {
     pub write_mode: WriteMode,
     /// `--check`: a dry run in which a difference is an error.
     pub is_check: bool,
-    pub missing_platform: MissingPlatformPolicy,
+    /// Whether an unpublished platform is an error, as for the tools' `providers lock`.
+    pub requires_all_platforms: bool,
     /// How many packages are processed at once.
     pub jobs: usize,
     /// Directory for packages that no cache stores.
@@ -47,7 +47,7 @@ impl LockOptions {
         Self {
             write_mode,
             is_check: false,
-            missing_platform: MissingPlatformPolicy::Error,
+            requires_all_platforms: false,
             jobs: context.settings.jobs,
             temp_dir: context.temp_dir(),
         }

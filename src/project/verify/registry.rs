@@ -141,6 +141,7 @@ async fn fetch_locked_releases<'l>(
         .await;
 
     let mut releases = BTreeMap::new();
+    let mut unpublished = Vec::new();
     for (response, id, locks) in responses {
         match response {
             Ok(Some(meta)) => {
@@ -150,7 +151,23 @@ async fn fetch_locked_releases<'l>(
                 }
             }
             Ok(None) => record_unlisted(results, &id, &locks),
+            Err(error) if error.is_unpublished(&id.platform) => {
+                unpublished.push((id, locks, error))
+            }
             Err(error) => record_source_error(results, id, &locks, error),
+        }
+    }
+
+    // A lock file may skip a platform only if another one gets its hashes checked (promise 3).
+    for (id, mut locks, error) in unpublished {
+        if let Some(release) = releases.get(&(id.addr.clone(), id.version.clone())) {
+            locks.retain(|(file, _)| !release.is_locked_in(file));
+        }
+
+        if locks.is_empty() {
+            tracing::warn!("{error}");
+        } else {
+            record_source_error(results, id, &locks, error);
         }
     }
 

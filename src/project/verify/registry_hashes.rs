@@ -9,7 +9,7 @@ use provender_packages::report::{Action, Finding, FindingKind, FindingSubject, P
 
 use crate::hash_owners::{HashOwner, HashOwners};
 use crate::lock::{HashedPackage, PackageHasher};
-use crate::verify::lock_file::format_hashes;
+use crate::verify::lock_file::{ParsedLockFile, format_hashes};
 use crate::verify::lock_file_set::PackageLocks;
 
 /// A provider version and its locks.
@@ -20,6 +20,10 @@ pub(crate) struct LockedRelease<'l> {
 }
 
 impl LockedRelease<'_> {
+    pub(crate) fn is_locked_in(&self, file: &ParsedLockFile) -> bool {
+        self.locks.iter().any(|(other, _)| other.location.path == file.location.path)
+    }
+
     /// Returns the problems of the locks, or the errors that prevented a conclusive check.
     pub(crate) async fn verify(
         &self,

@@ -12,7 +12,7 @@ use provender_mirror::{Destination, Overwrite, PrunedVersions, Targets, UpdateMo
 use provender_packages::context::Recursion;
 use provender_packages::provider::SignaturePolicy;
 
-use crate::args::{KeyArgs, MissingPlatform, PreviewArgs, VariableArgs};
+use crate::args::{KeyArgs, PreviewArgs, VariableArgs};
 use crate::session::CommandOptions;
 
 // What `mirror` stores, `mirror verify` requires and `mirror prune` keeps.
@@ -44,11 +44,6 @@ pub(super) struct TargetArgs {
     #[arg(long, value_name = "OS_ARCH", value_delimiter = ',')]
     platform: Vec<String>,
 
-    /// What to do if a version is not published for a platform [default: `skip` for the
-    /// platforms that the mirror already has, otherwise `error`]
-    #[arg(long, value_name = "WHAT", hide_short_help = true)]
-    missing_platform: Option<MissingPlatform>,
-
     /// Do not mirror the modules of root modules, but still the providers that they require
     #[arg(long, hide_short_help = true)]
     providers_only: bool,
@@ -65,7 +60,6 @@ impl TargetArgs {
             is_recursive: self.recursive,
             lock_files: &self.lock,
             all_platforms: listed_platforms(&self.platform).is_none(),
-            missing_platform: self.missing_platform.map(MissingPlatform::policy),
             providers_only: self.providers_only,
         }
     }

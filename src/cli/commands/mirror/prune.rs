@@ -24,9 +24,8 @@ const DAY: Duration = Duration::from_secs(24 * 60 * 60);
     mut_arg("root", |arg| arg.help("Keep what the root modules in these directories require")),
     mut_arg("lock", |arg| arg.help("Keep the providers in these lock files")),
     mut_arg("providers_only", |arg| arg.help("Remove only providers, and keep all modules")),
-    // A version stays with all of its platforms. These let one set of options serve all commands.
-    mut_arg("platform", |arg| arg.hide(true)),
-    mut_arg("missing_platform", |arg| arg.hide(true))
+    // A version stays with all of its platforms. This lets one set of options serve all commands.
+    mut_arg("platform", |arg| arg.hide(true))
 )]
 pub(super) struct PruneArgs {
     #[command(flatten)]

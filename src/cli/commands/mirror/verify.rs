@@ -21,7 +21,6 @@ use crate::session::{CommandOptions, Session};
     mut_arg("root", |arg| arg.help("Check that the mirror has what the root modules in these directories need")),
     mut_arg("lock", |arg| arg.help("Check that the mirror has the providers in these lock files")),
     mut_arg("platform", |arg| arg.requires("locks")),
-    mut_arg("missing_platform", |arg| arg.requires("locks")),
     mut_arg("providers_only", |arg| arg.help("Do not require modules").requires("locks")),
     mut_arg("exclude", |arg| arg.requires("recursive"))
 )]

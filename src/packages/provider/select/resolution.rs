@@ -18,7 +18,7 @@ use crate::provider::select::version_selection::{
 };
 use crate::provider::select::versions::report_registry_warnings;
 use crate::provider::source::{PackageSource, SourceError};
-use crate::report::{MatchedReleases, NAME_PLATFORMS_HINT, Releases, deny_hint, provider_span};
+use crate::report::{MatchedReleases, Releases, deny_hint, provider_span};
 
 /// Versions by provider.
 pub type RetainedVersions = BTreeMap<ProviderAddr, BTreeSet<Version>>;
@@ -29,15 +29,6 @@ pub enum PlatformChoice {
     Listed(BTreeSet<Platform>),
     /// All platforms that the registry lists for a version.
     All,
-}
-
-/// How to treat a version that is not published for a requested platform.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum MissingPlatformPolicy {
-    /// Reports a failure.
-    Error,
-    /// Skips the package and reports that.
-    Skip,
 }
 
 /// Why a provider that a pattern has matched is left out as a whole.
@@ -326,7 +317,7 @@ fn no_platforms(
     entry: Option<&AvailableVersion>,
 ) -> Diagnostic {
     let hint = match entry {
-        Some(_) => NAME_PLATFORMS_HINT.into(),
+        Some(_) => "name the platforms instead, e.g. `--platform linux_amd64`".into(),
         None => hint!("run ", ["versions", addr], " to list the available versions"),
     };
     ExitCode::NotFound.error(format!("no platforms are listed for `{addr}` {version}")).hint(hint)

@@ -323,6 +323,9 @@ fn package_not_found(
 ) -> SourceError {
     single_cause(matching, not_found).unwrap_or_else(|not_found| {
         let error = not_in_any_source(&id.to_string(), &id.addr, matching);
+        if not_found.iter().any(|cause| matches!(cause, SourceError::PlatformNotMirrored(_))) {
+            return SourceError::PlatformNotMirrored(error);
+        }
         if not_found.iter().any(SourceError::is_missing_platform) {
             return SourceError::PlatformNowhere(error);
         }

@@ -3,7 +3,7 @@
 use std::fmt::Display;
 use std::path::Path;
 
-use provender_foundation::address::PackageId;
+use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::{
     Classification, Classify, Diagnostic, ExitCode, UserDisplay, hint,
 };
@@ -19,6 +19,9 @@ pub enum SourceError {
     /// The source has the version only for other platforms.
     #[error(transparent)]
     NoPlatform(Diagnostic),
+    /// A mirror lacks a platform that the publisher's checksums in it list.
+    #[error(transparent)]
+    PlatformNotMirrored(Diagnostic),
     /// A network mirror has the provider, but not the version.
     #[error(transparent)]
     NoVersionDocument(Diagnostic),
@@ -74,7 +77,17 @@ impl SourceError {
 
     /// Whether the version exists, but not for the requested platform.
     pub fn is_missing_platform(&self) -> bool {
-        matches!(self, Self::NoPlatform(_) | Self::PlatformNowhere(_))
+        matches!(
+            self,
+            Self::NoPlatform(_) | Self::PlatformNotMirrored(_) | Self::PlatformNowhere(_)
+        )
+    }
+
+    /// Whether the publisher has built no package for the requested `platform`, as far as the source
+    /// knows. Commands skip such a platform if the version has another of theirs. A misspelled
+    /// platform does not count.
+    pub fn is_unpublished(&self, platform: &Platform) -> bool {
+        matches!(self, Self::NoPlatform(_) | Self::PlatformNowhere(_)) && platform.has_go_names()
     }
 
     /// Whether a request for versions has shown that no source has the provider.
@@ -87,7 +100,11 @@ impl SourceError {
     pub fn is_not_found(&self) -> bool {
         matches!(
             self,
-            Self::NotFound(_) | Self::NoPlatform(_) | Self::NoVersionDocument(_) | Self::Offline(_)
+            Self::NotFound(_)
+                | Self::NoPlatform(_)
+                | Self::PlatformNotMirrored(_)
+                | Self::NoVersionDocument(_)
+                | Self::Offline(_)
         )
     }
 
@@ -122,6 +139,7 @@ impl Classify for SourceError {
         match self {
             Self::NotFound(error)
             | Self::NoPlatform(error)
+            | Self::PlatformNotMirrored(error)
             | Self::NoVersionDocument(error)
             | Self::ProviderNotFound(error)
             | Self::PlatformNowhere(error)

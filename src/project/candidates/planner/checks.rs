@@ -2,21 +2,19 @@
 
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_packages::provider::MissingPlatformPolicy;
 
 use crate::candidates::choice::{Choice, Obstacle};
 use crate::candidates::dependency::Dependency;
 use crate::candidates::planner::root::{CheckedReleases, UpgradePlan};
 use crate::candidates::release::{Package, Release};
-use crate::candidates::sources::{PackagePolicy, missing_platform};
-use crate::lock::{LockOptions, LockedPlatforms};
+use crate::candidates::sources::{PackagePolicy, missing_platform, required_platforms};
+use crate::lock::LockedPlatforms;
 
 /// How many releases in a row may fail before the older ones are given up.
 const MAX_REJECTED: usize = 100;
 
 pub(super) struct ReleaseChecks<'c> {
     pub(super) locked_platforms: &'c LockedPlatforms<'c>,
-    pub(super) options: &'c LockOptions,
 }
 
 impl ReleaseChecks<'_> {
@@ -53,7 +51,7 @@ impl ReleaseChecks<'_> {
         Ok(checked)
     }
 
-    /// A requested or locked platform that `release` lacks.
+    /// A requested or locked platform that `release` loses.
     async fn platform(
         &self,
         plan: &UpgradePlan<'_>,
@@ -61,9 +59,9 @@ impl ReleaseChecks<'_> {
         release: &Release,
     ) -> Result<Option<Platform>, Diagnostic> {
         let Package::Provider(addr) = &dependency.package else { return Ok(None) };
-        if self.options.missing_platform == MissingPlatformPolicy::Skip {
-            return Ok(None);
-        }
+
+        let current = dependency.locked.as_ref().or(dependency.current.as_ref()).unwrap_or(release);
+        let mut platforms = required_platforms(plan.root, addr, current, release).await;
 
         // Finding the locked platforms may take downloads, so only do it if one may be gone.
         let old = dependency.releases.iter().find(|old| Some(*old) == dependency.locked.as_ref());
@@ -71,7 +69,6 @@ impl ReleaseChecks<'_> {
         let keeps_all =
             !old.is_empty() && old.iter().all(|platform| release.platforms().contains(platform));
 
-        let mut platforms = plan.root.platforms.clone();
         if !keeps_all && let Some(lock) = plan.provider_locks.get(addr) {
             platforms.extend(Box::pin(self.locked_platforms.find(plan.root, addr, lock)).await);
         }

@@ -172,7 +172,7 @@ impl<'r> Planner<'r> {
     /// Returns whether a chosen release was rejected.
     async fn check_releases(&mut self) -> bool {
         let options = &self.request.options;
-        let checks = ReleaseChecks { locked_platforms: &self.locked_platforms, options };
+        let checks = ReleaseChecks { locked_platforms: &self.locked_platforms };
 
         let mut pending = Vec::new();
         for (index, plan) in self.roots.iter().enumerate() {

@@ -177,13 +177,10 @@ fn missing_platform_is_reported_and_the_rest_is_written() {
     let fixture = Fixture::with_providers([net, dns]);
     fixture.root([("acme/net", ""), ("acme/dns", "")]);
 
-    let outcome = lock(&fixture, []).expect_code(12);
+    let outcome = lock(&fixture, []).expect_code(0);
 
-    assert!(
-        outcome
-            .stderr
-            .contains("cannot lock `registry.example.test/acme/dns` 2.0.0 for `darwin_arm64`")
-    );
+    let warning = format!("warning: `{HOST}/acme/dns` 2.0.0 is not published for `darwin_arm64`");
+    assert!(outcome.stderr.contains(&warning), "{outcome}");
     assert!(outcome.stdout.contains("locked 3 packages"), "{outcome}");
     let lock_file = fixture.lock_file().unwrap();
     assert!(lock_file.contains(&block(&fixture, "acme/net", "1.0.0", "")));
@@ -575,15 +572,33 @@ fn replaced_release_is_reported() {
 }
 
 #[test]
-fn platform_that_is_not_published_can_be_skipped() {
+fn commands_agree_on_which_missing_platforms_fail() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
-    let more = ["--platform", "plan9_arm"];
-    lock(&fixture, more).expect_code(12);
+    let expect = |command: &str, platforms: &[&str], code: i32| {
+        let line = format!("{command} --platform {}", platforms.join(","));
+        let outcome = fixture.cx.run(line.split(' ')).expect_code(code);
+        assert!(outcome.to_string().contains(platforms[0]), "{line}: {outcome}");
+    };
 
-    let outcome = lock(&fixture, [more[0], more[1], "--missing-platform", "skip"]).expect_code(0);
-    let text = "skipped registry.example.test/acme/net 1.0.0 (plan9_arm)";
-    assert!(outcome.stderr.contains(text), "{outcome}");
+    for (command, code) in [
+        ("lock", 12),
+        ("lock --check", 12),
+        ("verify --registry", 12),
+        ("mirror --root . --to mirror", 12),
+        ("mirror verify mirror --root .", 11),
+    ] {
+        expect(command, &[FOREIGN, LINUX], 0);
+        expect(command, &[FOREIGN], code);
+        expect(command, &["linux_amd46", LINUX], code);
+    }
+
+    for command in ["lock --mirror mirror", "mirror --root . --from mirror --to copy --dry-run"] {
+        expect(command, &[FOREIGN, LINUX], 0);
+        expect(command, &[MACOS, LINUX], 12);
+    }
+
+    expect("lock --like-tool", &[FOREIGN, LINUX], 12);
 }
 
 #[test]

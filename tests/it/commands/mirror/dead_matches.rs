@@ -119,7 +119,6 @@ fn match_is_stored_for_the_platforms_that_it_has() {
         assert_eq!(reasons(&outcome), ["big unpublished", "big unrunnable", "net unpublished"]);
         assert_eq!(outcome.result()["matches"]["skipped"], 0);
     }
-    fixture.mirror([ALL, other, "--missing-platform=error"]).expect_code(12);
 
     fixture.cx.write("provender.hcl", format!("module \"{HOST}/acme/*/*\" {{}}\n"));
     let verify = ["mirror", "verify", "--mirror=mirror", "--recursive", "--platform", LINUX, other];

@@ -129,7 +129,6 @@ fn options_that_cannot_be_obeyed_are_rejected() {
     for (source, option) in [
         ("copy --from mirror", "--latest=1"),
         ("copy --from mirror", "--min-age=7d"),
-        ("copy --from mirror", "--missing-platform=error"),
         ("copy --from mirror", "--var=a=b"),
         ("copy --from mirror", "--allow-env=A"),
         ("--lock a.hcl", "--latest=2"),

@@ -185,7 +185,6 @@ fn verify_accepts_matches_that_lack_a_version_or_a_platform() {
 
     let verify = "mirror verify mirror -r --platform linux_amd64,darwin_arm64";
     run(&fixture, verify).expect_code(0);
-    run(&fixture, &format!("{verify} --missing-platform error")).expect_code(11);
 }
 
 #[test]
@@ -218,7 +217,7 @@ fn pattern_fails_if_all_matches_lack_the_platform_or_the_release() {
     let fixture = registry();
 
     for (line, text) in [
-        ("mirror HOST/*/* --platform linux_amd46 --to mirror", "has the requested platforms"),
+        ("mirror HOST/*/* --platform plan9_arm --to mirror", "has the requested platforms"),
         ("mirror HOST/**@>=9 --to mirror", "no match of `HOST/**` has a suitable release"),
         ("mirror HOST/**@>=9 --to mirror --dry-run", "has a suitable release"),
         ("mirror HOST/*/*/*@>=9 HOST/other/* --to mirror", "no match of `HOST/*/*/*`"),

@@ -101,15 +101,7 @@ fn check_passes_if_a_locked_version_lacks_a_platform_that_may_be_skipped() {
     let fixture = Fixture::with_providers([net]);
     fixture.cx.write("lock.hcl", format!("provider \"{NET}\" {{\n  version = \"1.0.0\"\n}}\n"));
 
-    let run = |last| {
-        fixture.mirror([
-            "--lock=lock.hcl",
-            "--platform=aix_ppc64",
-            "--missing-platform=skip",
-            "--json",
-            last,
-        ])
-    };
+    let run = |last| fixture.mirror(["--lock=lock.hcl", "--platform=aix_ppc64", "--json", last]);
     for last in ["-j1", "--check"] {
         assert_eq!(reasons(run(last)), json!([["1.0.0", "unpublished"]]));
     }

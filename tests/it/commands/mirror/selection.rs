@@ -94,32 +94,9 @@ fn platform_all_selects_every_listed_platform() {
 }
 
 #[test]
-fn missing_platform_is_an_error_and_the_rest_is_mirrored() {
+fn unpublished_platform_is_skipped() {
     let fixture = with_missing_platforms();
-    let outcome = fixture.mirror(["-j1", "--platform", FOREIGN, "--latest", "2", NET]);
-    assert_snapshot!(outcome, @"
-    code: 12
-    --- stdout
-    mirrored 3 packages (4.1 KiB), 1 failure
-    --- stderr
-    + registry.example.test/acme/net 1.0.0 (aix_ppc64, linux_amd64)
-    + registry.example.test/acme/net 1.1.0
-    error: cannot mirror `registry.example.test/acme/net` 1.1.0 for `aix_ppc64`
-      caused by: `registry.example.test/acme/net` 1.1.0 is not published for `aix_ppc64`
-
-    hint: 1.1.0 is published for: linux_amd64
-    hint: the newest version listed for `aix_ppc64` is 1.0.0
-    ");
-    assert_eq!(
-        mirrored_packages(&fixture),
-        ["1.0.0_aix_ppc64", "1.0.0_linux_amd64", "1.1.0_linux_amd64"]
-    );
-}
-
-#[test]
-fn missing_platform_can_be_skipped() {
-    let fixture = with_missing_platforms();
-    let skip = ["-j1", "--missing-platform", "skip", "--platform", FOREIGN, NET];
+    let skip = ["-j1", "--platform", FOREIGN, NET];
     assert_snapshot!(fixture.mirror(skip), @"
     code: 0
     --- stdout
@@ -150,21 +127,9 @@ fn platform_that_is_listed_but_not_published_is_missing_too() {
         .version("1.0.0")
         .unpublished(FOREIGN);
     let fixture = Fixture::with_providers([net]);
-    let outcome = fixture.mirror(["-j1", "--platform", FOREIGN, NET]);
-    assert_snapshot!(outcome, @"
-    code: 12
-    --- stdout
-    mirrored 1 package (1.3 KiB), 1 failure
-    --- stderr
-    + registry.example.test/acme/net 1.0.0
-    error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `aix_ppc64`
-      caused by: `registry.example.test/acme/net` 1.0.0 is not published for `aix_ppc64`
 
-    hint: 1.0.0 is published for: linux_amd64
-    ");
-
-    let skip = ["--missing-platform", "skip", "--platform", FOREIGN, NET];
-    fixture.mirror(skip).expect_code(0);
+    let outcome = fixture.mirror(["--platform", FOREIGN, NET]).expect_code(0);
+    assert!(outcome.stdout.contains("1.0.0 for aix_ppc64 is not published"), "{outcome}");
 }
 
 #[test]
@@ -295,7 +260,7 @@ fn platforms_of_the_mirror_are_the_default() {
 
     let outcome = fixture.run(["mirror", "--to", "mirror", "registry.example.test/acme/odd"]);
     let outcome = outcome.expect_code(12);
-    assert!(outcome.stderr.contains("is not published for any platform"), "{outcome}");
+    assert!(outcome.stderr.contains("is published for: plan9_386"), "{outcome}");
 }
 
 #[test]

@@ -49,7 +49,20 @@ fn release_without_a_locked_platform_is_held_back() {
     held back: acme/net 1.2.0 it is not published for `darwin_arm64`
     ");
 
-    upgrade(&fixture, &["--missing-platform", "skip"]).expect_code(0);
+    fixture.root([("acme/net", "~> 1.1")]);
+    fixture
+        .run(["lock", "--upgrade", &format!("{HOST}/acme/net"), "--platform", LINUX])
+        .expect_code(0);
+    assert!(is_locked(&fixture, ".", "1.2.0"));
+}
+
+#[test]
+fn platform_that_the_locked_release_lacks_too_holds_nothing_back() {
+    let fixture = Fixture::with_providers([net()]);
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+
+    fixture.run(["upgrade", "--platform", "linux_amd64,plan9_arm"]).expect_code(0);
     assert!(is_locked(&fixture, ".", "1.2.0"));
 }
 
