@@ -140,14 +140,13 @@ async fn fetch_locked_releases<'l>(
         .collect::<Vec<_>>()
         .await;
 
-    let mut releases = BTreeMap::new();
+    let mut releases = BTreeMap::<_, LockedRelease<'l>>::new();
     let mut unpublished = Vec::new();
     for (response, id, locks) in responses {
         match response {
             Ok(Some(meta)) => {
                 if record_published(results, &meta, &locks, fetcher) {
-                    let new = LockedRelease { requested: Vec::new(), locks };
-                    releases.entry((id.addr, id.version)).or_insert(new).requested.push(meta);
+                    releases.entry((id.addr, id.version)).or_default().add(meta, locks);
                 }
             }
             Ok(None) => record_unlisted(results, &id, &locks),

@@ -1,7 +1,9 @@
 //! Finds the published package that each locked hash of a provider version belongs to (promise 3).
 
+use std::collections::BTreeMap;
+
 use provender_configuration::lockfile::ProviderLock;
-use provender_foundation::address::PackageId;
+use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_packages::provider::{PackageError, PackageMeta, ProviderFetcher, WorkerSlot};
@@ -13,15 +15,30 @@ use crate::verify::lock_file::{ParsedLockFile, format_hashes};
 use crate::verify::lock_file_set::PackageLocks;
 
 /// A provider version and its locks.
+#[derive(Default)]
 pub(crate) struct LockedRelease<'l> {
     /// The packages for the platforms that have to be locked.
-    pub(crate) requested: Vec<PackageMeta>,
-    pub(crate) locks: PackageLocks<'l>,
+    requested: Vec<PackageMeta>,
+    locks: PackageLocks<'l>,
+    /// The locks that need each platform. Project files can name different platforms.
+    locks_by_platform: BTreeMap<Platform, PackageLocks<'l>>,
 }
 
-impl LockedRelease<'_> {
+impl<'l> LockedRelease<'l> {
+    /// Adds a package, and the locks that have to cover it.
+    pub(crate) fn add(&mut self, meta: PackageMeta, locks: PackageLocks<'l>) {
+        for &(file, lock) in &locks {
+            if !self.is_locked_in(file) {
+                self.locks.push((file, lock));
+            }
+        }
+
+        self.locks_by_platform.insert(meta.id.platform.clone(), locks);
+        self.requested.push(meta);
+    }
+
     pub(crate) fn is_locked_in(&self, file: &ParsedLockFile) -> bool {
-        self.locks.iter().any(|(other, _)| other.location.path == file.location.path)
+        self.locks.iter().any(|(other, _)| std::ptr::eq(*other, file))
     }
 
     /// Returns the problems of the locks, or the errors that prevented a conclusive check.
@@ -92,7 +109,11 @@ impl LockedRelease<'_> {
     /// The requested packages that have no known hash in `lock`.
     fn unlocked(&self, owners: &HashOwners, lock: &ProviderLock) -> Vec<&PackageId> {
         let locked = owners.platforms(&lock.hashes);
-        let requested = self.requested.iter().map(|meta| &meta.id);
+        let is_needed = |id: &&PackageId| {
+            self.locks_by_platform[&id.platform].iter().any(|(_, other)| std::ptr::eq(*other, lock))
+        };
+
+        let requested = self.requested.iter().map(|meta| &meta.id).filter(is_needed);
         requested.filter(|id| !locked.contains(&id.platform)).collect()
     }
 

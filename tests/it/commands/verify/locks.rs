@@ -268,6 +268,25 @@ fn withdrawn_and_replaced_releases_are_found() {
 }
 
 #[test]
+fn lock_files_with_different_platforms_are_all_checked() {
+    let fixture = Fixture::standard();
+    for (root, platform) in [("a", "darwin_arm64"), ("b", LINUX)] {
+        fixture.root_in(root, [("acme/net", "1.0.0")]);
+        fixture
+            .cx
+            .write(&format!("{root}/provender.hcl"), format!("platforms = [\"{platform}\"]\n"));
+    }
+    fixture.run(["lock", "--recursive"]).expect_code(0);
+
+    let h1 = |version| fixture.registry.h1("acme/net", version, LINUX);
+    let path = "b/.terraform.lock.hcl";
+    fixture.cx.write(path, fixture.cx.read(path).replace(&h1("1.0.0"), &h1("1.1.0")));
+
+    let outcome = fixture.run(["verify", "--registry", "--recursive", "--json"]).expect_code(10);
+    assert!(outcome.stdout.contains("unpublished-hash"), "{outcome}");
+}
+
+#[test]
 fn unlisted_version_counts_as_withdrawn() {
     let fixture = locked_and_mirrored(net());
     let others = serde_json::json!({ "versions": [{ "version": "9.9.9" }] });
