@@ -6,6 +6,8 @@
 
 use std::fmt;
 
+use url::form_urlencoded;
+
 use crate::secret::known::redact_known_secrets;
 
 /// Query keys whose values are not secret. Module locks have these values, so a new key makes the
@@ -283,10 +285,13 @@ fn userinfo_end(rest: &str) -> Option<usize> {
     let authority = &rest[..rest.find(AUTHORITY_ENDS).unwrap_or(rest.len())];
     let inner = authority.rfind('@');
     let host = inner.map_or(authority, |at| &authority[at + 1..]);
-    let last = rest.rfind('@');
     if !is_host(host) {
-        return last.or(Some(rest.len()));
+        return rest.rfind('@').or(Some(rest.len()));
     }
+
+    // The `@` of a git ref such as `ana@example.com/fix` ends no login.
+    let ref_start = rest.find("?ref=").or_else(|| rest.find("&ref="));
+    let last = rest[..ref_start.unwrap_or(rest.len())].rfind('@');
 
     // Half of a token also looks like a host, unless the real host follows.
     let may_be_token = inner.is_some() || !(host.is_empty() || is_definitely_host(host));
@@ -363,6 +368,7 @@ fn redact_query(address: &str, dropped_keys: &[&str]) -> String {
 
 fn redact_pair(pair: &str, public_keys: &[&str]) -> String {
     match pair.split_once('=') {
+        Some((key, _)) if public_keys.contains(&key) && is_git_ref(pair) => pair.to_owned(),
         Some((key, value)) if public_keys.contains(&key) => {
             // The value may hold an encoded login or another query.
             let upper = value.to_ascii_uppercase();
@@ -383,6 +389,17 @@ fn redact_pair(pair: &str, public_keys: &[&str]) -> String {
         None if public_keys.contains(&pair) => pair.to_owned(),
         None => "***".to_owned(),
     }
+}
+
+/// Whether the pair is `ref=NAME` and nothing more. No ref has `:`, `?` or a space
+/// (git-check-ref-format(1)), so such a value may be a URL, or a query with a mistyped separator.
+fn is_git_ref(pair: &str) -> bool {
+    form_urlencoded::parse(pair.as_bytes()).all(|(key, name)| {
+        let has_another_pair = name.split([';', '&', '#']).skip(1).any(is_pair);
+        let is_invalid = name.contains([':', '?']) || name.contains(char::is_whitespace);
+
+        key == "ref" && !has_another_pair && !is_invalid
+    })
 }
 
 /// Whether the text looks like the name of a value, and not like a part of a token.
@@ -427,6 +444,9 @@ mod tests {
             ("https://h/a.zip?hunter2==", "https://h/a.zip?***"),
             ("https://h/a?checksum=file:https%3A%2F%2Fh%3Fsig%3Dx", "https://h/a?checksum=***"),
             ("https://h/a?archive=zip;sig=x", "https://h/a?archive=***"),
+            ("https://h/a?ref=v1;sig=x", "https://h/a?ref=***"),
+            ("https://h/a?ref=v1%3Fsshkey%3Dx", "https://h/a?ref=***"),
+            ("https://to/ken@h.com/a?ref=a@1", "https://***@h.com/a?ref=a@1"),
             ("https://h/a;jsessionid=x", "https://h/a;jsessionid=***"),
             ("example.com/a?ref=v1&sshkey=x", "example.com/a?ref=v1&sshkey=***"),
             ("https://h/a?aHVudGVy1Mg=.x&ab=%3D.x", "https://h/a?***&***"),
@@ -499,6 +519,9 @@ mod tests {
             "https://example.com/bob@example.com/x",
             "example.com:8443/acme/net@1.0.0",
             "git@github.com:org/repo?ref=net@v1",
+            "git::ssh://git@h.com/a.git?ref=%40acme%2Fvpc%401.0.0",
+            "git::ssh://git@h.com/a.git?depth=1&ref=ana@example.com/fix",
+            "git::https://h.com/a.git?ref=env=prod",
             "registry.example.com/x:1.0@sha256:12",
             "file:///home/a@example.com/x",
             "error: at main.tf:12, `a@b`",

@@ -63,6 +63,7 @@ mod tests {
             ("https://h/a?at=refs%2Ftags%2Fv1", "https://h/a?at=refs%2Ftags%2Fv1"),
             ("https://h/a.zip?build=7&token=x", "https://h/a.zip?build=***&token=***"),
             ("git::https://u:p@h/a.git?ref=v1", "git::https://h/a.git?ref=v1"),
+            ("git::https://u:p@h/a?ref=%40a%2Fb%401", "git::https://h/a?ref=%40a%2Fb%401"),
             ("git::ssh://me@h/a.git?sshkey=AA==&ref=v1", "git::ssh://me@h/a.git?ref=v1"),
             ("s3::https://h/a?aws_access_key_id=i&aws_access_key_secret=s", "s3::https://h/a"),
             ("https://h/a?sshkey=x?ref=secret", "https://h/a?ref=***"),
