@@ -10,6 +10,7 @@ use url::Url;
 use provender_foundation::diagnostic::{ExitCode, Hint, hint};
 use provender_foundation::secret::register_path_tokens;
 
+use crate::commands::has_hcp_token;
 use crate::compatibility::compat_hint;
 use crate::definition::{Cli, innermost_command};
 use crate::help::command_with_help;
@@ -38,7 +39,13 @@ pub(super) fn report_usage(args: &[OsString], error: clap::Error) -> process::Ex
     urls.filter(Url::has_host).for_each(|url| register_path_tokens(&url));
 
     let format = requested_format(args);
-    if command == "login" && may_repeat_token(args, &error) {
+    if has_hcp_token(&error.to_string()) {
+        let failure = ExitCode::Usage
+            .error("an argument looks like a token; tokens are read from standard input")
+            .hint("to store it, run `provender login HOST --token-stdin < FILE`");
+        return finish(&plain_printer(format), &command, Err(failure));
+    }
+    if matches!(command.as_str(), "login" | "auth login") && may_repeat_token(args, &error) {
         let failure = ExitCode::Usage
             .error("`login` takes one host name, and reads a token only from standard input")
             .hint("run `provender login HOST --token-stdin < FILE`");

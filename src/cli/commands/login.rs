@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use clap::Args;
 
-use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::address::{Hostname, Tool};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_protocols::login::{BrowserMode, LoginOutcome, LoginRequest, TokenSource, log_in};
 use provender_settings::parse_duration;
 
@@ -15,9 +15,10 @@ use crate::session::Session;
 
 #[derive(Debug, Args)]
 pub(crate) struct LoginArgs {
-    /// Host to log in to, e.g. `app.terraform.io` or `registry.example.com:8443`
+    /// Host to log in to, e.g. `registry.example.com:8443` [default: `app.terraform.io` if the
+    /// tool is Terraform]
     #[arg(value_name = "HOST", value_parser = parse_host)]
-    pub(crate) host: Hostname,
+    pub(crate) host: Option<Hostname>,
 
     /// Print the login URL instead of opening a browser
     ///
@@ -26,8 +27,9 @@ pub(crate) struct LoginArgs {
     #[arg(long)]
     pub(crate) no_browser: bool,
 
-    /// Read a token from the first line of standard input
+    /// Read a token from the first line of standard input; needs HOST
     #[arg(long, alias = "with-token", conflicts_with_all = ["no_browser", "timeout"])]
+    #[arg(requires = "host")]
     pub(crate) token_stdin: bool,
 
     /// How long to wait for the browser, e.g. `90s`
@@ -37,7 +39,27 @@ pub(crate) struct LoginArgs {
 }
 
 pub(crate) fn parse_host(text: &str) -> Result<Hostname, String> {
+    // Such a token is a valid host name, so it would be printed and sent to a DNS server.
+    if has_hcp_token(text) {
+        return Err("expected a host name, not a token".to_owned());
+    }
+
     text.parse().map_err(|error: provender_foundation::address::HostnameError| error.to_string())
+}
+
+/// Whether the text contains a token of HCP Terraform or Terraform Enterprise.
+pub(crate) fn has_hcp_token(text: &str) -> bool {
+    text.to_ascii_lowercase().contains(".atlasv1.")
+}
+
+/// The host that the tool's own `login` uses if none is named. `tofu login` has none.
+fn default_host(tool: Tool) -> Result<Hostname, Diagnostic> {
+    match tool {
+        Tool::Terraform => Ok("app.terraform.io".parse::<Hostname>()?),
+        Tool::Tofu => Err(ExitCode::Usage
+            .error("`login` needs a host, because OpenTofu has no default one")
+            .hint("run `provender login HOST`")),
+    }
 }
 
 fn parse_timeout(text: &str) -> Result<Duration, String> {
@@ -52,6 +74,12 @@ fn parse_timeout(text: &str) -> Result<Duration, String> {
 
 impl LoginArgs {
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<LoginOutcome, Diagnostic> {
+        let auth = session.auth_session()?;
+        let host = match &self.host {
+            Some(host) => host.clone(),
+            None => default_host(auth.tool)?,
+        };
+
         let token_source = if self.token_stdin {
             TokenSource::StandardInput
         } else {
@@ -60,9 +88,9 @@ impl LoginArgs {
                 timeout: self.timeout,
             }
         };
-        let request = LoginRequest { host: self.host.clone(), token_source };
+        let request = LoginRequest { host, token_source };
 
         let dialog = Arc::new(TerminalDialog::new(session.printer.clone()));
-        log_in(&session.auth_session()?, &request, dialog).await
+        log_in(&auth, &request, dialog).await
     }
 }

@@ -32,7 +32,7 @@ pub(crate) use explain::ExplainArgs;
 pub(crate) use install::InstallArgs;
 pub(crate) use list::ListArgs;
 pub(crate) use lock::LockArgs;
-pub(crate) use login::LoginArgs;
+pub(crate) use login::{LoginArgs, has_hcp_token};
 pub(crate) use logout::LogoutArgs;
 pub(crate) use man::ManArgs;
 pub use man::{man_pages, visible_subcommands};

@@ -226,7 +226,7 @@ fn wrong_commands_are_found() {
         "Run `provender prune`.",
         "Run `provender install\n--to DIR`.",
         "Run `provender install --mirror`.",
-        "```sh\nprovender login\n```",
+        "```sh\nprovender logout\n```",
         "```sh\nA=b provender lock \\\n  --fix # comment\n```",
         "```sh\nprovender lock && sudo provender instal\n```",
         "```sh\nprovender install 'a/b@~> 1' --yes\n```",

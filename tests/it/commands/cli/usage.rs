@@ -194,6 +194,9 @@ fn token_among_the_arguments_of_login_is_not_repeated() {
         "login h.test -token-stdin=s3cret",
         "login --with-token s3cret/+",
         "login h.test s3cret",
+        "login a.atlasv1.s3cret",
+        "auth login a.atlasv1.s3cret --token-stdin --json",
+        "logout a.atlasv1.s3cret",
     ] {
         let output = fixture.cx.run(line.split(' ')).expect_code(2).to_string();
         assert!(output.contains("standard input") && !output.contains("s3cret"), "{output}");

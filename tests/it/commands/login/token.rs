@@ -33,6 +33,20 @@ fn with_account(fixture: &LoginFixture) {
 }
 
 #[test]
+fn only_the_interactive_login_of_terraform_has_a_default_host() {
+    let fixture = LoginFixture::new();
+
+    for (arguments, reason) in [
+        (["login", "--tool=terraform", "--offline"], "app.terraform.io"),
+        (["login", "--tool=tofu", "--offline"], "needs a host"),
+        (["login", "--tool=terraform", "--token-stdin"], "<HOST>"),
+    ] {
+        let outcome = fixture.run(arguments).expect_code(2);
+        assert!(outcome.stderr.contains(reason), "{outcome}");
+    }
+}
+
+#[test]
 fn with_token_reads_standard_input() {
     let fixture = LoginFixture::new();
     send_input(&fixture, &["--with-token"], TOKEN).expect_code(0);
