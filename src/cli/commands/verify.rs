@@ -24,8 +24,9 @@ pub(crate) struct VerifyArgs {
     ///
     /// Compares the lock file with the registries, and the module lock with the sources of its
     /// modules. Trusts nothing in the checkout, and downloads packages to compute their hashes.
-    /// Module sources use `TF_VAR_*` only with `--allow-env`.
-    #[arg(long, conflicts_with = "mirror")]
+    /// Module sources use `TF_VAR_*` only with `--allow-env`. With `--mirror`, that mirror replaces
+    /// the registries and sources. A mirror in `PROVENDER_MIRROR` or the project file is ignored.
+    #[arg(long)]
     pub(crate) registry: bool,
 
     /// Which root modules to find
@@ -86,10 +87,7 @@ impl VerifyArgs {
             return Err(ExitCode::Usage
                 .error("`--lock` works only with `--registry`")
                 .hint("to check installed packages, use `--root DIR` instead of `--lock`")
-                .hint(hint!(
-                    "to compare it with a mirror, run ",
-                    ["mirror", "verify", "--mirror", "DIR", "--lock", "FILE"]
-                )));
+                .hint("to compare it with a mirror, add `--registry --mirror LOCATION`"));
         }
 
         if self.expiry.expired_keys.is_some() && !self.fix {

@@ -92,6 +92,10 @@ impl Purpose<'_> {
             };
             Ok(mirror.map_or(default, |mirror| SourceKind::Mirror(mirror, AcceptedLayouts::Any)))
         };
+        let named_mirror_or_registries = |layouts| match from.and_then(SourceOption::mirror) {
+            Some(mirror) => SourceKind::Mirror(mirror.clone(), layouts),
+            None => SourceKind::Registries,
+        };
 
         Ok(match self {
             Self::Resolve if from == Some(&SourceOption::NoMirror) => SourceKind::Registries,
@@ -104,18 +108,16 @@ impl Purpose<'_> {
             Self::InstallFromPluginDirs => SourceKind::InstallationMethods,
             Self::LockLikeTool => mirror_or(SourceKind::Registries)?,
             Self::LockFromOci(template) => SourceKind::OciMirror(template.clone()),
-            Self::VerifyRegistry | Self::PublishOnRequest | Self::PublishOpenly => {
-                SourceKind::Registries
-            }
+            // A pull request can change the configured mirror, but not the command line.
+            Self::VerifyRegistry => named_mirror_or_registries(AcceptedLayouts::Any),
+            Self::PublishOnRequest | Self::PublishOpenly => SourceKind::Registries,
             Self::VerifyMirror(MirrorLocation::Http(url)) => SourceKind::NetworkMirror(url.clone()),
             Self::VerifyMirror(mirror) => SourceKind::Mirror(mirror.clone(), AcceptedLayouts::Any),
 
             // The configured mirror and the installation methods may lead to the destination.
-            Self::Publish { .. } | Self::Repair { .. } => match from.and_then(SourceOption::mirror)
-            {
-                Some(mirror) => SourceKind::Mirror(mirror.clone(), AcceptedLayouts::Archives),
-                None => SourceKind::Registries,
-            },
+            Self::Publish { .. } | Self::Repair { .. } => {
+                named_mirror_or_registries(AcceptedLayouts::Archives)
+            }
         })
     }
 
@@ -203,7 +205,7 @@ mod tests {
             (Purpose::InstallInto(Path::new("dir")), "others configured error from others"),
             (Purpose::InstallFromPluginDirs, "methods methods methods methods methods"),
             (Purpose::LockLikeTool, "registry configured error from registry"),
-            (Purpose::VerifyRegistry, "registry registry registry registry registry"),
+            (Purpose::VerifyRegistry, "registry registry registry from registry"),
             (Purpose::VerifyMirror(&named), "named named named named named"),
             (Purpose::Publish { keys: None }, "registry registry registry from registry"),
             (Purpose::PublishOnRequest, "registry registry registry registry registry"),

@@ -136,8 +136,8 @@ impl FindingKind {
                 .with_hint(|| hint!("ask the publisher to renew the key, or accept the expired one with `--expired-keys warn`")),
             Self::UnpublishedHash => KindSpec::new("unpublished-hash", ExitCode::Verification, "a lock file has a hash that is malformed, or is not published because the release was replaced")
                 .with_hint(|| hint!("look for the commit that added the hash, and remove it from the lock file if it was forged; otherwise ask the publisher whether the release was replaced")),
-            Self::UncheckedHash => KindSpec::new("unchecked-hash", ExitCode::Verification, "a locked hash cannot be checked, because it may belong to a platform that the server lacks")
-                .with_hint(|| hint!("if the server has a mirror, add the platform with ", ["mirror", "ADDRESS@VERSION", "--platform", "OS_ARCH", "--to", "MIRROR"]).or(hint!("run the check against the origin registry"))),
+            Self::UncheckedHash => KindSpec::new("unchecked-hash", ExitCode::Verification, "a locked hash cannot be checked, because it may belong to a platform that the mirror lacks")
+                .with_hint(|| hint!("add a missing platform to the mirror with ", ["mirror", "ADDRESS@VERSION", "--platform", "OS_ARCH", "--to", "MIRROR"]).or(hint!("run the check against the origin registry"))),
             Self::WrongIndex => KindSpec::new("wrong-index", ExitCode::Verification, "an index, or another document for clients, is missing or does not match the catalog")
                 .fixable(),
             Self::NotPublished => KindSpec::new("not-published", ExitCode::NotFound, "the registry does not have the version, or not for any of the platforms")

@@ -47,7 +47,7 @@ pub(crate) struct VerifyPublishedRequest<'s> {
 /// The lock files of one tool, and the registries as that tool sees them.
 pub(crate) struct PublishedProviders<'s> {
     pub(crate) source: &'s dyn PackageSource,
-    /// `None` under `--offline`.
+    /// `None` under `--offline` and `--mirror`.
     pub(crate) discovery: Option<&'s DiscoveryClient>,
     pub(crate) fetcher: ProviderFetcher<'s>,
     pub(crate) request: VerifyLocksRequest,
@@ -236,7 +236,7 @@ fn record_unlisted(results: &mut VerifyResults, id: &PackageId, locks: &PackageL
     let to_finding = |lock: &ParsedLockFile| {
         let subject = FindingSubject::version(&id.addr, &id.version);
         let finding = Finding::new(FindingKind::NotPublished, subject);
-        lock.label(finding.because("the registry no longer lists it"))
+        lock.label(finding.because("the registry or mirror does not list it"))
     };
     results.findings.extend(locks.iter().map(|(lock, _)| to_finding(lock)));
     results.checked.insert(id.clone(), CheckedDetails::default());

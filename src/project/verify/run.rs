@@ -8,7 +8,7 @@ use std::thread;
 use provender_configuration::{ToolChoice, find_backend_host, find_declared_backend_host};
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_packages::context::{Purpose, RunContext};
+use provender_packages::context::{MirrorLocation, Purpose, RunContext};
 use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport};
 use provender_protocols::registry::ModuleRegistryClient;
 
@@ -27,8 +27,8 @@ use crate::verify::targets::{PublishedTargets, VerifyRoot, named_roots};
 pub enum VerifyTarget<'a> {
     /// The packages in the data directories. `fix` reinstalls those with problems.
     Installed { platforms: BTreeSet<Platform>, fix: bool },
-    /// The packages in registries and other sources. Any `lock_files` replace those of the run's
-    /// root modules.
+    /// The packages in registries and other sources, or in the mirror of `--mirror`. Any
+    /// `lock_files` replace those of the run's root modules.
     Published { lock_files: &'a [PathBuf] },
 }
 
@@ -123,6 +123,15 @@ async fn check_published(
     let reporter = context.reporter();
     let cache = context.writable_cache();
 
+    let mirror = context.settings.source_mirror();
+    if let Some(location @ MirrorLocation::Dir(dir)) = mirror
+        && context.settings.checkout.contains(dir)
+    {
+        tracing::warn!(
+            "the mirror `{location}` is in the checkout, so a pull request could add its own packages to it"
+        );
+    }
+
     let lock_dirs = locks.iter().filter_map(|lock| Some((lock.path.parent()?, lock.tool)));
     let root_dirs = roots.iter().map(|(_, root)| (root.dir.as_path(), root.tool));
     let has_saved_host = lock_dirs.chain(root_dirs).any(|(dir, tool)| {
@@ -149,9 +158,10 @@ async fn check_published(
 
     let mut providers = Vec::new();
     for (locks, clients) in &clients {
+        let registry = clients.modules.registry.as_ref().filter(|_| mirror.is_none());
         providers.push(PublishedProviders {
             source: &*clients.source,
-            discovery: clients.modules.registry.as_ref().map(ModuleRegistryClient::discovery),
+            discovery: registry.map(ModuleRegistryClient::discovery),
             fetcher: clients.fetcher(&*reporter, cache.as_ref()),
             request: locks_request(context, locks, context.settings.jobs)?,
         });
@@ -176,9 +186,9 @@ async fn check_published(
     }
 
     let is_unreachable = report.errors().iter().any(|error| error.exit_code() == ExitCode::Remote);
-    if is_unreachable && context.installs_from_mirror() {
+    if is_unreachable && mirror.is_none() && context.installs_from_mirror() {
         context.note(
-            "note: `--registry` ignores the mirror on purpose; behind an air gap, run `provender mirror verify --recursive` instead",
+            "note: `--registry` ignores a configured mirror; to trust that mirror instead of the registries, pass `--mirror LOCATION`",
         );
     }
 

@@ -190,6 +190,6 @@ fn verify_without_a_registry_says_that_it_ignores_the_mirror() {
     fixture.cx.env("PROVENDER_MIRROR", "mirror");
     fixture.registry.route(&paths::versions("acme/net"), Reply::status(400));
 
-    assert_refused(&fixture, "verify --registry -r", 13, "`provender mirror verify --recursive`");
-    run(&fixture, "mirror verify --recursive").expect_code(0);
+    assert_refused(&fixture, "verify --registry -r", 13, "pass `--mirror LOCATION`");
+    run(&fixture, "verify --registry -r --mirror mirror").expect_code(0);
 }

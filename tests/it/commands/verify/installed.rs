@@ -462,7 +462,6 @@ fn missing_lock_file_is_an_error() {
     assert_eq!(code(&["verify", "--lock", "x", "--registry"]), 1);
     assert_eq!(code(&["mirror", "verify", "--mirror", "x"]), 1);
     assert_eq!(code(&["mirror", "verify", "--mirror", "https://x.example/"]), 2);
-    assert_eq!(code(&["verify", "--registry", "--mirror", "x"]), 2);
 }
 
 #[test]

@@ -402,6 +402,34 @@ fn hash_of_a_platform_that_the_server_lacks_is_unchecked() {
 }
 
 #[test]
+fn named_mirror_replaces_the_registry_whether_signed_or_not() {
+    let fixture = Fixture::with_providers([net().platforms([LINUX])]);
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.mirror([NET]).expect_code(0);
+
+    let name = format!("terraform-provider-net_1.0.0_{LINUX}.zip");
+    let unsigned = fixture.cx.work_dir().join("unsigned").join(NET);
+    fs::create_dir_all(&unsigned).unwrap();
+    fs::copy(fixture.mirrored("net").join(&name), unsigned.join(&name)).unwrap();
+    fixture.registry.clear_requests();
+
+    let forged = format!("hashes = [\n    \"h1:{}A=\",", "+".repeat(42));
+    for (mirror, problem) in [("mirror", "unpublished-hash"), ("unsigned", "unchecked-hash")] {
+        let check = ["verify", "--registry", "--json", "--platform", LINUX, "--mirror", mirror];
+        fixture.run(["lock", "--platform", LINUX, "--mirror", mirror]).expect_code(0);
+        fixture.run(check).expect_code(0);
+
+        edit_lock(&fixture, |text| text.replace("hashes = [", &forged));
+        let outcome = fixture.run(check).expect_code(10);
+        assert_eq!(problems(&outcome), [format!("{problem} 1.0.0 -")]);
+
+        fs::remove_file(fixture.cx.work_dir().join(LOCK)).unwrap();
+    }
+
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+}
+
+#[test]
 fn hashes_that_no_tool_would_write_are_found() {
     let fixture = locked_and_mirrored(net());
     edit_lock(&fixture, |text| text.replacen("  ]", "    \"h1:short\",\n  ]", 1));
