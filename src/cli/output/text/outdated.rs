@@ -50,7 +50,7 @@ impl OutdatedTable {
 
         let mut sentences = deprecation_lines(&report.rows);
         sentences.extend(held_back_lines(&report.rows));
-        sentences.push(summary_line(&report.rows));
+        sentences.extend(summary_lines(&report.rows));
         sentences.extend(unchecked_lines(&report.rows, report.unknown_sources));
         for sentence in sentences {
             text.extend(message_lines("", &sentence, stdout_width()));
@@ -64,8 +64,7 @@ impl OutdatedTable {
             row.current.as_ref().is_some_and(|release| release.version.is_prerelease());
 
         self.shows_all
-            || row.can_upgrade()
-            || row.is_behind
+            || is_outdated(row)
             || row.has_new_major()
             || row.held_back.is_some()
             || row.deprecation.is_some()
@@ -101,6 +100,11 @@ impl OutdatedTable {
 
         table.render()
     }
+}
+
+/// Whether `upgrade` or `lock --upgrade` selects another version.
+fn is_outdated(row: &Candidates) -> bool {
+    row.can_upgrade() || row.is_behind
 }
 
 fn newest_cell(row: &Candidates) -> String {
@@ -169,15 +173,16 @@ pub(super) fn held_back_lines(rows: &[Candidates]) -> Vec<String> {
     lines
 }
 
-/// Counts packages, however many root modules and calls use them.
-fn summary_line(rows: &[Candidates]) -> String {
+/// Counts packages, however many root modules and calls use them. The packages that can be
+/// upgraded within the constraints are those that fail `--check`.
+fn summary_lines(rows: &[Candidates]) -> Vec<String> {
     let count = |rows: &[&Candidates], is_counted: fn(&Candidates) -> bool| {
         let counted = rows.iter().filter(|row| is_counted(row));
         counted.map(|row| row.package.to_string()).collect::<BTreeSet<_>>().len()
     };
     let part = |rows: &[&Candidates], noun| {
         let total = pluralize(count(rows, |_| true), noun);
-        format!("{} of {total}", count(rows, Candidates::can_upgrade))
+        format!("{} of {total}", count(rows, is_outdated))
     };
 
     let checked: Vec<_> = rows.iter().filter(|row| row.unchecked.is_none()).collect();
@@ -192,12 +197,18 @@ fn summary_line(rows: &[Candidates]) -> String {
         parts.push(part(&modules, "module"));
     }
 
-    let majors = match count(&checked, Candidates::has_new_major) {
+    let allowed = match count(&checked, is_outdated) {
         0 => String::new(),
-        1 => "; 1 has a version that needs `--major`".to_owned(),
-        majors => format!("; {majors} have versions that need `--major`"),
+        _ => format!(", {} within the constraints", count(&checked, |row| row.is_behind)),
     };
-    format!("{} can be upgraded{majors}", parts.join(" and "))
+    let mut lines = vec![format!("{} can be upgraded{allowed}", parts.join(" and "))];
+
+    match count(&checked, Candidates::has_new_major) {
+        0 => {}
+        1 => lines.push("1 has a version that needs `--major`".to_owned()),
+        majors => lines.push(format!("{majors} have versions that need `--major`")),
+    }
+    lines
 }
 
 /// Counts the module calls that are not compared with anything, by reason.

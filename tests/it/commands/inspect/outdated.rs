@@ -32,7 +32,8 @@ fn all_lists_every_required_provider_in_one_table() {
     address                         current    allowed    compatible  newest
     registry.example.test/acme/dns  0.9.0-rc1  0.9.0-rc1  0.9.0-rc1   0.9.0-rc1 (prerelease)
     registry.example.test/acme/net  1.0.0      1.1.0      1.1.0       2.0.0, 2.1.0-beta1 (prerelease)
-    1 of 2 providers can be upgraded; 1 has a version that needs --major
+    1 of 2 providers can be upgraded, 1 within the constraints
+    1 has a version that needs --major
     --- stderr
     ");
 
@@ -55,7 +56,8 @@ fn providers_that_are_up_to_date_are_left_out_and_root_modules_counted() {
     address                         current  allowed  compatible  newest                           roots
     registry.example.test/acme/net  1.0.0    1.1.0    1.1.0       2.0.0, 2.1.0-beta1 (prerelease)  2
     registry.example.test/acme/net  1.1.0    1.1.0    1.1.0       2.0.0, 2.1.0-beta1 (prerelease)  1
-    1 of 2 providers can be upgraded; 1 has a version that needs --major
+    1 of 2 providers can be upgraded, 1 within the constraints
+    1 has a version that needs --major
     --- stderr
     ");
 }
@@ -69,7 +71,8 @@ fn new_major_version_does_not_hide_the_minor_upgrade_of_a_pin() {
     assert_snapshot!(fixture.run(["outdated"]).expect_code(0).stdout, @"
     address                         current  allowed  compatible  newest
     registry.example.test/acme/net  1.0.0    1.0.0    1.1.0       2.0.0, 2.1.0-beta1 (prerelease)
-    1 of 1 provider can be upgraded; 1 has a version that needs --major
+    1 of 1 provider can be upgraded, 0 within the constraints
+    1 has a version that needs --major
     ");
 }
 
@@ -85,6 +88,18 @@ fn check_fails_where_a_newer_version_is_allowed() {
 
     locked(&fixture, ".", "1.1.0");
     fixture.run(["outdated", "--check"]).expect_code(0);
+}
+
+#[test]
+fn summary_counts_an_allowed_major_version() {
+    let fixture = fixture();
+    fixture.root([("acme/net", ">= 1.0")]);
+    locked(&fixture, ".", "1.1.0");
+
+    let outcome = fixture.run(["outdated", "--check"]).expect_code(11);
+
+    let summary = "1 of 1 provider can be upgraded, 1 within the constraints";
+    assert!(outcome.stdout.contains(summary), "{outcome}");
 }
 
 #[test]

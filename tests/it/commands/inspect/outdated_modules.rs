@@ -79,7 +79,8 @@ fn modules_are_listed_with_providers_and_installed_calls_are_followed() {
     registry.example.test/acme/deep/any  0.3.0    0.3.0    -           0.3.0, 0.4.0-rc1 (prerelease)  far.inner
     registry.example.test/acme/far/any   1.0.0    1.2.0    1.2.0       2.0.0                          far
     registry.example.test/acme/far/any   2.0.0    2.0.0    2.0.0       2.0.0                          new
-    1 of 2 modules can be upgraded; 1 has a version that needs --major
+    1 of 2 modules can be upgraded, 1 within the constraints
+    1 has a version that needs --major
     --- stderr
     ");
 

@@ -33,7 +33,8 @@ fn tags_are_compared_with_those_of_their_pattern_at_the_origin_or_in_a_mirror() 
     address current allowed compatible newest module
     URL v1.9.0 v1.9.0 v1.10.0 v1.10.0, v2.0.0-rc1 (prerelease) old
     URL//dns tags/dns/v0.1.0 tags/dns/v0.1.0 tags/dns/v0.1.0 tags/dns/v1.0.0 dns
-    1 of 2 modules can be upgraded; 1 has a version that needs --major
+    1 of 2 modules can be upgraded, 0 within the constraints
+    1 has a version that needs --major
     ");
 
     mirror(&fixture, &[]).expect_code(0);
