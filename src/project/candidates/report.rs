@@ -40,6 +40,8 @@ pub struct Candidates {
     pub unchecked: Option<&'static str>,
     /// Whether the dependency can move to another version within its constraints.
     pub is_behind: bool,
+    /// How far the run may upgrade it.
+    pub goal: Goal,
 }
 
 impl Candidates {
@@ -123,6 +125,7 @@ impl UpgradePlan<'_> {
             held_back,
             unchecked: dependency.unchecked,
             is_behind,
+            goal: dependency.goal.clone(),
         }
     }
 

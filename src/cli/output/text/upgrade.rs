@@ -1,17 +1,24 @@
 //! Changed versions as lines, as a table for a pull request, and as a diff.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use jiff::Timestamp;
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::report::{WriteMode, pluralize};
-use provender_project::{ChangeDetails, EditedFile, UpgradeReport, VersionChange, VersionChanges};
+use provender_project::{
+    Candidates, ChangeDetails, EditedFile, Goal, UpgradeReport, VersionChange, VersionChanges,
+};
 
+use crate::output::abbreviation::{format_long_list, is_verbose};
 use crate::output::lines::{Lines, sanitize_line};
 use crate::output::printer::Printer;
 use crate::output::text::outdated::{held_back_lines, unchecked_lines};
 use crate::output::{Format, Report, format_list};
+
+/// How many edited files are named without `-v`. More are only counted.
+const MAX_NAMED_FILES: usize = 3;
 
 impl Report for UpgradeReport {
     fn replaces_changes(&self) -> bool {
@@ -50,7 +57,7 @@ impl Report for UpgradeReport {
     }
 }
 
-/// Says what is held back, and what is not checked.
+/// Says what is held back, what is not checked, and what needs `--major`.
 fn print_obstacles(report: &UpgradeReport, printer: &Printer) {
     for line in held_back_lines(&report.candidates) {
         tracing::warn!("{line}");
@@ -59,6 +66,22 @@ fn print_obstacles(report: &UpgradeReport, printer: &Printer) {
     for line in unchecked_lines(&report.candidates, 0) {
         printer.note(&format!("note: {line}"));
     }
+
+    let majors = new_major_versions(&report.candidates);
+    if !majors.is_empty() {
+        printer.note(&format!("note: `--major` is needed for {}", format_long_list(&majors)));
+    }
+}
+
+/// The newest releases that the run has left out because it stays within major versions.
+fn new_major_versions(rows: &[Candidates]) -> Vec<String> {
+    let releases: BTreeSet<_> = rows
+        .iter()
+        .filter(|row| row.goal == Goal::Compatible && row.has_new_major())
+        .filter_map(|row| Some(format!("`{}` {}", row.package, row.newest.as_ref()?)))
+        .collect();
+
+    Vec::from_iter(releases)
 }
 
 /// Prints the result on stderr, so that stdout has only the table or the diff.
@@ -77,8 +100,12 @@ fn result_lines(report: &UpgradeReport) -> Vec<String> {
         WriteMode::Write => "edited",
         WriteMode::DryRun => "would edit",
     };
-    for file in &report.files {
-        lines.push(format!("{verb} `{}`", file.path_from(&report.dir)));
+    if report.files.len() > MAX_NAMED_FILES && !is_verbose() {
+        lines.push(format!("{verb} {}", pluralize(report.files.len(), "file")));
+    } else {
+        for file in &report.files {
+            lines.push(format!("{verb} `{}`", file.path_from(&report.dir)));
+        }
     }
 
     lines

@@ -168,12 +168,30 @@ fn lock_stays_within_the_major_version_or_takes_the_named_one() {
 
     for (arguments, expected) in [(&[][..], "1.1.0"), (&["--major"], "2.0.0"), (&[&named], "1.0.0")]
     {
-        upgrade(&fixture, arguments).expect_code(0);
+        let outcome = upgrade(&fixture, arguments).expect_code(0);
         assert!(is_locked(&fixture, ".", expected), "{arguments:?}");
+
+        let note = format!("`--major` is needed for `{HOST}/acme/net` 2.0.0");
+        assert_eq!(outcome.stderr.contains(&note), arguments.is_empty(), "{outcome}");
     }
 
     assert_eq!(fixture.cx.read("main.tf"), module([("acme/net", ">= 1.0")]));
     upgrade(&fixture, &[&format!("{HOST}/acme/typo")]).expect_code(12);
+}
+
+#[test]
+fn many_edited_files_are_counted() {
+    let fixture = Fixture::standard();
+    for dir in ["a", "b", "c", "d"] {
+        fixture.root_in(dir, [("acme/net", "1.0.0")]);
+        fixture.backend_in(dir);
+    }
+
+    let verbose = upgrade(&fixture, &["-r", "--dry-run", "-v"]).expect_code(0);
+    assert!(verbose.stderr.contains("would edit d/main.tf"), "{verbose}");
+
+    let outcome = upgrade(&fixture, &["-r"]).expect_code(0);
+    assert!(outcome.stdout.contains("(4 root modules)\nedited 4 files\n"), "{outcome}");
 }
 
 #[test]
