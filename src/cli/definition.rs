@@ -257,6 +257,9 @@ pub(crate) enum Command {
     ///
     /// Reads only names and lock files, without hashing packages. Use
     /// `verify` to check them. For an SBOM, it resolves the configuration as `tree` does.
+    ///
+    /// With `--recursive`, it counts the root modules. Add `-v` to see the role of each directory,
+    /// and the reason for it.
     #[command(arg = third_format(Format::Cyclonedx), args = shared_options(Group::RESOLVE))]
     #[command(short_help_adds = &["chdir", "tool", "verbose"])]
     #[command(example = "list --recursive")]

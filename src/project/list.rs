@@ -29,6 +29,9 @@ pub struct ListReport {
     /// With `--recursive`: how the search has classified each directory.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub directories: Vec<ListedDirectory>,
+    /// How many root modules the run has, including units and stacks.
+    #[serde(skip)]
+    pub root_count: usize,
     /// The errors of the root modules that cannot be listed.
     #[serde(skip)]
     pub failures: Vec<Diagnostic>,
@@ -90,6 +93,7 @@ pub async fn list(context: &RunContext<'_>) -> Result<ListReport, Diagnostic> {
     let listings = read_ahead(modules, |root: RootModule| share_large_stack(|| list_root(&root)));
     let listings: Vec<_> = listings.collect().await;
 
+    let root_count = roots.len();
     let mut listed = Vec::new();
     let mut failures = Vec::new();
     for (root, listing) in roots.into_iter().zip(listings) {
@@ -103,7 +107,7 @@ pub async fn list(context: &RunContext<'_>) -> Result<ListReport, Diagnostic> {
     }
 
     let directories = directories.into_iter().map(ListedDirectory::new).collect();
-    Ok(ListReport { listed, directories, failures })
+    Ok(ListReport { listed, directories, root_count, failures })
 }
 
 /// Everything that is locked or installed in `root`: providers, then modules that are not local.

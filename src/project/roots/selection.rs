@@ -307,7 +307,7 @@ pub(super) fn note_libraries(context: &RunContext<'_>, discovered: &DiscoveredRo
             "skipped `{name}`, which has no backend or lock file; include it with `--root`"
         ),
         others => tracing::info!(
-            "skipped `{name}` and {}; see `provender list --recursive`",
+            "skipped `{name}` and {}; see `provender list --recursive -v`",
             pluralize(others, "other library module")
         ),
     }

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::VersionSortKey;
-use provender_project::{ListReport, ListedDirectory, ListedPackage};
+use provender_packages::report::pluralize;
+use provender_project::{ListReport, ListedPackage};
 
 use crate::output::abbreviation::{is_verbose, unversioned_source};
 use crate::output::lines::Lines;
@@ -24,7 +25,7 @@ impl Report for ListReport {
                 "nothing is locked or installed here; `--recursive` includes subdirectories",
             )),
         };
-        let directories = is_recursive.then(|| directory_lines(&self.directories));
+        let directories = is_recursive.then(|| directory_lines(self));
 
         for (index, section) in packages.into_iter().chain(directories).enumerate() {
             if index > 0 {
@@ -39,13 +40,21 @@ impl Report for ListReport {
     }
 }
 
-/// A table of the role of each directory, and the reason for it.
-fn directory_lines(directories: &[ListedDirectory]) -> Lines {
+/// The number of root modules. With `-v`, each directory's role and the reason for it come first.
+fn directory_lines(report: &ListReport) -> Lines {
+    let count = pluralize(report.root_count, "root module");
+    if !is_verbose() {
+        return Lines::from_iter([format!("{count}; `-v` shows the directories")]);
+    }
+
     let mut table = Table::new(&["directory", "role", "reason"]);
-    for row in directories {
+    for row in &report.directories {
         table.add_row(vec![row.directory.clone(), row.role.to_owned(), row.reason.clone()]);
     }
-    table.render()
+
+    let mut lines = table.render();
+    lines.push(count);
+    lines
 }
 
 /// One row for each provider and module call.

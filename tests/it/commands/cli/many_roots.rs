@@ -60,12 +60,7 @@ fn root_modules_share_rows_and_are_counted() {
     registry.example.test/acme/net  1.1.0   1.1.0      accounts/production/app-1
     registry.example.test/acme/net  2.0.0   -          4 root modules
 
-    directory                  role  reason
-    accounts/production/app-1  root  has a lock file
-    accounts/production/app-2  root  has a lock file
-    accounts/production/app-3  root  has a lock file
-    accounts/production/app-4  root  has a lock file
-    accounts/production/app-5  root  has a lock file
+    5 root modules; `-v` shows the directories
     --- stderr
     ");
     let verbose = fixture.cx.run(["list", "--recursive", "-v"]);

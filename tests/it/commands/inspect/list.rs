@@ -23,10 +23,19 @@ fn root_module_shows_locked_and_installed_versions() {
     registry.example.test/acme/net  1.0.0   1.0.0      a
     registry.example.test/acme/net  1.1.0   -          b
 
+    2 root modules; `-v` shows the directories
+    --- stderr
+    ");
+
+    assert_snapshot!(fixture.run(["list", "--recursive", "-v"]).expect_code(0).stdout, @"
+    address                         locked  installed  in  module
+    registry.example.test/acme/net  1.0.0   1.0.0      a
+    registry.example.test/acme/net  1.1.0   -          b
+
     directory  role  reason
     a          root  has a lock file
     b          root  has a lock file
-    --- stderr
+    2 root modules
     ");
 
     let document = fixture.run(["list", "--json", "-C", "a"]).expect_code(0).result();
@@ -73,9 +82,7 @@ fn recursive_shows_the_role_of_each_directory() {
         fixture.cx.write(file, text);
     }
 
-    assert_snapshot!(fixture.run(["list", "--recursive"]), @"
-    code: 0
-    --- stdout
+    assert_snapshot!(fixture.run(["list", "--recursive", "-v"]).expect_code(0).stdout, @"
     nothing is locked or installed
 
     directory                  role       reason
@@ -92,7 +99,7 @@ fn recursive_shows_the_role_of_each_directory() {
     stack                      stack      has component files
     stack/app                  component  component of `stack`
     stack/inner                component  component of `stack`
-    --- stderr
+    6 root modules
     ");
 
     let arguments = ["lock", "-v", "--recursive", "--exclude", "broken,example"];

@@ -35,7 +35,7 @@ fn repository(stack: &str) -> Fixture {
 fn template_is_a_source_before_and_after_generation() {
     for source in ["../units/app", "../units//app", "${get_repo_root()}/units/app"] {
         let fixture = repository(&member("unit", source));
-        let outcome = run(&fixture, "list -r").expect_code(0);
+        let outcome = run(&fixture, "list -r -v").expect_code(0);
         assert!(outcome.stdout.contains("units/app  source  template of `live`"), "{outcome}");
         assert!(run(&fixture, "lock -r").expect_code(1).stderr.contains("stack generate"));
 

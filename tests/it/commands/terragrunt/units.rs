@@ -353,9 +353,7 @@ fn directory_of_only_snippets_is_not_a_root_module() {
     write_unit(&fixture, ".", &blocks.concat());
     std::os::unix::fs::symlink("../linked/p.tf", fixture.cx.work_dir().join("unit/p.tf")).unwrap();
 
-    assert_snapshot!(fixture.run(["list", "--recursive"]), @"
-    code: 0
-    --- stdout
+    assert_snapshot!(fixture.run(["list", "--recursive", "-v"]).expect_code(0).stdout, @"
     nothing is locked or installed
 
     directory  role      reason
@@ -364,6 +362,6 @@ fn directory_of_only_snippets_is_not_a_root_module() {
     partly     root      has a `provider` block
     template   snippets  read by `unit`
     unit       unit      has a Terragrunt file
-    --- stderr
+    3 root modules
     ");
 }
