@@ -114,7 +114,7 @@ impl SummaryFormat {
         let preposition = if action == Action::Installed { "into" } else { "in" };
         match self {
             _ if names.is_empty() => String::new(),
-            Self::Providers { .. } => format!(" {preposition} {}", format_roots(&names)),
+            Self::Providers { .. } => format!(" {preposition} {}", describe_roots(&names)),
             Self::Packages => format!(" {preposition} {}", pluralize(names.len(), "root module")),
         }
     }
@@ -231,6 +231,11 @@ fn policy_lines(summary: &Summary, remainder: &Remainder) -> Lines {
     groups.into_iter().map(line).collect()
 }
 
+/// The quoted names of root modules within a sentence, where a lone `.` would read as a period.
+fn describe_roots(names: &[String]) -> String {
+    if names == ["`.`"] { "the current directory".to_owned() } else { format_roots(names) }
+}
+
 fn join_parts(parts: &[String]) -> String {
     if parts.is_empty() { "nothing to do".to_owned() } else { parts.join(", ") }
 }
@@ -248,8 +253,11 @@ fn written_lines(summaries: &[(Option<&str>, &Summary)]) -> Vec<String> {
         let names = roots.iter().flatten().map(|root| format!("`{root}`"));
         let names: Vec<String> = names.collect();
 
-        let suffix =
-            if names.is_empty() { String::new() } else { format!(" in {}", format_roots(&names)) };
+        let suffix = if names.is_empty() {
+            String::new()
+        } else {
+            format!(" in {}", describe_roots(&names))
+        };
         (!roots.is_empty()).then(|| format!("wrote `{file}`{suffix}"))
     };
 

@@ -353,6 +353,13 @@ fn called_hidden_and_linked_directories_are_no_root_modules() {
 }
 
 #[test]
+fn summary_names_the_current_directory_in_words() {
+    let outcome = recursive(&two_roots(), ["--chdir", "a"]).expect_code(0);
+
+    assert!(outcome.stdout.contains(" into the current directory in [TIME]"), "{outcome}");
+}
+
+#[test]
 fn directory_of_chdir_is_a_root_module_too() {
     let fixture = two_roots();
     fixture.root_in("b", [("acme/net", "1.1.0")]);
