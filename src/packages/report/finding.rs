@@ -141,7 +141,7 @@ impl FindingKind {
             Self::WrongIndex => KindSpec::new("wrong-index", ExitCode::Verification, "an index, or another document for clients, is missing or does not match the catalog")
                 .fixable(),
             Self::NotPublished => KindSpec::new("not-published", ExitCode::NotFound, "the registry does not have the version, or not for any of the platforms")
-                .with_hint(|| hint!("run ", ["versions", "ADDRESS"], " to list the available versions").and("a mirror may still have this one")),
+                .with_hint(|| hint!("run ", ["lock", "--upgrade", "ADDRESS"], " to select another version").and("a mirror may still have this one")),
             Self::Missing => KindSpec::new("missing", ExitCode::Difference, "a file, package or module is missing")
                 .invalidating_verdict()
                 .fixable(),

@@ -306,7 +306,8 @@ fn no_such_version(id: &PackageId, newest: Option<Version>) -> ProviderRegistryE
     };
 
     let message = format!("the registry does not offer version {version} of `{addr}`");
-    ProviderRegistryError::NotFound(ExitCode::NotFound.error(message).hint(hint))
+    let upgrade = hint!("if the missing version is locked, run ", ["lock", "--upgrade", addr]);
+    ProviderRegistryError::NotFound(ExitCode::NotFound.error(message).hint(hint).hint(upgrade))
 }
 
 /// `published` are the platforms of this version, and `newest` is the newest version for this
