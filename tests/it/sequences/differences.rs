@@ -1,10 +1,11 @@
 //! The intended differences between `provender` and the tools alone. The laws have no exceptions;
 //! the fixture makes up for each difference as this list says.
 //!
-//! 1. **The module lock holds a module's version**, even with `-upgrade` or in a fresh clone. The
-//!    reference copy gets that version as its constraint.
-//! 2. **An upgrade leaves an intact locked module alone**, where the tools download it again and
-//!    lose what a plan has added. The reference copy gets these files back.
+//! 1. **The module lock holds a module's version**, even with `init -upgrade` or in a fresh clone.
+//!    The reference copy gets that version as its constraint, except during `install --upgrade`.
+//! 2. **An upgrade leaves a module alone that stays at its locked version**, where the tools download
+//!    it again and lose what a plan has written. The reference copy gets these files back. Under
+//!    `exec`, that holds only if the files of the package are unchanged.
 //! 3. **A locked module with other configuration is moved aside** (promise 4). That is left when one
 //!    release is restored over another. The reference copy then gets the locked files, too.
 //! 4. **`install --locked` needs a module lock with exactly the current calls.** Without one, only
@@ -13,20 +14,23 @@
 //!    warns, and `exec` installs the locked version. In these cases, both copies run the tool alone.
 //! 6. **`lock` removes the entry of a provider that nothing requires**, which `providers lock` keeps.
 //!    The reference copy loses the entries that the tool did not lock.
-//! 7. **`lock` raises a provider whose locked version no longer fits**, where `providers lock` fails.
-//!    The reference copy gets our version for each provider that the tool has rejected.
+//! 7. **`lock` and `install` raise a provider whose locked version no longer fits**, where the tools
+//!    fail. The reference copy gets our version for each provider that the tool has rejected.
 //! 8. **A failed `install` records the modules that it has installed.** The tools may download them,
 //!    and write no manifest. The reference copy gets our records for these downloads.
+//! 9. **`install` need not install modules if it refuses to lock**, where the tools get the modules
+//!    before they find a conflict. After such an upgrade, or with a module lock, both copies lose
+//!    their modules.
 
 use serde_json::{Value, json};
 
-use super::checkout::{Checkout, LOCK_FILE, RootState, Transcript, remove};
+use super::checkout::{Checkout, InstalledModule, LOCK_FILE, RootState, Transcript, remove};
 use super::configuration::{Dependencies, all_registry_calls, registry_calls};
 use super::origins::{HOST, TAGS, module_files};
-use super::step::{Dependency, Root};
+use super::step::{Dependency, Root, Via};
 
-/// What the module lock should hold. It comes from the reference copy, not from our file,
-/// except after `upgrade`.
+/// What the module lock should hold. After `lock`, it comes from the reference copy. After
+/// `upgrade` and `install`, it comes from our file.
 pub(super) struct ModuleLock {
     version: Option<String>,
     tag: Option<&'static str>,
@@ -71,7 +75,7 @@ impl ModuleLock {
         self.version.as_deref().filter(|version| constraint.allows(version))
     }
 
-    /// A renamed call gets the held version, but is not locked until the next `lock`.
+    /// A renamed call gets the held version, but is not locked until the next `lock` or `install`.
     pub(super) fn has_current_names(&self, dependencies: &Dependencies) -> bool {
         self.call.as_deref().is_none_or(|call| call == registry_calls(dependencies)[0].0)
     }
@@ -91,20 +95,26 @@ fn git_tag(dependencies: &Dependencies) -> Option<&'static str> {
     dependencies.get(&Dependency::GitModule).map(|constraint| constraint.tag())
 }
 
-/// Difference 2: restores the files that a plan added to modules. `before` is the reference's
+/// Difference 2: restores the files that a plan wrote in modules. `before` is the reference's
 /// root module before the upgrade.
 pub(super) fn restore_written_files(
     reference: &Checkout,
     root: Root,
     before: &RootState,
     held_version: &str,
+    via: Via,
 ) {
+    let is_kept = |module: &InstalledModule| match via {
+        Via::Install => module.has_configuration_of(held_version),
+        Via::Exec => module_files(held_version)
+            .iter()
+            .all(|(name, text)| module.files.get(name) == Some(text)),
+    };
+
     for (call, file) in all_registry_calls() {
         if let Some(module) = before.modules.get(call)
             && module.version.as_deref() == Some(held_version)
-            && module_files(held_version)
-                .iter()
-                .all(|(name, text)| module.files.get(name) == Some(text))
+            && is_kept(module)
             && let Some(content) = module.files.get(file)
         {
             reference.write(root, &format!(".terraform/modules/{call}/{file}"), content);

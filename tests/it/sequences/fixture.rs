@@ -161,20 +161,18 @@ impl<'a> Fixture<'a> {
         self.write_root_module(root);
     }
 
-    fn init(&self, root: Root, option: InitOption, via: Via, runs: &mut Runs) {
+    fn init(&mut self, root: Root, option: InitOption, via: Via, runs: &mut Runs) {
         let init = init_arguments(option);
         let before = self.reference.state(root);
 
-        runs.reference.append(self.reference.tool(root, &init));
-        if option == InitOption::Upgrade
-            && let Some(version) = self.held_version(root)
-            && self.module_locks[&root].has_current_names(&self.dependencies[&root])
-        {
-            differences::restore_written_files(&self.reference, root, &before, version);
+        // `install --upgrade` does not hold the locked version of a module (difference 1).
+        if option == InitOption::Upgrade && via == Via::Install {
+            self.reference.copy_from(&self.ours, root, &["main.tf"]);
         }
+        let mut reference = self.reference.tool(root, &init);
 
         let runs_tool_alone = option == InitOption::NoModules
-            && differences::lacks_a_module(&runs.reference)
+            && differences::lacks_a_module(&reference)
             && (via == Via::Install || self.module_locks.contains_key(&root));
 
         match via {
@@ -182,10 +180,39 @@ impl<'a> Fixture<'a> {
             Via::Exec => runs.ours.append(self.ours.exec(root, &init)),
             Via::Install => self.install_and_init(root, option, runs),
         }
+
+        let may_raise = via == Via::Install && option != InitOption::ReadonlyLockFile;
+        if may_raise && !reference.is_success() && runs.ours.is_success() {
+            differences::raise_rejected_providers(&self.reference, &self.ours, root, &reference);
+            reference = self.reference.tool(root, &init);
+        }
+        runs.reference.append(reference);
+
+        if self.leaves_other_modules(root, option, via) && !runs.ours.is_success() {
+            self.delete(root, ".terraform/modules");
+            return;
+        }
+
+        if option == InitOption::Upgrade
+            && let Some(version) = self.held_version(root)
+            && self.module_locks[&root].has_current_names(&self.dependencies[&root])
+        {
+            differences::restore_written_files(&self.reference, root, &before, version, via);
+        }
         self.replace_mixed_modules(root, &before);
     }
 
-    fn get_modules(&self, root: Root, runs: &mut Runs) {
+    /// Difference 9: whether a failure may leave other modules in our copy than in the reference.
+    fn leaves_other_modules(&self, root: Root, option: InitOption, via: Via) -> bool {
+        via == Via::Install
+            && match option {
+                InitOption::Upgrade => true,
+                InitOption::Plain | InitOption::NoBackend => self.module_locks.contains_key(&root),
+                InitOption::ReadonlyLockFile | InitOption::NoModules => false,
+            }
+    }
+
+    fn get_modules(&mut self, root: Root, runs: &mut Runs) {
         runs.reference.append(self.reference.tool(root, "get -no-color"));
         self.install(root, "install --modules-only", runs);
         self.replace_mixed_modules(root, &self.reference.state(root));
@@ -197,13 +224,15 @@ impl<'a> Fixture<'a> {
         }
     }
 
-    fn install(&self, root: Root, arguments: &str, runs: &mut Runs) {
+    fn install(&mut self, root: Root, arguments: &str, runs: &mut Runs) {
         let (preview, install) = Preview::before(&self.ours, root, arguments);
         runs.previews.push(preview);
         runs.ours.append(install);
+
+        self.read_module_lock(root);
     }
 
-    fn install_and_init(&self, root: Root, option: InitOption, runs: &mut Runs) {
+    fn install_and_init(&mut self, root: Root, option: InitOption, runs: &mut Runs) {
         let module_lock = self.module_locks.get(&root);
         let is_locked = module_lock.is_some_and(|lock| lock.is_current(&self.dependencies[&root]));
         let installs: &[&str] = match option {
@@ -223,13 +252,18 @@ impl<'a> Fixture<'a> {
             }
         }
 
+        // After a refused upgrade, the tool could succeed with the old versions, and lock them.
+        if option == InitOption::Upgrade && !runs.ours.is_success() {
+            return;
+        }
+
         // A second upgrade by the tool would hide what `install` has selected.
         let option = if option == InitOption::Upgrade { InitOption::Plain } else { option };
         runs.ours.append(self.ours.tool(root, &init_arguments(option)));
     }
 
     /// Runs the tool in both copies, unless the `init` before it fails.
-    fn run_tool(&self, root: Root, init: Option<Via>, arguments: &str, runs: &mut Runs) {
+    fn run_tool(&mut self, root: Root, init: Option<Via>, arguments: &str, runs: &mut Runs) {
         if let Some(via) = init {
             self.init(root, InitOption::Plain, via, runs);
         }
@@ -240,7 +274,7 @@ impl<'a> Fixture<'a> {
         }
     }
 
-    fn apply(&self, root: Root, init: Option<Via>, runs: &mut Runs) {
+    fn apply(&mut self, root: Root, init: Option<Via>, runs: &mut Runs) {
         let has_plan = self.reference.path(root, PLAN_FILE).exists();
         let plan = if has_plan { PLAN_FILE } else { "-auto-approve" };
 
@@ -272,7 +306,7 @@ impl<'a> Fixture<'a> {
             differences::remove_unused_providers(&self.reference, root, &runs.reference);
         }
 
-        if scope == LockScope::ProvidersAndModules {
+        if scope == LockScope::ProvidersAndModules && runs.ours.is_success() {
             self.install(root, "install --modules-only", runs);
             self.record_module_lock(root);
         }
@@ -295,12 +329,18 @@ impl<'a> Fixture<'a> {
             .unwrap_or_else(|| panic!("`upgrade` has edited more than exact versions:\n{text}"));
         self.dependencies.insert(root, dependencies);
 
+        self.read_module_lock(root);
+        self.reference.copy_from(&self.ours, root, &[LOCK_FILE, SHARED_FILE]);
+    }
+
+    /// Holds the reference copy at the version in our module lock, which a command may have updated.
+    fn read_module_lock(&mut self, root: Root) {
         if let Some(lock) = self.ours.read(root, MODULE_LOCK) {
             self.module_locks.insert(root, ModuleLock::parse(&lock));
         }
 
-        self.write_root_module(root);
-        self.reference.copy_from(&self.ours, root, &[LOCK_FILE, SHARED_FILE]);
+        let text = root_module(root, &self.dependencies[&root], self.held_version(root));
+        self.reference.write(root, "main.tf", &text);
     }
 
     fn record_module_lock(&mut self, root: Root) {

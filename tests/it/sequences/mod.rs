@@ -149,11 +149,12 @@ fn upgrade_keeps_the_version_of_a_module_that_is_not_called() {
 }
 
 #[test]
-fn upgrade_restores_shipped_files_and_keeps_the_version_of_renamed_calls() {
+fn only_install_upgrades_locked_modules_and_only_exec_restores_their_files() {
     let root = Root::Dev;
     assert_laws_hold(&[
         Step::Lock(root, LockScope::ProvidersAndModules),
         Step::Apply(root, Some(Via::Install)),
+        Step::Init(root, InitOption::Upgrade, Via::Install),
         Step::Publish(Package::Module),
         Step::Init(root, InitOption::Upgrade, Via::Exec),
         Step::RenameCalls(root),
