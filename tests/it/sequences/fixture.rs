@@ -9,6 +9,7 @@ use super::configuration::{
     Dependencies, initial_dependencies, possible_upgrades, required_providers, root_module,
 };
 use super::differences::{self, ModuleLock};
+use super::install_laws::LockedClone;
 use super::laws::{LAWS, Transition};
 use super::origins::{FOREIGN_PLATFORM, GitRepository, Registry, platforms};
 use super::preview_laws::Preview;
@@ -17,7 +18,7 @@ use super::upgrade_laws::UpgradeRun;
 use crate::support::terraform::RealTool;
 
 const PLAN_FILE: &str = "saved.tfplan";
-const SHARED_FILE: &str = "../shared/main.tf";
+pub(super) const SHARED_FILE: &str = "../shared/main.tf";
 
 pub(super) struct Fixture<'a> {
     /// The copy that sees only the real tool.
@@ -68,6 +69,7 @@ impl<'a> Fixture<'a> {
     /// Takes a step in both copies. Fails with the first law that it breaks, and all output.
     pub(super) fn check(&mut self, step: Step) -> Result<Runs, String> {
         let before = BTreeMap::from(Root::ALL.map(|root| (root, self.ours.snapshot(root))));
+        let locked_clone = LockedClone::before(step, self);
 
         let mut runs = Runs::default();
         self.perform(step, &mut runs);
@@ -82,7 +84,8 @@ impl<'a> Fixture<'a> {
             }
         }
 
-        let transition = Transition { step, runs: &runs, before: &before, fixture: self };
+        let transition =
+            Transition { step, runs: &runs, before: &before, locked_clone, fixture: self };
         match LAWS.iter().try_for_each(|law| law(&transition)) {
             Ok(()) => Ok(runs),
             Err(violation) => Err(format!(

@@ -6,6 +6,7 @@ use std::fmt::Debug;
 use super::checkout::{Snapshot, Transcript};
 use super::configuration::registry_calls;
 use super::fixture::{Fixture, Runs};
+use super::install_laws::{self, LockedClone};
 use super::step::{InitOption, Root, Step};
 use super::{lock_laws, preview_laws, upgrade_laws};
 
@@ -15,6 +16,8 @@ pub(super) struct Transition<'a> {
     pub(super) runs: &'a Runs,
     /// Our root modules before the step.
     pub(super) before: &'a BTreeMap<Root, Snapshot>,
+    /// A clone from before the step, if that is an edit.
+    pub(super) locked_clone: Option<LockedClone>,
     /// The copies after the step. A law may run commands that leave them unchanged.
     pub(super) fixture: &'a Fixture<'a>,
 }
@@ -28,6 +31,7 @@ pub(super) const LAWS: &[Law] = &[
     other_root_modules_are_unchanged,
     versions_and_files_agree,
     locked_modules_have_their_configuration,
+    install_laws::check_passes_after_edit_and_install,
     lock_laws::lock_moves_nothing_that_fits,
     lock_laws::check_passes_after_lock,
     lock_laws::fresh_clone_installs_after_lock,

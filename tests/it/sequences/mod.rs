@@ -5,7 +5,7 @@
 //! |---|---|
 //! | `step` | the steps, and how often each is drawn |
 //! | `fixture` | what each step does to the two copies |
-//! | `laws`, `lock_laws`, `preview_laws`, `upgrade_laws` | what must hold after a step |
+//! | `laws`, `install_laws`, `lock_laws`, `preview_laws`, `upgrade_laws` | what must hold after a step |
 //! | `differences` | the list of intended differences |
 //! | `configuration`, `checkout` | the repository's `.tf` files; one copy of the repository |
 //! | `origins`, `plugin` | the published packages; the provider that the tools start |
@@ -18,6 +18,7 @@ mod checkout;
 mod configuration;
 mod differences;
 mod fixture;
+mod install_laws;
 mod laws;
 mod lock_laws;
 mod mirror;
@@ -123,6 +124,19 @@ fn usual_workflow_succeeds_and_writes_into_the_modules() {
         assert_eq!(state.modules["blue"].files["built.txt"], "dev-blue\n");
         assert_eq!(state.modules["green"].files["shipped.txt"], "1.1.0\ndev-green\n");
     }
+}
+
+#[test]
+fn install_locks_new_and_raised_providers_for_both_platforms() {
+    let root = Root::Dev;
+    let dns = Dependency::Provider("dns");
+    assert_laws_hold(&[
+        Step::AddOrRemove(root, dns),
+        Step::Constrain(root, dns, Constraint::Oldest),
+        Step::Init(root, InitOption::Plain, Via::Install),
+        Step::Constrain(root, dns, Constraint::NotOldest),
+        Step::Init(root, InitOption::Plain, Via::Install),
+    ]);
 }
 
 #[test]
