@@ -3,7 +3,9 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint};
+use provender_foundation::diagnostic::{
+    CommandLine, Diagnostic, ExitCode, Hint, UserDisplay, hint, shell_word,
+};
 use provender_foundation::fs;
 use provender_foundation::fs::{DiskError, LinkedFile, ReadRoot, ReadRootError};
 use provender_foundation::hcl::{HclFileError, MAX_HCL_BYTES};
@@ -31,11 +33,29 @@ impl From<DiskError> for LockFileError {
 impl From<LockFileError> for Diagnostic {
     fn from(error: LockFileError) -> Self {
         match error {
-            LockFileError::Invalid { name, path, source } => Self::from(source)
-                .context(format!("cannot use the {name} `{}`", path.user_display())),
+            LockFileError::Invalid { name, path, source } => {
+                // The parser knows only the file's name, but git needs its path.
+                let by_name =
+                    conflict_hint(&path.file_name().unwrap_or_default().to_string_lossy());
+                let path = path.user_display().to_string();
+
+                Self::from(source)
+                    .map_hints(|hint| if hint == by_name { conflict_hint(&path) } else { hint })
+                    .context(format!("cannot use the {name} `{path}`"))
+            }
             LockFileError::Other(error) => error,
         }
     }
+}
+
+/// The hint for an unresolved merge conflict in the lock file at `path`.
+pub(super) fn conflict_hint(path: &str) -> Hint {
+    let command = if path.ends_with(LOCK_FILE_NAME) { "install" } else { "lock" };
+    let path = shell_word(path);
+
+    hint!("keep one side, e.g. with `git checkout --ours {path}`, then run ")
+        .command(CommandLine::new(command))
+        .text(" to complete it")
 }
 
 /// The error for a lock file that has to exist.

@@ -16,7 +16,6 @@
 use std::collections::btree_map::Entry;
 
 use provender_foundation::address::{CallKey, ModuleSourceId, OutsidePackageError, PackageDir};
-use provender_foundation::diagnostic::{Hint, hint};
 use provender_foundation::hash::{
     CommitIdError, HashScheme, ModuleHash, PackageHash, PackageIdentity, Sha256Digest,
 };
@@ -25,15 +24,9 @@ use provender_foundation::hcl::{
 };
 use provender_foundation::version::{ModuleVersion, ModuleVersionError};
 
+use crate::lockfile::MODULE_LOCK_NAME;
+use crate::lockfile::file::conflict_hint;
 use crate::lockfile::modules::locked::{LockedModule, ModuleLock};
-
-fn conflict_hint() -> Hint {
-    hint!(
-        "keep one side, e.g. with `git checkout --ours .provender.lock.hcl`, then run ",
-        ["lock"],
-        " to complete it"
-    )
-}
 
 impl ModuleLock {
     /// Parses the text of a module lock.
@@ -41,7 +34,7 @@ impl ModuleLock {
     /// Fails if the text has invalid syntax or values, a merge conflict, or an unknown block or
     /// argument.
     pub fn parse(text: &str) -> Result<Self, HclFileError> {
-        read_hcl_file(text, conflict_hint(), |body, problems| {
+        read_hcl_file(text, conflict_hint(MODULE_LOCK_NAME), |body, problems| {
             let mut reader = Reader { lock: Self::default(), problems };
 
             for attribute in &body.attributes {

@@ -13,22 +13,16 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 use provender_foundation::address::{ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Classify, Hint, hint};
+use provender_foundation::diagnostic::{Classify, hint};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::hcl::{
     Attribute, Block, Expression, HclDecoder, HclFileError, HclMessage, read_hcl_file,
 };
 use provender_foundation::version::{Version, VersionConstraints};
 
+use crate::lockfile::LOCK_FILE_NAME;
+use crate::lockfile::file::conflict_hint;
 use crate::lockfile::providers::locks::{Locks, ProviderLock};
-
-fn conflict_hint() -> Hint {
-    hint!(
-        "keep one side, e.g. with `git checkout --ours .terraform.lock.hcl`, then run ",
-        ["install"],
-        " to complete it"
-    )
-}
 
 /// How to read `constraints` that are invalid or not in canonical form.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -59,7 +53,7 @@ impl Locks {
         tool: Tool,
         non_canonical: NonCanonicalConstraints,
     ) -> Result<Self, HclFileError> {
-        read_hcl_file(text, conflict_hint(), |body, problems| {
+        read_hcl_file(text, conflict_hint(LOCK_FILE_NAME), |body, problems| {
             let mut reader = Reader { tool, non_canonical, locks: Self::default(), problems };
 
             for attribute in &body.attributes {

@@ -142,6 +142,19 @@ fn json_has_the_error_of_each_root_module() {
 }
 
 #[test]
+fn hint_for_a_merge_conflict_has_the_path_of_the_lock_file() {
+    for path in ["a/.terraform.lock.hcl", "a/.provender.lock.hcl"] {
+        let fixture = Fixture::standard();
+        fixture.root_in("a", [("acme/net", "")]);
+        fixture.cx.write(path, "<<<<<<< HEAD\n=======\n>>>>>>> other\n");
+
+        let outcome = fixture.run(["lock", "-r"]).expect_code(1);
+
+        assert!(outcome.stderr.contains(&format!("`git checkout --ours {path}`")), "{outcome}");
+    }
+}
+
+#[test]
 fn unused_providers_share_one_note_that_names_their_root_modules() {
     let fixture = Fixture::standard();
     fixture.registry.publish(&ProviderSpec::new("acme/dns").version("1.0.0"));
