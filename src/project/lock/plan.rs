@@ -5,7 +5,7 @@ use std::path::Path;
 
 use provender_configuration::lockfile::{LOCK_FILE_NAME, LockFilePath, Locks};
 use provender_foundation::address::{CallKey, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Fact};
+use provender_foundation::diagnostic::{Diagnostic, Fact};
 use provender_foundation::fs;
 use provender_packages::report::{Action, ModuleOutcome, Summary, WriteMode, outdated_lock_error};
 
@@ -86,14 +86,12 @@ impl<'r> LockPlan<'r> {
         Self { locks_modules: false, locks_providers, ..self }
     }
 
-    /// Writes the lock files, or in a dry run records each that would change. A lock
-    /// file stays as it is if one of its packages has failed, and both do if a provider is refused.
+    /// Writes the lock files, or in a dry run records each that would change. If the providers
+    /// cannot be locked, neither file is written, because new modules may reject the old providers.
     async fn apply(&self, write_mode: WriteMode) {
-        let failed = self.state.failed_packages();
-        let is_refused =
-            failed.iter().any(|(_, error)| error.exit_code() == ExitCode::Verification);
+        let is_blocked = write_mode == WriteMode::Write && self.state.has_failed();
 
-        if self.locks_modules && !is_refused {
+        if self.locks_modules && !is_blocked {
             let applied =
                 apply_module_changes(&self.state, &self.diff, &self.failed_calls, write_mode);
             self.state.add_modules(applied.await);

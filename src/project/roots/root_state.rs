@@ -195,6 +195,11 @@ impl<'r> RootState<'r> {
         self.results.borrow().summary.errors().next().is_some()
     }
 
+    /// Whether a failure keeps the lock files from being written.
+    pub(crate) fn has_failed(&self) -> bool {
+        self.results.borrow().has_failed
+    }
+
     /// Whether there are unfinished packages.
     pub(crate) fn has_pending_packages(&self) -> bool {
         self.results.borrow().pending > 0
