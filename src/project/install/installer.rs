@@ -103,18 +103,6 @@ impl ProviderInstaller<'_> {
         self.install_archive(acquired, locked_hashes).await
     }
 
-    /// Installs package `id` without any request, if a cached archive matches a locked hash.
-    pub(crate) async fn install_from_cache(
-        &self,
-        id: &PackageId,
-        locked_hashes: LockedHashes<'_>,
-    ) -> Result<Option<InstalledProvider>, PackageError> {
-        match self.cached_fetcher.lookup(id, locked_hashes, NeededContent::Files).await? {
-            Some(acquired) => self.install_archive(acquired, locked_hashes).await.map(Some),
-            None => Ok(None),
-        }
-    }
-
     /// A package that the repository has chosen never gets into a cache that other projects trust.
     fn plugin_cache_for(&self, trust: SourceTrust) -> Option<&PluginCache> {
         if trust == SourceTrust::Trusted { self.plugin_cache } else { None }

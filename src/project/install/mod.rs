@@ -2,7 +2,8 @@
 //! `addresses` start these with the settings of a run.
 //!
 //! `root_install` holds the state of one root module, `packages` schedules the packages of all of
-//! them, and `installer` installs one package, through `plugin_cache` if the user has one.
+//! them, and `provider` observes one package and applies its `plan`. `installer` places the files,
+//! through `plugin_cache` if the user has one.
 
 mod addresses;
 mod directory;
@@ -10,7 +11,9 @@ mod installer;
 mod locked;
 mod modules;
 mod packages;
+mod plan;
 mod plugin_cache;
+mod provider;
 mod request;
 mod root_install;
 mod roots;

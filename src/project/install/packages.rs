@@ -17,12 +17,13 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::PackageCache;
 use provender_packages::provider::{
-    PackageError, Prepared, ProviderFetcher, WorkerSlot, run_largest_first,
+    PackageError, PackageMeta, Prepared, ProviderFetcher, WorkerSlot, run_largest_first,
 };
-use provender_packages::report::{package_error, package_span};
+use provender_packages::report::{WriteMode, package_error, package_span};
 
-use crate::install::installer::InstallJob;
-use crate::install::root_install::{PackageResult, RootInstall};
+use crate::install::plan::ProviderPlan;
+use crate::install::provider::RequiredProvider;
+use crate::install::root_install::RootInstall;
 use crate::roots::SourceId;
 
 /// The packages, each with the root modules that need it, in their order.
@@ -38,7 +39,7 @@ pub(crate) async fn install_packages<'a>(
     fetcher.reporter.on_plan(resolution.values().map(Vec::len).sum());
 
     let with_packages = roots.iter().filter(|root| root.state.has_pending_packages());
-    let with_packages = with_packages.filter(|root| !root.is_cache_only() && !root.is_dry_run());
+    let with_packages = with_packages.filter(|root| root.writes_data_dir());
     let data_dirs =
         with_packages.map(|root| root.state.root.module.data_dir.unchecked().to_owned());
     let run = InstallRun {
@@ -56,9 +57,9 @@ pub(crate) async fn install_packages<'a>(
 /// A package that is missing in some root modules.
 struct MissingPackage<'a> {
     id: PackageId,
-    missing: Vec<&'a RootInstall<'a>>,
-    /// The job that was prepared for the first root module in `missing`.
-    job: Result<InstallJob, PackageError>,
+    missing: Vec<(&'a RootInstall<'a>, ProviderPlan)>,
+    /// The source's description of the package, if the first root module in `missing` downloads it.
+    meta: Option<Result<PackageMeta, PackageError>>,
 }
 
 /// Why a package could not be obtained, by source. Another source may still have it.
@@ -101,39 +102,51 @@ impl InstallRun<'_> {
         id: PackageId,
         roots: Vec<&'s RootInstall<'s>>,
     ) -> Prepared<MissingPackage<'s>, ()> {
-        let checks = roots.into_iter().map(|root| self.find_installed(root, &id));
+        let checks = roots.into_iter().map(async |root| (root, self.plan(root, &id).await));
         let mut missing = Vec::new();
-        for (root, installed) in join_all(checks).await {
-            match installed
-                .map_err(|failure| package_error(root.state.options.verb(), &id, failure))
-            {
-                Ok(None) => missing.push(root),
-                Ok(Some(done)) => root.record(&id, Ok(done)).await,
-                Err(error) => root.record(&id, Err(error)).await,
+        for (root, plan) in join_all(checks).await {
+            match plan {
+                Ok(None) => {}
+                Ok(Some(plan)) => missing.push((root, plan)),
+                Err(failure) => {
+                    let error = package_error(root.state.options.verb(), &id, failure);
+                    root.record(&id, Err(error)).await;
+                }
             }
         }
 
-        let Some(first) = missing.first() else {
-            return Prepared::Done(());
+        let meta = match missing.first() {
+            None => return Prepared::Done(()),
+            Some((root, ProviderPlan::Download)) => {
+                Some(root.state.root.source.package_meta(&id).await.map_err(PackageError::from))
+            }
+            Some(_) => None,
         };
-
-        let job = first.prepare_job(&first.state.root.fetcher(self.fetcher), &id).await;
-        let meta = job.as_ref().ok().and_then(|job| job.meta.as_ref());
-        Prepared::Work {
-            size: meta.map_or(0, |meta| self.fetcher.estimated_size(meta)),
-            work: MissingPackage { id, missing, job },
-        }
+        let size = match &meta {
+            Some(Ok(meta)) => self.fetcher.estimated_size(meta),
+            Some(Err(_)) | None => 0,
+        };
+        Prepared::Work { size, work: MissingPackage { id, missing, meta } }
     }
 
-    /// The root module, and the package if it is already installed or available without a download.
-    async fn find_installed<'s>(
+    /// Makes the plan for a package in `root`. Applies the plan at once if it needs no worker, and
+    /// returns it otherwise.
+    async fn plan(
         &self,
-        root: &'s RootInstall<'s>,
+        root: &RootInstall<'_>,
         id: &PackageId,
-    ) -> (&'s RootInstall<'s>, Result<Option<PackageResult>, PackageError>) {
+    ) -> Result<Option<ProviderPlan>, PackageError> {
         let _permit = self.check_permits.acquire().await;
-        let fetcher = root.state.root.fetcher(self.fetcher);
-        (root, root.find_installed(id, &fetcher).await)
+        let provider = RequiredProvider::new(root, id, self.fetcher);
+
+        let result = match ProviderPlan::new(provider.observe().await?) {
+            plan @ (ProviderPlan::FromCache | ProviderPlan::Download) => return Ok(Some(plan)),
+            plan if root.request.write_mode == WriteMode::DryRun => provider.preview(&plan).await?,
+            ProviderPlan::Keep => provider.keep().await?,
+            ProviderPlan::Link(entry) => provider.link(entry).await?,
+        };
+        root.record(id, Ok(result)).await;
+        Ok(None)
     }
 
     /// Obtains the package and installs it wherever it is missing.
@@ -145,20 +158,23 @@ impl InstallRun<'_> {
             ..*self.fetcher
         };
 
-        let id = package.id;
-        let mut job = Some(package.job);
+        let MissingPackage { id, missing, mut meta } = package;
         let mut failures = FailuresBySource::default();
-        for root in package.missing {
-            let source = root.state.root.source_id;
-            let fetcher = root.state.root.fetcher(&fetcher);
+        for (root, plan) in missing {
+            if plan == ProviderPlan::Download
+                && let Some(earlier_error) = failures.0.get(&root.state.root.source_id)
+            {
+                root.record(&id, Err(earlier_error.clone())).await;
+                continue;
+            }
 
-            let result = if let Some(earlier_error) = failures.0.get(&source) {
-                install_from_cache(root, &fetcher, &id, earlier_error).await
-            } else {
-                let installed = install_in_root(root, &fetcher, &id, job.take(), &slot).await;
-                installed.map_err(|failure| failures.record(root, &id, failure))
+            let provider = RequiredProvider::new(root, &id, &fetcher);
+            let result = match (meta.take().transpose(), root.request.write_mode) {
+                (Err(failure), _) => Err(failure),
+                (Ok(_), WriteMode::DryRun) => provider.preview(&plan).await,
+                (Ok(meta), WriteMode::Write) => provider.fetch(meta, &slot).await,
             };
-            root.record(&id, result).await;
+            root.record(&id, result.map_err(|failure| failures.record(root, &id, failure))).await;
         }
     }
 
@@ -183,30 +199,4 @@ fn create_temp_cache(dirs: &[PathBuf]) -> Option<PackageCache> {
             .inspect_err(|error| tracing::info!("cannot create a temporary package cache: {error}"))
             .ok()
     })
-}
-
-async fn install_in_root(
-    root: &RootInstall<'_>,
-    fetcher: &ProviderFetcher<'_>,
-    id: &PackageId,
-    job: Option<Result<InstallJob, PackageError>>,
-    slot: &WorkerSlot,
-) -> Result<PackageResult, PackageError> {
-    let job = match job {
-        Some(job) => job?,
-        None => root.prepare_job(fetcher, id).await?,
-    };
-    root.install(fetcher, job, slot).await
-}
-
-/// Installs a locked package from the cache, without repeating a request that failed before.
-async fn install_from_cache(
-    root: &RootInstall<'_>,
-    fetcher: &ProviderFetcher<'_>,
-    id: &PackageId,
-    earlier_error: &Diagnostic,
-) -> Result<PackageResult, Diagnostic> {
-    let cached = root.install_from_cache(fetcher, id).await;
-    let cached = cached.map_err(|failure| package_error(root.state.options.verb(), id, failure))?;
-    cached.ok_or_else(|| earlier_error.clone())
 }

@@ -12,68 +12,67 @@ use provender_packages::provider::{
     AcquiredPackage, LockedHashes, PackageError, PluginCache, PluginCacheLock, ProviderFetcher,
     ProvidersDir, UnlockedEntryPolicy, warn_cache_unusable,
 };
+use provender_packages::report::WriteMode;
 use provender_protocols::signature::Verdict;
 
 /// The name of the cache in warnings.
 const CACHE_NAME: &str = "plugin cache";
 
-/// A package that is installed as a link into the plugin cache.
-pub(crate) struct LinkedPackage {
+/// A usable entry of the plugin cache.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct PluginCacheEntry {
     /// Hash of its files.
-    pub(crate) h1: PackageHash,
+    pub(super) h1: PackageHash,
     /// `None` if the entry matches a locked hash.
-    pub(crate) verdict: Option<Verdict>,
+    pub(super) verdict: Option<Verdict>,
 }
 
-/// Links package `id` in `providers_dir` to its entry in `cache`, if the tools would use that
-/// entry: either the lock file has the hash of its files, or it has no hashes and the user accepts
-/// any entry (facts/providers 9.8). Makes no requests, and without a `providers_dir` no link.
-pub(crate) async fn link_if_usable(
+/// The entry of package `id` in `cache`, if the tools would use it: either the lock file has the
+/// hash of its files, or it has no hashes and the user accepts any entry (facts/providers 9.8).
+pub(super) async fn find_entry(
     cache: Option<&PluginCache>,
-    providers_dir: Option<&ProvidersDir>,
     id: &PackageId,
     locked_hashes: LockedHashes<'_>,
     fetcher: &ProviderFetcher<'_>,
-) -> Result<Option<LinkedPackage>, PackageError> {
-    let Some(cache) = cache else {
-        return Ok(None);
-    };
-    let Some(filter) = EntryFilter::for_locked_hashes(locked_hashes, cache) else {
-        return Ok(None);
-    };
+    write_mode: WriteMode,
+) -> Option<PluginCacheEntry> {
+    let cache = cache?.clone();
+    let filter = EntryFilter::for_locked_hashes(locked_hashes, &cache)?;
 
     // An entry with a matching hash is complete. Without a hash, wait for any writer.
-    let lock = match filter {
-        EntryFilter::OneOf(_) => None,
-        EntryFilter::Any if providers_dir.is_none() => None,
-        EntryFilter::Any => match lock_entry(cache, id).await {
-            Ok(lock) => Some(lock),
-            Err(error) => {
-                warn_cache_unusable(CACHE_NAME, &error);
-                return Ok(None);
-            }
-        },
+    let _lock = if matches!(filter, EntryFilter::Any) && write_mode == WriteMode::Write {
+        let lock = lock_entry(&cache, id).await;
+        Some(lock.inspect_err(|error| warn_cache_unusable(CACHE_NAME, error)).ok()?)
+    } else {
+        None
     };
 
-    let cache = cache.clone();
-    let providers_dir = providers_dir.cloned();
-    let package = id.clone();
+    let id = id.clone();
     let package_cache = fetcher.cache.cloned();
-    let linked = run_blocking(move || {
-        let _lock = lock;
-        filter.link_if_match(&cache, providers_dir.as_ref(), &package, package_cache.as_ref())
-    })
-    .await?;
+    run_blocking(move || filter.find(&cache, &id, package_cache.as_ref())).await
+}
 
-    if let Some(LinkedPackage { verdict: Some(_), .. }) = linked {
+/// Links package `id` in `providers_dir` to its `entry` in `cache`.
+pub(super) async fn link(
+    cache: &PluginCache,
+    providers_dir: &ProvidersDir,
+    id: &PackageId,
+    entry: &PluginCacheEntry,
+) -> Result<(), CacheError> {
+    if entry.verdict.is_some() {
         tracing::warn!(
             "{id} is used from the plugin cache without verification, as \
              `plugin_cache_may_break_dependency_lock_file` allows; the lock file gets no hashes for other \
              platforms"
         );
     }
+    tracing::info!("linked {id} to the plugin cache");
 
-    Ok(linked)
+    let cache = cache.clone();
+    let providers_dir = providers_dir.clone();
+    let id = id.clone();
+    let h1 = entry.h1.clone();
+    run_blocking(move || cache.link(&id, &h1, &providers_dir)).await
 }
 
 /// Unpacks a package into `cache`, and links to it in `providers_dir`. `check` gets the hash of the
@@ -145,31 +144,20 @@ impl EntryFilter {
         }
     }
 
-    /// Links to the entry of package `id` if it can be used.
-    fn link_if_match(
+    /// The entry of package `id`, if it can be used. Blocks.
+    fn find(
         &self,
         cache: &PluginCache,
-        providers_dir: Option<&ProvidersDir>,
         id: &PackageId,
         package_cache: Option<&PackageCache>,
-    ) -> Result<Option<LinkedPackage>, CacheError> {
-        let Some(h1) = cache.hash(id, package_cache) else {
-            return Ok(None);
-        };
+    ) -> Option<PluginCacheEntry> {
+        let h1 = cache.hash(id, package_cache)?;
 
         let (is_usable, verdict) = match self {
             Self::OneOf(locked) => (locked.contains(&h1), None),
             Self::Any => (cache.has_plugin(id), Some(Verdict::Unauthenticated)),
         };
-        if !is_usable {
-            return Ok(None);
-        }
-
-        if let Some(providers_dir) = providers_dir {
-            cache.link(id, &h1, providers_dir)?;
-            tracing::info!("linked {id} to the plugin cache");
-        }
-        Ok(Some(LinkedPackage { h1, verdict }))
+        is_usable.then_some(PluginCacheEntry { h1, verdict })
     }
 }
 

@@ -1,0 +1,244 @@
+//! One provider package in one root module: observes where it is, and previews or applies its
+//! [`ProviderPlan`].
+
+use std::sync::Arc;
+
+use provender_configuration::lockfile::ProviderLock;
+use provender_foundation::address::PackageId;
+use provender_foundation::diagnostic::UserDisplay;
+use provender_foundation::hash::HashScheme;
+use provender_foundation::task::run_blocking;
+use provender_packages::cache::{LinkMode, NeededContent};
+use provender_packages::provider::verify::PublishedHashes;
+use provender_packages::provider::{
+    CachedFetcher, LockMode, LockedHashes, PackageError, PackageMeta, ProviderFetcher, WorkerSlot,
+};
+use provender_packages::report::{Action, PackageOutcome};
+
+use crate::install::installer::{InstallJob, InstalledProvider, ProviderInstaller};
+use crate::install::plan::{Observation, ProviderPlan};
+use crate::install::plugin_cache::{self, PluginCacheEntry};
+use crate::install::root_install::{RootInstall, difference};
+use crate::install::units::ProviderCacher;
+use crate::roots::{
+    detect_replaced_release, hashes_after_install, hashes_after_link, unattributed_hashes,
+};
+
+/// The result for a package, and its new lock entry.
+pub(super) type PackageResult = (PackageOutcome, Arc<ProviderLock>);
+
+/// A package that a root module needs. For a unit or a stack, its destination is the package cache.
+pub(super) struct RequiredProvider<'p> {
+    install: &'p RootInstall<'p>,
+    id: &'p PackageId,
+    fetcher: ProviderFetcher<'p>,
+}
+
+impl<'p> RequiredProvider<'p> {
+    pub(super) fn new(
+        install: &'p RootInstall<'p>,
+        id: &'p PackageId,
+        fetcher: &ProviderFetcher<'p>,
+    ) -> Self {
+        Self { install, id, fetcher: install.state.root.fetcher(fetcher) }
+    }
+
+    /// Looks for the package on this machine. Changes nothing in the root module.
+    pub(super) async fn observe(&self) -> Result<Observation, PackageError> {
+        let Self { install, id, fetcher } = self;
+        let root = install.state.root;
+        let locked = self.locked_hashes();
+
+        let mut found = Observation::default();
+        if root.module.is_cache_only() {
+            found.is_installed = self.cacher().lookup(id, locked).await?.is_some();
+            return Ok(found);
+        }
+
+        if let Some(cache) = self.cached_fetcher().cache() {
+            cache.keep_provider(id);
+        }
+        found.is_installed = self.is_installed().await;
+        if found.is_installed {
+            return Ok(found);
+        }
+
+        let write_mode = install.request.write_mode;
+        found.plugin_cache_entry =
+            plugin_cache::find_entry(root.plugin_cache, id, locked, fetcher, write_mode).await;
+        if found.plugin_cache_entry.is_none() {
+            let cached =
+                self.cached_fetcher().cached_digests(id, locked, NeededContent::Files).await?;
+            found.is_cached = !cached.is_empty();
+        }
+
+        Ok(found)
+    }
+
+    /// Whether the lock file has the hash of the installed files.
+    async fn is_installed(&self) -> bool {
+        let Some(lock) = self.install.state.existing_lock(self.id) else { return false };
+
+        let providers_dir = self.install.providers_dir.clone();
+        let id = self.id.clone();
+        let cache = self.fetcher.cache.cloned();
+        let hash = run_blocking(move || providers_dir.hash(&id, cache.as_ref())).await;
+
+        // An unreadable or broken directory is installed again, as if it were missing.
+        matches!(hash, Ok(Some(hash)) if lock.hashes.contains(&hash))
+    }
+
+    /// The result that `plan` would have. Downloads nothing.
+    pub(super) async fn preview(&self, plan: &ProviderPlan) -> Result<PackageResult, PackageError> {
+        let state = &self.install.state;
+
+        Ok(match plan {
+            ProviderPlan::Keep => {
+                if let Some(plugin) = self.install.providers_dir.non_executable_plugin(self.id) {
+                    state.add_difference(difference(plugin.user_display()));
+                }
+                self.unchanged_result(Action::Kept, None)
+            }
+            ProviderPlan::Link(_) | ProviderPlan::FromCache => {
+                self.unchanged_result(Action::WouldInstall, None)
+            }
+            ProviderPlan::Download => {
+                let meta = state.root.source.package_meta(self.id).await?;
+                self.unchanged_result(Action::WouldFetch, self.fetcher.announced_size(&meta).await)
+            }
+        })
+    }
+
+    /// Applies [`ProviderPlan::Keep`].
+    pub(super) async fn keep(&self) -> Result<PackageResult, PackageError> {
+        self.make_executable().await?;
+        Ok(self.unchanged_result(Action::Kept, None))
+    }
+
+    /// Applies [`ProviderPlan::Link`].
+    pub(super) async fn link(
+        &self,
+        entry: PluginCacheEntry,
+    ) -> Result<PackageResult, PackageError> {
+        let RootInstall { state, providers_dir, .. } = self.install;
+        let cache = state.root.plugin_cache.expect("the entry is in this cache");
+        plugin_cache::link(cache, providers_dir, self.id, &entry).await?;
+        self.make_executable().await?;
+
+        let hashes = hashes_after_link(state.existing_hashes(self.id), entry.h1);
+        let outcome = PackageOutcome::new(self.id.clone(), Action::Installed, entry.verdict, None);
+        Ok((outcome, state.new_lock(self.id, hashes)))
+    }
+
+    /// Applies the other plans, and replaces any installed copy. `meta` is the source's description
+    /// of the package, if that has been requested already.
+    pub(super) async fn fetch(
+        &self,
+        meta: Option<PackageMeta>,
+        slot: &WorkerSlot,
+    ) -> Result<PackageResult, PackageError> {
+        let RootInstall { state, providers_dir, .. } = self.install;
+        let id = self.id.clone();
+
+        if state.root.module.is_cache_only() {
+            let cached = self.cacher().fetch(&id, meta, self.locked_hashes(), slot).await?;
+            let outcome =
+                PackageOutcome::new(id, Action::Installed, Some(cached.verdict), cached.size);
+            return Ok((outcome, state.new_lock(self.id, vec![cached.h1])));
+        }
+
+        let installer = ProviderInstaller {
+            cached_fetcher: self.cached_fetcher(),
+            providers_dir,
+            plugin_cache: state.root.plugin_cache,
+        };
+        let installed =
+            installer.install(InstallJob { id, meta }, self.locked_hashes(), slot).await?;
+        self.make_executable().await?;
+        Ok(self.installed_result(installed).await)
+    }
+
+    /// Sets the plugin's executable bit, which files that did not come from an archive may lack.
+    async fn make_executable(&self) -> Result<(), PackageError> {
+        let providers_dir = self.install.providers_dir.clone();
+        let id = self.id.clone();
+        Ok(run_blocking(move || providers_dir.make_executable(&id)).await?)
+    }
+
+    fn cached_fetcher(&self) -> CachedFetcher<'_> {
+        CachedFetcher { source: self.install.state.root.source, fetcher: &self.fetcher }
+    }
+
+    fn cacher(&self) -> ProviderCacher<'_> {
+        ProviderCacher::new(self.cached_fetcher(), &self.install.request.temp_dir)
+    }
+
+    fn locked_hashes(&self) -> LockedHashes<'_> {
+        let state = &self.install.state;
+        let hashes = state.existing_hashes(self.id);
+
+        match (self.install.request.lock_mode, state.existing_lock(self.id)) {
+            (LockMode::Locked, _) => LockedHashes::Required(hashes),
+            (LockMode::Keep | LockMode::Upgrade, Some(_)) => LockedHashes::Locked(hashes),
+            (LockMode::Keep | LockMode::Upgrade, None) => LockedHashes::Unlocked,
+        }
+    }
+
+    /// A result that adds no hash to the lock entry.
+    fn unchanged_result(&self, action: Action, size: Option<u64>) -> PackageResult {
+        let state = &self.install.state;
+        let existing = state.existing_lock(self.id).cloned();
+        let lock = existing.unwrap_or_else(|| state.new_lock(self.id, Vec::new()));
+
+        (PackageOutcome::new(self.id.clone(), action, None, size), lock)
+    }
+
+    async fn installed_result(&self, installed: InstalledProvider) -> PackageResult {
+        let id = self.id;
+        let state = &self.install.state;
+        let locked = state.existing_hashes(id);
+        let is_read_only = self.install.request.lock_mode == LockMode::Locked;
+        if is_read_only && !locked.contains(&installed.h1) {
+            self.note_missing_h1();
+        }
+
+        // New checksums in place of locked ones would admit the replacements of other platforms.
+        // But a single `zh:` hash may be that of an own build, and `init` adds the checksums to it.
+        let InstalledProvider { mut published, archive_hashes: mut own, h1, .. } = installed;
+        let has_checksums =
+            locked.iter().filter(|hash| hash.scheme() == HashScheme::Zh).count() > 1;
+        if (has_checksums || is_read_only)
+            && published.checksums().iter().any(|hash| !locked.contains(hash))
+            && let Some(error) = detect_replaced_release(id, locked, &published)
+        {
+            tracing::warn!("{error}");
+            published = PublishedHashes::default();
+        }
+
+        let new = hashes_after_install(state.tool(), &[], h1.clone(), &published, &own);
+        let hashes = hashes_after_install(state.tool(), locked, h1.clone(), &published, &own);
+        own.push(h1);
+        if !unattributed_hashes(locked, &own, new, self.fetcher.cache).await.is_empty() {
+            state.record_unattributed(id);
+        }
+
+        let verdict = Some(installed.verdict);
+        let outcome = PackageOutcome::new(id.clone(), Action::Installed, verdict, installed.size);
+        (outcome, state.new_lock(id, hashes))
+    }
+
+    /// Names the command that lets later runs link the package. The reporter prints it only once.
+    fn note_missing_h1(&self) {
+        let root = self.install.state.root;
+        if self.install.request.link_mode == LinkMode::Copy || root.plugin_cache.is_some() {
+            return;
+        }
+
+        let platform = &self.id.platform;
+        let recursive = if root.name.is_some() { " --recursive" } else { "" };
+        self.fetcher.reporter.note(&format!(
+            "note: providers without a locked `h1:` hash are copied, and `init` unpacks them again; \
+             run `provender lock{recursive} --platform {platform}` to make both faster"
+        ));
+    }
+}
