@@ -105,7 +105,10 @@ pub(crate) enum Command {
     /// `.terraform.lock.hcl`. A later `init` then finds everything in place. With `--recursive`,
     /// does the same for every root module in `--chdir` and below.
     ///
-    /// Modules in `.provender.lock.hcl` are installed at their locked version. A module whose
+    /// Lock entries that no longer fit the configuration are updated as `lock` would update them.
+    /// Only `lock` creates the module lock, `.provender.lock.hcl`.
+    ///
+    /// Modules in the module lock are installed at their locked version. A module whose
     /// contents have changed since it was locked is refused.
     ///
     /// With provider addresses, installs the providers unpacked into a filesystem mirror directory.

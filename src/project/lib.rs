@@ -31,8 +31,8 @@ pub use exec::{
 pub use explain::{ExplainReport, HostReport, explain_provider};
 pub use hash_owners::{HashOwners, LockCoverage, has_checksum_list};
 pub use install::{
-    InstallOptions, InstallReport, InstallRequest, install, install_addresses, install_roots,
-    preview_install,
+    InstallOptions, InstallReport, InstallRequest, LockUpdate, install, install_addresses,
+    install_roots, preview_install,
 };
 pub use inventory::{Inventory, InventoryReport, UsedProvider, inventory};
 pub use list::{ListReport, ListedDirectory, ListedPackage, list};

@@ -40,15 +40,16 @@ pub(crate) struct InstallArgs {
     #[arg(conflicts_with_all = ["providers_only", "modules_only"])]
     pub(crate) dir: Option<PathBuf>,
 
-    /// Platform, e.g. `linux_amd64`; with addresses also several, separated by commas [default: the
-    /// current one]
+    /// Platform to install, e.g. `linux_amd64` [default: the current one]
+    ///
+    /// It is locked in addition to the platforms of the project file. With addresses, you can name
+    /// several platforms, separated by commas.
     #[arg(long, value_name = "OS_ARCH", value_delimiter = ',')]
     pub(crate) platform: Vec<String>,
 
     /// Select the newest versions that the constraints allow, instead of the locked ones
     ///
-    /// Modules in the module lock keep their versions; `lock --upgrade` upgrades those. Their
-    /// changed files are restored, with a backup.
+    /// Updates the lock files as `lock --upgrade` does.
     #[arg(long, conflicts_with_all = ["locked", "addresses"])]
     pub(crate) upgrade: bool,
 

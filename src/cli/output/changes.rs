@@ -98,6 +98,16 @@ impl Changes {
             verdict: None,
         };
 
+        // `install` locks a module after installing it, and this line also has the old version.
+        if change.action == Action::Locked {
+            self.0.retain(|other, _| {
+                other.action != Action::Installed
+                    || other.call != change.call
+                    || other.address != change.address
+                    || (is_recursive && other.version != change.version)
+            });
+        }
+
         self.0.entry(change).or_default().calls += 1;
     }
 

@@ -227,7 +227,7 @@ pub(super) fn is_ignored(name: &str) -> bool {
 }
 
 /// Whether either tool reads a file of this name as an override file.
-pub(crate) fn is_override_file(name: &str) -> bool {
+pub fn is_override_file(name: &str) -> bool {
     is_override(name, configuration_suffixes(Tool::Tofu))
 }
 

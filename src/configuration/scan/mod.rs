@@ -48,8 +48,8 @@ mod tool_hints;
 mod tool_versions;
 mod unknown_block;
 
-pub(crate) use file_set::{DEFAULT_TEST_DIR, is_override_file, is_stack, is_stack_file};
-pub use file_set::{ModuleKind, has_unread_tests, is_configuration_file};
+pub(crate) use file_set::{DEFAULT_TEST_DIR, is_stack, is_stack_file};
+pub use file_set::{ModuleKind, has_unread_tests, is_configuration_file, is_override_file};
 pub use interface::{DeclaredValue, ModuleInterface};
 pub(crate) use local_calls::LocalCalls;
 pub use local_calls::literal_call_sources;

@@ -103,6 +103,8 @@ pub struct Summary {
     pub failures: Vec<Diagnostic>,
     /// The names of the lock files that were written.
     pub written_lock_files: Vec<&'static str>,
+    /// Whether `install` has left lock entries for `lock` to update.
+    pub needs_lock: bool,
     /// The lock files that a preview would change. Only `--check` counts these as failures.
     pub differences: Vec<Diagnostic>,
 }

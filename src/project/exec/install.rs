@@ -33,7 +33,9 @@ use crate::exec::working_dir::WorkingDir;
 use crate::install::unlocked_modules_note;
 use crate::list::installed_versions;
 use crate::roots::{RootRequirements, Unread, read_locks, root_requirements};
-use crate::{DependencyScope, InstallRequest, RootContext, UnusedEntries, install_roots};
+use crate::{
+    DependencyScope, InstallRequest, LockUpdate, RootContext, UnusedEntries, install_roots,
+};
 
 /// What a shim does after the installation.
 pub enum NextStep {
@@ -525,6 +527,7 @@ impl<'a> CallInstaller<'a> {
             roots: vec![RootContext::new(&clients, self.root.clone())],
             platform: Platform::current(),
             lock_mode: pass.lock_mode,
+            lock_update: LockUpdate::LikeInit,
             unused_entries: UnusedEntries::Ignore,
             changed_files: ChangedFiles::Keep,
             write_mode: WriteMode::Write,

@@ -89,7 +89,7 @@ pub(super) async fn explain_unlocked_calls(
     let mut refused = Vec::new();
     let mut errors = Vec::new();
     for (root, result) in roots.iter().zip(results) {
-        let Ok((locks, Some(modules))) = result else { continue };
+        let Ok(RootModules { locks, installed: Some(modules), .. }) = result else { continue };
         let mut failed = modules.outcomes.iter_mut().filter_map(|module| module.error.as_mut());
 
         if !locks.on_disk.providers.is_empty()

@@ -3,11 +3,12 @@
 //!
 //! `root_install` holds the state of one root module, `packages` schedules the packages of all of
 //! them, and `provider` observes one package and applies its `plan`. `installer` places the files,
-//! through `plugin_cache` if the user has one.
+//! through `plugin_cache` if the user has one. `lock_update` keeps the lock files current.
 
 mod addresses;
 mod directory;
 mod installer;
+mod lock_update;
 mod locked;
 mod modules;
 mod packages;
@@ -21,6 +22,7 @@ mod run;
 mod units;
 
 pub use addresses::install_addresses;
+pub use lock_update::LockUpdate;
 pub use request::InstallRequest;
 pub(crate) use roots::ensure_separate_data_dirs;
 pub use roots::install_roots;

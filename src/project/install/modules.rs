@@ -3,36 +3,83 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use provender_configuration::lockfile::ModuleLock;
 use provender_configuration::{ModuleWalk, RootModule};
+use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::module::{
-    InstalledModules, ModuleInstaller, ModulesTarget, ScratchDir, install_modules,
+    InstalledModules, ModuleInstaller, ModulesTarget, ScratchDir, find_lock_gap, install_modules,
 };
-use provender_packages::provider::ProviderFetcher;
+use provender_packages::provider::{LockMode, ProviderFetcher};
+use provender_packages::report::SilentReporter;
 
+use crate::install::lock_update::LockUpdate;
 use crate::install::request::InstallRequest;
-use crate::resolve::{Batch, RootFiles, RootLocks};
-use crate::roots::{RootContext, SourceId};
+use crate::resolve::{
+    Batch, LockDiff, ModuleFiles, ResolveOptions, ResolvedCall, ResolvedRoot, Resolver, RootFiles,
+    RootLocks, UnusedEntries,
+};
+use crate::roots::{DependencyScope, RootContext, SourceId};
 
-/// The lock files of a root module, and its modules if they are in scope.
-pub(super) type RootModules = (RootLocks, Option<InstalledModules>);
+/// A root module after its modules have been installed.
+pub(super) struct RootModules {
+    /// The lock files as they are on disk.
+    pub(super) locks: RootLocks,
+    pub(super) lock_update: LockUpdate,
+    /// The calls that get new entries in the module lock.
+    pub(super) relocked: BTreeMap<CallKey, ResolvedCall>,
+    /// `None` if only providers are in scope.
+    pub(super) installed: Option<InstalledModules>,
+}
 
 /// Installs the modules of all root modules in a request.
 pub(super) struct BatchInstaller<'a> {
     request: &'a InstallRequest<'a>,
     /// Root modules with the same sources share one, so that each package is fetched only once.
     installers: BTreeMap<SourceId, ModuleInstaller<'a>>,
+    /// Selects the packages of the calls whose lock entries change.
+    resolver: Resolver<'a>,
     /// Holds the modules of units and stacks.
     scratch: ScratchDir,
 }
 
 /// A root module whose modules are installed next.
 struct PendingRoot<'a> {
-    source_id: SourceId,
+    context: &'a RootContext<'a>,
     /// Its data directory receives the modules.
     module: Cow<'a, RootModule>,
     walk: Option<ModuleWalk>,
-    locks: RootLocks,
+    /// The module lock to install, if it replaces the one on disk.
+    new_lock: Option<ModuleLock>,
+    result: RootModules,
+}
+
+impl PendingRoot<'_> {
+    /// Whether the root module has a module lock in which this run selects packages again.
+    fn needs_resolution(&mut self, lock_mode: LockMode) -> bool {
+        let (Some(walk), Some(lock)) = (&mut self.walk, &self.result.locks.modules) else {
+            return false;
+        };
+
+        self.result.lock_update == LockUpdate::LikeLock
+            && (lock_mode == LockMode::Upgrade
+                || walk.advance().iter().any(|call| find_lock_gap(lock, call).is_some()))
+    }
+
+    /// Takes the new module lock from `resolved`. Fails if one of its packages has failed.
+    fn relock(&mut self, resolved: ResolvedRoot, lock_mode: LockMode) -> Result<(), Diagnostic> {
+        if let Some((_, error)) = resolved.failed_calls().next() {
+            // Offline, a module that the tool has installed is still usable without a lock entry.
+            let may_stay_unlocked =
+                self.context.module_resolver.is_offline() && lock_mode == LockMode::Keep;
+            return if may_stay_unlocked { Ok(()) } else { Err(error.clone()) };
+        }
+
+        let diff = LockDiff::new(&resolved, UnusedEntries::Ignore);
+        self.new_lock = Some(diff.apply_to_modules(resolved.locks().modules.as_ref()));
+        self.result.relocked = resolved.into_calls();
+        Ok(())
+    }
 }
 
 impl<'a> BatchInstaller<'a> {
@@ -51,7 +98,18 @@ impl<'a> BatchInstaller<'a> {
             });
         }
 
-        Self { request, installers, scratch: ScratchDir::new(&request.temp_dir) }
+        let options = ResolveOptions {
+            verb: request.write_mode.verb("install"),
+            scope: DependencyScope::Modules,
+            files: ModuleFiles::ChangedPackages,
+            cache: fetcher.cache,
+            reporter: &SilentReporter,
+            jobs: request.jobs,
+            temp_dir: &request.temp_dir,
+        };
+        let resolver = Resolver::new(&request.roots, options);
+
+        Self { request, installers, resolver, scratch: ScratchDir::new(&request.temp_dir) }
     }
 
     /// Returns one result for each root module, in their order.
@@ -63,29 +121,61 @@ impl<'a> BatchInstaller<'a> {
         for (root, files) in batch {
             roots.push(self.prepare(root, files).await);
         }
+        Box::pin(self.resolve_changed_calls(&mut roots)).await;
 
+        let InstallRequest { lock_mode, write_mode, .. } = *self.request;
         let targets = roots.iter_mut().flatten().filter_map(|root| {
             Some(ModulesTarget {
-                installer: &self.installers[&root.source_id],
+                installer: &self.installers[&root.context.source_id],
                 walk: root.walk.take()?,
                 root: &root.module,
-                lock: root.locks.modules.as_ref(),
+                lock: root.new_lock.as_ref().or(root.result.locks.modules.as_ref()),
+                // A new lock has the upgraded versions already.
+                lock_mode: if root.new_lock.is_some() { LockMode::Keep } else { lock_mode },
             })
         });
-        let InstallRequest { lock_mode, write_mode, .. } = *self.request;
-        let installed = install_modules(targets.collect(), lock_mode, write_mode).await;
+        let installed = install_modules(targets.collect(), write_mode).await;
 
         // Either every readable root module has a result, or only providers are in scope.
         let mut installed = installed.into_iter();
         let results = roots.into_iter().map(|root| {
-            let locks = root?.locks;
-            let mut modules = installed.next().transpose()?;
-            if let Some(modules) = &mut modules {
+            let mut result = root?.result;
+            result.installed = installed.next().transpose()?;
+            if let Some(modules) = &mut result.installed {
                 self.scratch.redact_paths(&mut modules.walk);
             }
-            Ok((locks, modules))
+            Ok(result)
         });
         results.collect()
+    }
+
+    /// Resolves the calls whose lock entries change, as `lock` does. Writes nothing.
+    async fn resolve_changed_calls(&self, roots: &mut [Result<PendingRoot<'_>, Diagnostic>]) {
+        let lock_mode = self.request.lock_mode;
+        let pins = LockUpdate::LikeLock.pins(lock_mode);
+
+        let mut changed = Vec::new();
+        let mut pinned = Vec::new();
+        for slot in roots {
+            if let Ok(root) = slot
+                && root.needs_resolution(lock_mode)
+            {
+                pinned.push((root.context, &pins));
+                changed.push(slot);
+            }
+        }
+
+        for (slot, resolved) in
+            changed.into_iter().zip(self.resolver.resolve_modules(&pinned).await)
+        {
+            let Ok(root) = slot else { continue };
+            let fetcher = &self.installers[&root.context.source_id].module_fetcher;
+            fetcher.reuse_packages(self.resolver.module_fetcher(root.context)).await;
+
+            if let Err(error) = resolved.and_then(|resolved| root.relock(resolved, lock_mode)) {
+                *slot = Err(error);
+            }
+        }
     }
 
     async fn prepare<'r>(
@@ -101,6 +191,8 @@ impl<'a> BatchInstaller<'a> {
             module.to_mut().data_dir = self.scratch.next_path().await?;
         }
 
-        Ok(PendingRoot { source_id: root.source_id, module, walk, locks })
+        let lock_update = LockUpdate::for_root(self.request, root).await;
+        let result = RootModules { locks, lock_update, relocked: BTreeMap::new(), installed: None };
+        Ok(PendingRoot { context: root, module, walk, new_lock: None, result })
     }
 }

@@ -125,6 +125,11 @@ impl<'p> RequiredProvider<'p> {
         plugin_cache::link(cache, providers_dir, self.id, &entry).await?;
         self.make_executable().await?;
 
+        // The plugin cache does not have the publisher's checksums.
+        if entry.verdict.is_some() {
+            state.mark_needs_lock();
+        }
+
         let hashes = hashes_after_link(state.existing_hashes(self.id), entry.h1);
         let outcome = PackageOutcome::new(self.id.clone(), Action::Installed, entry.verdict, None);
         Ok((outcome, state.new_lock(self.id, hashes)))

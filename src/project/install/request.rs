@@ -8,6 +8,7 @@ use provender_packages::module::ChangedFiles;
 use provender_packages::provider::LockMode;
 use provender_packages::report::WriteMode;
 
+use crate::install::lock_update::LockUpdate;
 use crate::resolve::UnusedEntries;
 use crate::roots::{DependencyScope, RootContext};
 
@@ -20,6 +21,8 @@ pub struct InstallRequest<'s> {
     pub platform: Platform,
     /// How strictly each lock file applies.
     pub lock_mode: LockMode,
+    /// Whose rules apply to the lock entries that change.
+    pub lock_update: LockUpdate,
     /// Whether providers that nothing requires stay in the lock file.
     pub unused_entries: UnusedEntries,
     /// Whether locked modules may keep changes outside their configuration.

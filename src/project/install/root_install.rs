@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::sync::Arc;
 
-use provender_configuration::lockfile::LOCK_FILE_NAME;
+use provender_configuration::lockfile::{LOCK_FILE_NAME, Locks};
 use provender_configuration::{RootModule, UnresolvedCall};
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Fact, ReasonKind, UserDisplay};
@@ -16,11 +16,13 @@ use provender_packages::module::InstalledModules;
 use provender_packages::provider::{HardLinks, HardlinkPool, LockMode, ProvidersDir};
 use provender_packages::report::{Reporter, Summary, Warnings, WriteMode};
 
+use crate::install::lock_update::{LockUpdate, is_incomplete, update_module_lock};
 use crate::install::locked::ensure_locks_current;
+use crate::install::modules::RootModules;
 use crate::install::provider::PackageResult;
 use crate::install::request::InstallRequest;
 use crate::resolve::{
-    ProviderConstraints, ResolvedRoot, RootLocks, SelectedProviders, UnusedEntries,
+    LockDiff, Pins, ProviderConstraints, ResolvedRoot, SelectedProviders, UnusedEntries,
 };
 use crate::roots::{
     DependencyScope, RootCommand, RootContext, RootOptions, RootRequirements, RootState,
@@ -32,6 +34,8 @@ pub(crate) struct RootInstall<'a> {
     pub(crate) state: RootState<'a>,
     /// The providers to install.
     pub(crate) constraints: ProviderConstraints,
+    pub(super) pins: Pins,
+    pub(super) lock_update: LockUpdate,
     pub(super) request: &'a InstallRequest<'a>,
     pub(super) providers_dir: ProvidersDir,
     /// Whether all packages are installed, and the lock file is written if it had to be.
@@ -40,17 +44,17 @@ pub(crate) struct RootInstall<'a> {
 
 impl<'a> RootInstall<'a> {
     /// Reads the requirements of `root`. `modules` are those that were installed for it.
-    pub(crate) async fn prepare(
+    pub(super) async fn prepare(
         root: &'a RootContext<'a>,
         request: &'a InstallRequest<'_>,
-        modules: Option<InstalledModules>,
-        locks: RootLocks,
+        modules: RootModules,
         hardlink_pool: HardlinkPool,
         reporter: &'a dyn Reporter,
     ) -> Result<Self, Diagnostic> {
+        let RootModules { locks, lock_update, relocked, installed } = modules;
         let module = &root.module;
         let mut results = Summary::default();
-        let required = match modules {
+        let required = match installed {
             None => read_installed_requirements(module)?,
             Some(InstalledModules { walk, outcomes, would_write_manifest }) => {
                 results.modules = outcomes;
@@ -65,9 +69,9 @@ impl<'a> RootInstall<'a> {
         };
 
         root.register(&required, &locks.usable);
-        let mut resolved = ResolvedRoot::new(module, request.scope, locks, required, [].into());
+        let mut resolved = ResolvedRoot::new(module, request.scope, locks, required, relocked);
+        resolved.find_private_overrides(root).await;
         if request.lock_mode == LockMode::Locked {
-            resolved.find_private_overrides(root).await;
             ensure_locks_current(root, &resolved, &results, request.unused_entries, reporter)?;
         }
 
@@ -87,8 +91,8 @@ impl<'a> RootInstall<'a> {
         }
 
         let overridden = exclude_dev_overrides(&mut constraints, root);
-        let keeps_unused =
-            request.unused_entries == UnusedEntries::Ignore || !resolved.required().is_complete();
+        let dropped = dropped_entries(&resolved, lock_update, request.unused_entries);
+        constraints.retain(|addr, _| !dropped.contains(addr));
 
         results.failures.extend(resolved.required().failures.iter().cloned());
         if request.lock_mode == LockMode::Locked {
@@ -101,10 +105,18 @@ impl<'a> RootInstall<'a> {
 
         // This run writes the entries of the providers that it installs anew.
         state.retain_locks(|addr| {
-            overridden.contains(addr) || (keeps_unused && !constraints.contains_key(addr))
+            overridden.contains(addr) || !(dropped.contains(addr) || constraints.contains_key(addr))
         });
 
-        Ok(Self { state, constraints, request, providers_dir, is_complete: Cell::new(false) })
+        Ok(Self {
+            state,
+            constraints,
+            pins: lock_update.pins(request.lock_mode),
+            lock_update,
+            request,
+            providers_dir,
+            is_complete: Cell::new(false),
+        })
     }
 
     pub(crate) fn with_selection(self, selection: SelectedProviders) -> Self {
@@ -167,26 +179,41 @@ impl<'a> RootInstall<'a> {
         self.finish_if_complete().await;
     }
 
-    /// Writes the lock file if all packages are installed and a selection changed.
+    /// Writes the lock files that change, once all packages are installed and hashed.
     pub(crate) async fn finish_if_complete(&self) {
-        if self.state.root.module.is_cache_only() {
-            return;
-        }
-
+        let state = &self.state;
         let is_read_only = self.request.lock_mode == LockMode::Locked
-            || self.state.resolved.scope() == DependencyScope::Modules;
+            || state.resolved.scope() == DependencyScope::Modules
+            || state.root.module.is_cache_only();
         let write_mode = if is_read_only { WriteMode::DryRun } else { WriteMode::Write };
-        let Some(new) = self.state.take_locks(write_mode) else { return };
+        let Some(new) = state.take_locks(write_mode) else { return };
 
-        let is_outdated = !is_read_only && self.state.resolved.locks().on_disk.is_outdated_by(&new);
-        if self.request.write_mode == WriteMode::DryRun {
-            if is_outdated {
-                self.state.add_difference(difference(LOCK_FILE_NAME));
+        let mut diff = LockDiff::new(&state.resolved, self.request.unused_entries);
+        diff.keep_overridden_calls(&state.resolved, |text| tracing::info!("{text}"));
+
+        let is_outdated = !is_read_only && state.resolved.locks().on_disk.is_outdated_by(&new);
+        if self.writes_data_dir() {
+            self.write_lock_file(is_outdated.then_some(&new)).await;
+            if is_incomplete(state, &new) {
+                state.mark_needs_lock();
             }
-            return self.report_ambiguous_dirs();
+        } else if !state.root.module.is_cache_only() {
+            if is_outdated {
+                state.add_difference(difference(LOCK_FILE_NAME));
+            }
+            self.report_ambiguous_dirs();
         }
 
-        let text = is_outdated.then(|| self.state.render(&new));
+        if self.lock_update == LockUpdate::LikeLock {
+            Box::pin(update_module_lock(state, &diff)).await;
+        } else if !diff.providers.is_empty() || !diff.modules.is_empty() {
+            state.mark_needs_lock();
+        }
+    }
+
+    /// Removes the directories that the lock file would not cover, and writes the `new` locks.
+    async fn write_lock_file(&self, new: Option<&Locks>) {
+        let text = new.map(|new| self.state.render(new));
         let providers_dir = self.providers_dir.clone();
         let path = self.state.root.module.lock_files.providers.own.clone();
         let write = move || {
@@ -194,12 +221,14 @@ impl<'a> RootInstall<'a> {
             text.map(|text| write_if_changed(&path, &text, WriteMode::Write)).transpose()
         };
 
-        let written = run_blocking(write).await;
-        self.is_complete.set(written.is_ok());
-        match written {
-            Ok(None) => {}
-            Ok(Some(_)) => self.state.record_written_locks(&new),
-            Err(error) => self.state.fail(error.into()),
+        if let Err(error) = run_blocking(write).await {
+            return self.state.fail(error.into());
+        }
+        self.is_complete.set(true);
+
+        if let Some(new) = new {
+            self.state.record_written_locks(new);
+            self.state.mark_written();
         }
     }
 
@@ -219,6 +248,26 @@ impl<'a> RootInstall<'a> {
 pub(super) fn difference(path: impl Display) -> Diagnostic {
     let fact = Fact::new(format!("`{path}`"), "would change");
     ExitCode::Difference.error(fact.to_string()).with_reason(ReasonKind::NotInstalled.with([fact]))
+}
+
+/// The providers that nothing requires, and whose lock entries are not written again.
+fn dropped_entries(
+    resolved: &ResolvedRoot,
+    lock_update: LockUpdate,
+    unused_entries: UnusedEntries,
+) -> BTreeSet<ProviderAddr> {
+    let locks = resolved.locks();
+    let mut dropped: BTreeSet<_> = locks.usable.providers.keys().cloned().collect();
+    dropped.retain(|addr| !resolved.constraints().contains_key(addr));
+
+    if lock_update == LockUpdate::LikeLock {
+        dropped.retain(|addr| !locks.on_disk.providers.contains_key(addr));
+        dropped.extend(LockDiff::new(resolved, unused_entries).removed_providers().cloned());
+    } else if unused_entries == UnusedEntries::Ignore || !resolved.required().is_complete() {
+        dropped.clear();
+    }
+
+    dropped
 }
 
 /// The required providers, given the results for the `modules`.

@@ -17,13 +17,14 @@ use provender_packages::cache::PackageCache;
 use provender_packages::provider::{HardlinkPool, LockMode, ProviderFetcher, ProvidersDir};
 use provender_packages::report::{Summary, WriteMode};
 
+use crate::install::lock_update::OtherPlatforms;
 use crate::install::locked::explain_unlocked_calls;
 use crate::install::modules::BatchInstaller;
 use crate::install::packages::{InstallResolution, install_packages};
 use crate::install::request::InstallRequest;
 use crate::install::root_install::RootInstall;
 use crate::resolve::{
-    Batch, KeptProviders, LockDiff, Pins, ProviderSelection, ReadFor, RootDriver, select_providers,
+    Batch, KeptProviders, LockDiff, ProviderSelection, ReadFor, RootDriver, select_providers,
 };
 use crate::roots::{RootContext, read_locks, warn_about_written_locks};
 
@@ -99,12 +100,15 @@ pub async fn install_roots(
 
     let readable: Vec<_> = installs.iter().filter_map(|install| install.as_ref().ok()).collect();
     let resolution = needed_packages(&readable, request);
+    let other_platforms = Box::pin(OtherPlatforms::find(&readable, fetcher, request)).await;
     for install in &readable {
         // A root module without requirements may still have to update its lock file.
         install.finish_if_complete().await;
     }
 
     install_packages(&readable, resolution.clone(), fetcher, request.jobs).await;
+    Box::pin(other_platforms.hash(&readable, fetcher)).await;
+
     for (id, installs) in resolution {
         for install in installs {
             install.replace_forbidden_links(&id, fetcher.cache).await;
@@ -160,9 +164,7 @@ async fn prepare_roots<'a>(
         for (root, result) in roots.into_iter().zip(results) {
             let pool = hardlink_pools.entry(root.module.repository.dir()).or_default().clone();
             installs.push(match result {
-                Ok((locks, modules)) => {
-                    RootInstall::prepare(root, request, modules, locks, pool, reporter).await
-                }
+                Ok(modules) => RootInstall::prepare(root, request, modules, pool, reporter).await,
                 Err(error) => Err(error),
             });
         }
@@ -177,14 +179,9 @@ async fn select_versions<'a>(
     installs: Vec<Result<RootInstall<'a>, Diagnostic>>,
     request: &InstallRequest<'_>,
 ) -> Vec<Result<RootInstall<'a>, Diagnostic>> {
-    let pins = match request.lock_mode {
-        LockMode::Upgrade => Pins::none(),
-        LockMode::Keep | LockMode::Locked => Pins::default(),
-    };
-
     let readable = installs.iter().flatten().map(|install| ProviderSelection {
         root: install.state.root,
-        pins: &pins,
+        pins: &install.pins,
         resolved: &install.state.resolved,
         constraints: install.constraints.clone(),
     });

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use serde::Serialize;
 
-use provender_configuration::{RootKind, RootModule};
+use provender_configuration::RootKind;
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{
     CommandLine, Diagnostic, ExitCode, Hint, ReasonKind, UserDisplay, hint,
@@ -14,13 +14,15 @@ use provender_packages::module::ChangedFiles;
 use provender_packages::provider::LockMode;
 use provender_packages::report::{Action, Summary, WriteMode};
 
+use crate::install::lock_update::LockUpdate;
 use crate::install::request::InstallRequest;
 use crate::install::root_install::difference;
 use crate::install::roots::{ensure_separate_data_dirs, install_roots};
 use crate::lock::LockDifference;
 use crate::resolve::UnusedEntries;
 use crate::roots::{
-    DependencyScope, RootContext, RootsSummary, SearchMode, SelectedRoots, update_copies,
+    DependencyScope, RootContext, RootsSummary, SearchMode, SelectedRoots, explain_other_tool,
+    update_copies,
 };
 
 /// What to install in each root module.
@@ -42,6 +44,7 @@ impl InstallOptions {
             roots,
             platform: self.platform.clone(),
             lock_mode: self.lock_mode,
+            lock_update: LockUpdate::LikeInit,
             unused_entries: UnusedEntries::RemoveIfSafe,
             changed_files: ChangedFiles::Keep,
             write_mode: WriteMode::Write,
@@ -153,7 +156,11 @@ async fn run(
     let fetcher = found.fetcher(&*reporter, cache.as_ref());
 
     let roots = found.with_sources(context).await;
-    let request = InstallRequest { write_mode, ..options.request(context, roots) };
+    let request = InstallRequest {
+        write_mode,
+        lock_update: LockUpdate::LikeLock,
+        ..options.request(context, roots)
+    };
     ensure_separate_data_dirs(request.roots.iter().map(|root| &root.module))?;
 
     let markers = (writes && !is_locked).then(|| found.mark_assumed_roots(context));
@@ -171,19 +178,20 @@ async fn run(
         note_cache_only_roots(context, &request.roots);
     }
 
-    let mut summaries = modules().zip(&results);
-    if !is_locked && summaries.any(|(root, result)| result.iter().any(|own| needs_lock(root, own)))
-    {
-        context.note(&unlocked_modules_note().to_string());
+    if !is_locked {
+        note_needed_lock(context, &results);
     }
 
-    let is_unreadable = matches!(results[..], [Err(_)]) && !context.settings.has_many_roots();
-    let mut roots = RootsSummary::new(write_mode.verb("install"), &request.roots, results);
-    roots.explain_other_tools(context, &request.roots);
-
-    if is_unreadable {
-        return Err(roots.roots.remove(0).summary.failures.remove(0));
+    for (root, result) in request.roots.iter().zip(&mut results) {
+        explain_other_tool(context, root, result.as_mut());
     }
+    if let ([Err(error)], false) = (&results[..], context.settings.has_many_roots()) {
+        return Err(error
+            .clone()
+            .in_root(write_mode.verb("install"), request.roots[0].name.as_deref()));
+    }
+
+    let roots = RootsSummary::new(write_mode.verb("install"), &request.roots, results);
     if let (Some(markers), None) = (markers, roots.exit_code()) {
         markers.remove();
     }
@@ -191,11 +199,16 @@ async fn run(
     Ok(InstallReport { roots, differences: Vec::new(), duration: start.elapsed(), write_mode })
 }
 
-/// Whether to tell the user about `lock`. A root module without a module lock may not want one, so
-/// there only a new download counts.
-fn needs_lock(root: &RootModule, summary: &Summary) -> bool {
-    let mut unlocked = summary.modules.iter().filter(|module| module.is_unlocked);
-    unlocked.any(|module| module.action == Action::Installed || root.lock_files.modules.exists())
+/// Says in one line if the run has left anything for `lock` to do.
+fn note_needed_lock(context: &RunContext<'_>, results: &[Result<Summary, Diagnostic>]) {
+    let succeeded = || results.iter().flatten().filter(|summary| summary.exit_code().is_none());
+
+    if succeeded().any(|summary| summary.needs_lock) {
+        let note = hint!("note: the lock files may be incomplete; ", ["lock"], " completes them");
+        context.note(&note.to_string());
+    } else if succeeded().flat_map(|summary| &summary.modules).any(|module| module.is_unlocked) {
+        context.note(&unlocked_modules_note().to_string());
+    }
 }
 
 pub(crate) fn unlocked_modules_note() -> Hint {

@@ -13,7 +13,8 @@ use crate::lock::request::{LockOptions, LockRequest};
 use crate::lock::run::lock_roots;
 use crate::resolve::{ModuleSelector, RejectedVersions, UnusedEntries};
 use crate::roots::{
-    DependencyScope, RootsSummary, SearchMode, SelectedRoots, reject_directories, update_copies,
+    DependencyScope, RootsSummary, SearchMode, SelectedRoots, explain_other_tool,
+    reject_directories, update_copies,
 };
 
 /// Which dependencies to lock.
@@ -155,7 +156,9 @@ pub async fn lock(
     if !request.options.is_check && request.rejected_versions == RejectedVersions::Raise {
         explain_downgrades(&mut roots);
     }
-    roots.explain_other_tools(context, &request.roots);
+    for (root, outcome) in request.roots.iter().zip(&mut roots.roots) {
+        explain_other_tool(context, root, Ok(&mut outcome.summary));
+    }
     if let (Some(markers), None) = (markers, roots.exit_code()) {
         markers.remove();
     }

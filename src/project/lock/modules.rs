@@ -19,7 +19,7 @@ use crate::roots::{RootState, WriteOutcome};
 
 /// Applies the changes of `diff` to the module lock. Returns the results for the calls that have
 /// not failed.
-pub(super) async fn apply_module_changes(
+pub(crate) async fn apply_module_changes(
     state: &RootState<'_>,
     diff: &LockDiff,
     failed_calls: &BTreeSet<CallKey>,

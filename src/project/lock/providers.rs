@@ -18,7 +18,7 @@ use std::sync::Arc;
 use futures_util::{StreamExt, stream};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, HintTarget, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, HintTarget, hint, with_causes};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
 use provender_packages::provider::verify::PublishedHashes;
@@ -36,14 +36,14 @@ use crate::lock::plan::LockPlan;
 use crate::lock::platforms::LockedPlatforms;
 use crate::lock::request::LockOptions;
 use crate::roots::{
-    RootState, SourceId, detect_replaced_release, hashes_after_install, replaced_error,
-    unattributed_hashes,
+    RootCommand, RootState, SourceId, detect_replaced_release, hashes_after_install,
+    replaced_error, unattributed_hashes,
 };
 
 const MISSING_IN_MIRROR_HINT: &str = "on this machine the provider comes only from a mirror; add the package there, or pass `--no-mirror` to ask its registry";
 
 /// The packages from each source, with the root modules that need them.
-type NeededPackages<'a> = BTreeMap<(SourceId, PackageId), Vec<&'a RootState<'a>>>;
+pub(crate) type NeededPackages<'a> = BTreeMap<(SourceId, PackageId), Vec<&'a RootState<'a>>>;
 
 /// Records the hashes of all selected providers, or the failures, in `plans`. Writes nothing in the
 /// checkout.
@@ -53,9 +53,24 @@ pub(crate) async fn hash_providers<'a>(
     options: &LockOptions,
     locked_platforms: &LockedPlatforms<'_>,
 ) {
-    let packages = needed_packages(plans, options, locked_platforms).await;
-    fetcher.reporter.on_plan(packages.values().map(Vec::len).sum());
+    let mut selected = Vec::new();
+    for state in plans.iter().map(|&plan| &plan.state) {
+        for (addr, version) in state.selected_versions() {
+            selected.push((state, addr, version));
+        }
+    }
 
+    let packages = needed_packages(selected, None, options, locked_platforms).await;
+    fetcher.reporter.on_plan(packages.values().map(Vec::len).sum());
+    hash_packages(packages, fetcher, options).await;
+}
+
+/// Records the hashes of `packages`, or their failures, in the root modules that need them.
+pub(crate) async fn hash_packages(
+    packages: NeededPackages<'_>,
+    fetcher: &ProviderFetcher<'_>,
+    options: &LockOptions,
+) {
     let run = LockRun {
         fetcher,
         temp_dir: &options.temp_dir,
@@ -85,18 +100,14 @@ pub(crate) async fn hash_providers<'a>(
     .await;
 }
 
-async fn needed_packages<'a>(
-    plans: &[&'a LockPlan<'a>],
+/// The packages of the `selected` versions for all platforms to lock, except for one that the caller
+/// has `installed`. Registers each package with its root module.
+pub(crate) async fn needed_packages<'a>(
+    selected: Vec<(&'a RootState<'a>, &ProviderAddr, &Version)>,
+    installed: Option<&Platform>,
     options: &LockOptions,
     locked_platforms: &LockedPlatforms<'_>,
 ) -> NeededPackages<'a> {
-    let mut selected = Vec::new();
-    for state in plans.iter().map(|&plan| &plan.state) {
-        for (addr, version) in state.selected_versions() {
-            selected.push((state, addr, version));
-        }
-    }
-
     let lookups = stream::iter(&selected)
         .map(|&(state, addr, version)| kept_platforms(state, addr, version, locked_platforms));
     let kept: Vec<_> = lookups.buffered(options.jobs).collect().await;
@@ -104,6 +115,7 @@ async fn needed_packages<'a>(
     let mut packages = NeededPackages::new();
     for ((state, addr, version), mut platforms) in selected.into_iter().zip(kept) {
         platforms.extend(state.root.platforms.iter().cloned());
+        platforms.retain(|platform| Some(platform) != installed);
 
         for platform in platforms.into_iter().take_while(|_| state.add_pending_package()) {
             let id = PackageId { addr: addr.clone(), version: version.clone(), platform };
@@ -440,7 +452,13 @@ impl<'a> LockRun<'a, '_> {
 /// Records that a package could not be hashed. If it is only missing, the other hashes are still
 /// written.
 fn record_error(state: &RootState<'_>, id: &PackageId, error: &Diagnostic) {
-    if error.exit_code() != ExitCode::NotFound {
+    if state.options.command == RootCommand::Install && error.exit_code() != ExitCode::Verification
+    {
+        // `install` does not need this platform itself.
+        tracing::info!("{}", with_causes(error));
+        state.mark_needs_lock();
+        record_skipped(state, id);
+    } else if error.exit_code() != ExitCode::NotFound {
         state.record_failure(id, error.clone());
     } else if state.root.platforms.contains(&id.platform) {
         state.record_missing(id, error.clone());

@@ -160,7 +160,7 @@ impl<'t> ModuleTree<'t> {
         Ok(ResolvedRoot::new(self.root, scope, self.locks, required, self.calls))
     }
 
-    /// The job that fetches the package of a call; `None` if its installed files are read instead.
+    /// The job that fetches the package of a call; `None` if the package is not needed.
     fn plan_call(&mut self, call: UnresolvedCall) -> Option<ModuleJob> {
         let locked = self.locks.modules.as_ref().and_then(|lock| find_lock_entry(lock, &call));
         let previous = locked.and_then(|locked| locked.version.clone());
@@ -174,6 +174,13 @@ impl<'t> ModuleTree<'t> {
 
         if self.pins.unpins_call(&call) {
             return Some(ModuleJob { previous, ..ModuleJob::new(call, None) });
+        }
+
+        if self.reading.files == ModuleFiles::ChangedPackages
+            && locked.is_some_and(|locked| pins_package(locked, &call.source))
+        {
+            self.walk.skip_call(&call.key);
+            return None;
         }
 
         let rules = &self.reading.supplier.resolver().policy.rules;

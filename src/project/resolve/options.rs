@@ -28,7 +28,9 @@ pub(crate) struct ResolveOptions<'r> {
 pub enum ModuleFiles {
     /// In their packages, so that every call gets an entry for the module lock.
     Packages,
-    /// The same, but a call without a lock entry is read where it is installed, which needs no
+    /// The same, but a call that keeps its lock entry is not read. `install` reads it afterwards.
+    ChangedPackages,
+    /// Like `Packages`, but a call without a lock entry is read where it is installed, which needs no
     /// request. For commands that only print.
     PackagesOrInstalled,
     /// In their packages, without looking at anything that is installed (promise 3). A locked

@@ -176,6 +176,10 @@ impl ResolvedRoot {
         &self.calls
     }
 
+    pub(crate) fn into_calls(self) -> BTreeMap<CallKey, ResolvedCall> {
+        self.calls
+    }
+
     pub(crate) fn into_graph(self) -> DependencyGraph {
         self.required.graph
     }

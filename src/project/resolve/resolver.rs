@@ -3,6 +3,7 @@
 use provender_configuration::{ParsedPackages, RootModule};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::RunContext;
+use provender_packages::module::CachedModuleFetcher;
 use provender_packages::report::Warnings;
 
 use crate::resolve::driver::{Batch, RootDriver};
@@ -123,6 +124,11 @@ impl<'r> Resolver<'r> {
             Ok(ModuleTree::new(&root.module, read?, pins, &self.packages, reading))
         });
         resolve_trees(trees.collect(), scope, jobs).await
+    }
+
+    /// The fetcher that holds the module packages which were read for `root`.
+    pub(crate) fn module_fetcher(&self, root: &RootContext<'_>) -> &CachedModuleFetcher<'r> {
+        &self.supplier_for(root).expect("the resolver was made for these sources").fetcher
     }
 
     fn supplier_for(&self, root: &RootContext<'_>) -> Option<&CachedSupplier<'r>> {

@@ -37,7 +37,7 @@ pub trait ModuleSupplier {
 
 /// Supplies packages as `install` gets them: from the cache, or else from the resolver's sources.
 pub struct CachedSupplier<'s> {
-    fetcher: CachedModuleFetcher<'s>,
+    pub(super) fetcher: CachedModuleFetcher<'s>,
     scratch: ScratchDir,
     jobs: usize,
 }

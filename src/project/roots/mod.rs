@@ -41,6 +41,7 @@ pub(crate) use lock_hashes::{
 pub use lock_location::locate_lock_files;
 pub(crate) use lock_location::{copy_lock_file, has_entry, update_copies};
 pub(crate) use moving_source::{MovingSource, unit_source};
+pub(crate) use other_tool::explain_other_tool;
 pub(crate) use others::find_other_roots;
 pub use outcome::RootsSummary;
 pub use readable::{FoundRoots, Symlinks, find_readable_roots};

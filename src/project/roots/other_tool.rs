@@ -6,37 +6,34 @@
 use provender_configuration::{ChosenBy, ToolChoice};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, UserDisplay, hint, shell_word};
 use provender_packages::context::RunContext;
+use provender_packages::report::Summary;
 
-use crate::roots::outcome::RootsSummary;
 use crate::roots::root_context::RootContext;
 
-impl RootsSummary {
-    /// Adds a hint to the differences in such root modules. `roots` are those of this summary. Blocks.
-    pub(crate) fn explain_other_tools(
-        &mut self,
-        context: &RunContext<'_>,
-        roots: &[RootContext<'_>],
-    ) {
-        let is_difference = |error: &&mut Diagnostic| error.exit_code() == ExitCode::Difference;
-
-        for (outcome, root) in self.roots.iter_mut().zip(roots) {
-            let summary = &mut outcome.summary;
+/// Adds a hint to the differences in the `result` for `root`, if it is such a root module. Blocks.
+pub(crate) fn explain_other_tool(
+    context: &RunContext<'_>,
+    root: &RootContext<'_>,
+    result: Result<&mut Summary, &mut Diagnostic>,
+) {
+    let mut errors = match result {
+        Ok(summary) => {
             let modules = summary.modules.iter_mut().filter_map(|module| module.error.as_mut());
+            modules.chain(&mut summary.failures).collect()
+        }
+        Err(error) => vec![error],
+    };
+    errors.retain(|error| error.exit_code() == ExitCode::Difference);
 
-            let errors: Vec<_> =
-                modules.chain(&mut summary.failures).filter(is_difference).collect();
-
-            if !errors.is_empty()
-                && let Some(OtherTool { hint, replaces_lock }) = find_other_tool(context, root)
-            {
-                for error in errors {
-                    *error = if replaces_lock && error.is_outdated_lock() {
-                        error.clone().map_hints(|_| hint.clone())
-                    } else {
-                        error.clone().hint_first(hint.clone())
-                    };
-                }
-            }
+    if !errors.is_empty()
+        && let Some(OtherTool { hint, replaces_lock }) = find_other_tool(context, root)
+    {
+        for error in errors {
+            *error = if replaces_lock && error.is_outdated_lock() {
+                error.clone().map_hints(|_| hint.clone())
+            } else {
+                error.clone().hint_first(hint.clone())
+            };
         }
     }
 }

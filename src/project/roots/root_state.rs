@@ -211,13 +211,21 @@ impl<'r> RootState<'r> {
             self.resolved.locks().usable.providers.get(&outcome.id.addr).map(|lock| &lock.version);
         let previous = previous.filter(|version| **version != outcome.id.version).cloned();
         let outcome = PackageOutcome { previous, root: self.root.name.clone(), ..outcome };
-        self.options.reporter.on_finish(&outcome);
 
         let mut results = self.results.borrow_mut();
         if let Some(lock) = lock {
             results.add_lock(&outcome.id.addr, lock);
         }
-        results.summary.packages.push(outcome);
+
+        // `install` does not report the packages of other platforms, which it only hashes.
+        if self.options.command == RootCommand::Install
+            && matches!(outcome.action, Action::Locked | Action::Skipped)
+        {
+            self.options.reporter.on_download_end(&outcome.id);
+        } else {
+            self.options.reporter.on_finish(&outcome);
+            results.summary.packages.push(outcome);
+        }
 
         results.pending -= 1;
         if results.pending == 0 {
@@ -325,6 +333,11 @@ impl<'r> RootState<'r> {
         for difference in differences {
             self.fail(difference.hint(hint.clone()));
         }
+    }
+
+    /// Records that `install` leaves lock entries for `lock` to update.
+    pub(crate) fn mark_needs_lock(&self) {
+        self.results.borrow_mut().summary.needs_lock = true;
     }
 
     /// Records that the lock file was written.

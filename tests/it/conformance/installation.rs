@@ -15,7 +15,7 @@ use provender_packages::provider::{
 };
 use provender_packages::report::{SilentReporter, Summary, WriteMode};
 use provender_project::{
-    DependencyScope, InstallRequest, RootContext, UnusedEntries, install_roots,
+    DependencyScope, InstallRequest, LockUpdate, RootContext, UnusedEntries, install_roots,
 };
 use provender_protocols::http::{Client, ClientOptions, RetryPolicy};
 use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
@@ -140,6 +140,7 @@ pub(super) async fn install_root(
         roots: vec![root],
         platform: platform.parse().expect("a platform"),
         lock_mode: LockMode::Keep,
+        lock_update: LockUpdate::LikeInit,
         unused_entries: UnusedEntries::RemoveIfSafe,
         changed_files: ChangedFiles::Keep,
         write_mode: WriteMode::Write,

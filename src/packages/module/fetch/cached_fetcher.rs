@@ -104,6 +104,19 @@ impl<'g> CachedModuleFetcher<'g> {
         fetcher
     }
 
+    /// Reuses the packages that `other` has fetched so far, whose files must outlive this fetcher.
+    /// `other` gets nothing in return, since it may not accept an untrusted cache.
+    pub async fn reuse_packages(&self, other: &CachedModuleFetcher<'_>) {
+        let fetched = other.copies.lock().clone();
+
+        for (key, copies) in fetched {
+            let own = Arc::clone(self.copies.lock().entry(key).or_default());
+            for copy in copies.lock().await.iter() {
+                record_copy(&mut *own.lock().await, copy.clone());
+            }
+        }
+    }
+
     /// The resolver that downloads the packages that are not in the cache.
     pub fn resolver(&self) -> &'g ModuleResolver {
         self.resolver

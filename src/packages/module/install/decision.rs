@@ -9,7 +9,7 @@
 pub enum ChangedFiles {
     /// They stay, and are named.
     Keep,
-    /// Replaces the module if a file of its package is changed or missing, as an upgrade does.
+    /// Replaces the module if a file of its package is changed or missing, as `init -upgrade` does.
     Restore,
     /// Replaces every module that `verify` would report.
     MoveAside,
@@ -102,7 +102,7 @@ mod tests {
 
     #[test]
     fn only_what_a_plan_may_have_written_stays() {
-        // For `install`, `install --upgrade` and `verify --fix`.
+        // For `install`, `init -upgrade` under `exec`, and `verify --fix`.
         let modes = [ChangedFiles::Keep, ChangedFiles::Restore, ChangedFiles::MoveAside];
 
         for (observation, expected) in [

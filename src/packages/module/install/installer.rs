@@ -46,7 +46,7 @@ use crate::report::{Action, ModuleOutcome, Reporter, WriteMode, module_span};
 
 /// Installs the modules of all root modules in a run.
 pub struct ModuleInstaller<'i> {
-    module_fetcher: CachedModuleFetcher<'i>,
+    pub module_fetcher: CachedModuleFetcher<'i>,
     cache: Option<PackageCache>,
     /// Holds the packages that installed modules are compared with.
     scratch: ScratchDir,
@@ -65,6 +65,7 @@ pub struct ModulesTarget<'t, 'i> {
     /// It has started from `root`.
     pub walk: ModuleWalk,
     pub lock: Option<&'t ModuleLock>,
+    pub lock_mode: LockMode,
 }
 
 /// Stands in for a missing module lock.
@@ -186,7 +187,6 @@ impl<'i> ModuleInstaller<'i> {
 /// read again after a changed module was found.
 pub async fn install_modules(
     mut targets: Vec<ModulesTarget<'_, '_>>,
-    lock_mode: LockMode,
     write_mode: WriteMode,
 ) -> Vec<Result<InstalledModules, Diagnostic>> {
     let Some(first) = targets.first() else { return Vec::new() };
@@ -199,8 +199,7 @@ pub async fn install_modules(
     let _locks = ModulesDir::lock_all(&written, reporter).await;
 
     let pairs = targets.into_iter().zip(&dirs);
-    let mut trees: Vec<_> =
-        pairs.map(|(target, dir)| target.start(dir, lock_mode, write_mode)).collect();
+    let mut trees: Vec<_> = pairs.map(|(target, dir)| target.start(dir, write_mode)).collect();
     visit_modules(trees.iter_mut().flatten().map(TreeInstaller::visit).collect(), jobs).await;
 
     // Each manifest is synced, so several are written at once.
@@ -229,23 +228,22 @@ impl<'t, 'i> ModulesTarget<'t, 'i> {
     fn start(
         mut self,
         modules_dir: &'t ModulesDir,
-        lock_mode: LockMode,
         write_mode: WriteMode,
     ) -> Result<TreeInstaller<'t, 'i>, Diagnostic> {
         let lock = self.lock.unwrap_or(&EMPTY_LOCK);
         let mut tree = self.installer.read_tree(self.root, modules_dir, lock, write_mode)?;
-        if lock_mode == LockMode::Upgrade {
+        if self.lock_mode == LockMode::Upgrade {
             tree.changed_files = ChangedFiles::Restore;
         }
         if self.may_write(write_mode) {
             modules_dir.ensure_manifest()?;
         }
 
-        Ok(self.into_pass(tree, lock_mode))
+        Ok(self.into_pass(tree))
     }
 
-    fn into_pass(self, tree: InstalledTree<'t>, lock_mode: LockMode) -> TreeInstaller<'t, 'i> {
-        let Self { installer, root, walk, lock } = self;
+    fn into_pass(self, tree: InstalledTree<'t>) -> TreeInstaller<'t, 'i> {
+        let Self { installer, root, walk, lock, lock_mode } = self;
 
         TreeInstaller {
             installer,
@@ -380,8 +378,9 @@ impl TreeInstaller<'_, '_> {
             tree.changed_inputs.insert(key);
             tree.manifest = modules_dir.read_manifest(root.tool)?;
 
-            let target = ModulesTarget { installer, root, walk: start_walk(root)?, lock };
-            self = target.into_pass(tree, lock_mode);
+            let target =
+                ModulesTarget { installer, root, walk: start_walk(root)?, lock, lock_mode };
+            self = target.into_pass(tree);
             visit_modules(vec![self.visit()], installer.jobs).await;
             self.write_manifest().await?;
         }

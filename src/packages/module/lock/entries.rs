@@ -192,8 +192,8 @@ impl<'l> ModuleLockCheck<'l> {
         Self { lock, mode, has_calls: false, unlocked: BTreeSet::new() }
     }
 
-    /// The lock entry that the call's package has to match. It also holds with `--upgrade` (promise
-    /// 4), because only `lock` writes the module lock.
+    /// The lock entry that the call's package has to match. It also holds for `init -upgrade`
+    /// (promise 4), which does not write the module lock.
     pub(crate) fn lock_entry(&self, call: &UnresolvedCall) -> Option<&LockedModule> {
         let lock = self.lock?;
         find_lock_entry(lock, call).filter(|locked| pins_package(locked, &call.source))

@@ -1,5 +1,6 @@
 //! `install`.
 
+mod after_edit;
 mod directory;
 #[cfg(unix)]
 mod from_mirror;

@@ -1,0 +1,174 @@
+//! Updates the lock entries that no longer fit the configuration, with the code of `lock`.
+//!
+//! Changed module calls are resolved before any module is installed. Providers are installed for one
+//! platform, and new entries then get the hashes of the others. Both lock files are written last.
+
+use std::collections::BTreeSet;
+
+use provender_configuration::lockfile::{Locks, MODULE_LOCK_NAME, ProviderLock};
+use provender_configuration::{RootModule, is_override_file};
+use provender_foundation::fs;
+use provender_foundation::hash::HashScheme;
+use provender_foundation::version::Prereleases;
+use provender_packages::module::is_tracked_file;
+use provender_packages::provider::{LockMode, ProviderFetcher};
+use provender_packages::report::{Summary, WriteMode};
+
+use crate::install::request::InstallRequest;
+use crate::install::root_install::{RootInstall, difference};
+use crate::lock::{
+    LockOptions, LockedPlatforms, NeededPackages, apply_module_changes, hash_packages,
+    needed_packages,
+};
+use crate::resolve::{LockDiff, Pins, RejectedVersions};
+use crate::roots::{DependencyScope, RootContext, RootState};
+
+/// Whose rules an installation follows when it changes lock files.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum LockUpdate {
+    /// New providers are locked for the installed platform, and the module lock does not change.
+    LikeInit,
+    /// The entries that no longer fit get the versions and the platforms that `lock` would select.
+    LikeLock,
+}
+
+impl LockUpdate {
+    /// The rules for one root module of `request`. Terragrunt or HCP Terraform installs a unit or a
+    /// stack later, and other checkouts lack an untracked override file.
+    pub(super) async fn for_root(request: &InstallRequest<'_>, root: &RootContext<'_>) -> Self {
+        let follows_init = request.lock_update == Self::LikeInit
+            || request.lock_mode == LockMode::Locked
+            || root.module.is_cache_only()
+            || has_untracked_override(root).await;
+
+        if follows_init { Self::LikeInit } else { Self::LikeLock }
+    }
+
+    /// The locked versions that a resolution has to keep.
+    pub(super) fn pins(self, lock_mode: LockMode) -> Pins {
+        match (lock_mode, self) {
+            (LockMode::Upgrade, _) => Pins::none(),
+            (_, Self::LikeInit) => Pins::default(),
+            (_, Self::LikeLock) => {
+                Pins { rejected_versions: RejectedVersions::Raise, ..Pins::default() }
+            }
+        }
+    }
+}
+
+async fn has_untracked_override(root: &RootContext<'_>) -> bool {
+    let RootModule { dir, repository, .. } = &root.module;
+    let git = &root.module_resolver.getter.git;
+
+    for name in fs::file_names(dir).unwrap_or_default() {
+        if is_override_file(&name) && !is_tracked_file(git, repository.dir(), &dir.join(name)).await
+        {
+            return true;
+        }
+    }
+    false
+}
+
+/// The packages that new lock entries need besides the installed ones. Their root modules write no
+/// lock file before [`Self::hash`].
+pub(super) struct OtherPlatforms<'a> {
+    packages: NeededPackages<'a>,
+    options: LockOptions,
+}
+
+impl<'a> OtherPlatforms<'a> {
+    pub(super) async fn find(
+        installs: &[&'a RootInstall<'a>],
+        fetcher: &ProviderFetcher<'_>,
+        request: &InstallRequest<'_>,
+    ) -> Self {
+        let options = LockOptions {
+            write_mode: request.write_mode,
+            is_check: false,
+            requires_all_platforms: false,
+            jobs: request.jobs,
+            temp_dir: request.temp_dir.clone(),
+        };
+
+        let mut changed = Vec::new();
+        for install in installs {
+            let state = &install.state;
+            if install.lock_update == LockUpdate::LikeInit || !install.writes_data_dir() {
+                continue;
+            }
+
+            let locks = &state.resolved.locks().on_disk.providers;
+            for (addr, version) in state.selected_versions() {
+                if !state.has_failed()
+                    && locks.get(addr).is_none_or(|lock| lock.version != *version)
+                {
+                    changed.push((state, addr, version));
+                }
+            }
+        }
+
+        let locked_platforms = LockedPlatforms::new(fetcher, &options);
+        let packages =
+            needed_packages(changed, Some(&request.platform), &options, &locked_platforms).await;
+        Self { packages, options }
+    }
+
+    /// Adds the hashes to the new entries, and writes the lock files that have waited for them.
+    pub(super) async fn hash(
+        mut self,
+        installs: &[&RootInstall<'_>],
+        fetcher: &ProviderFetcher<'_>,
+    ) {
+        let mut waiting = installs.to_vec();
+        waiting.retain(|install| install.state.has_pending_packages());
+
+        self.packages.retain(|_, states| !states.iter().all(|state| state.has_failed()));
+        hash_packages(self.packages, fetcher, &self.options).await;
+
+        for install in waiting {
+            install.finish_if_complete().await;
+        }
+    }
+}
+
+/// Writes the changes of `diff` to the module lock, unless anything in the root module has failed.
+pub(super) async fn update_module_lock(state: &RootState<'_>, diff: &LockDiff) {
+    if diff.modules.is_empty() || state.has_errors() {
+        return;
+    }
+    if state.options.write_mode == WriteMode::DryRun {
+        return state.add_difference(difference(MODULE_LOCK_NAME));
+    }
+
+    // The installation has its own outcome for each call.
+    let written = apply_module_changes(state, diff, &BTreeSet::new(), WriteMode::Write).await;
+    state.add_modules(Summary { modules: Vec::new(), ..written });
+
+    // The new modules may require other providers.
+    if state.resolved.scope() == DependencyScope::Modules
+        && state.root.module.lock_files.providers.exists()
+    {
+        state.mark_needs_lock();
+    }
+}
+
+/// Whether `lock` would add to `locks`, as far as that is known without a request.
+pub(super) fn is_incomplete(state: &RootState<'_>, locks: &Locks) -> bool {
+    let required = &state.resolved.required().requirements;
+    let are_all_locked = required.iter().all(|(addr, constraints)| {
+        let lock = locks.providers.get(addr);
+        lock.is_some_and(|lock| constraints.allows(&lock.version, Prereleases::ExactOnly))
+    });
+
+    // A single entry may lack a platform that its publisher has not built. If all do, the platform
+    // is new in the project file.
+    let platforms = state.root.platforms.len();
+    let lacks_platform = |lock: &ProviderLock| {
+        let count = |scheme| lock.hashes.iter().filter(|hash| hash.scheme() == scheme).count();
+        count(HashScheme::H1) < platforms && count(HashScheme::H1) != count(HashScheme::Zh)
+    };
+    let has_new_platform =
+        !required.is_empty() && locks.providers.values().all(|lock| lacks_platform(lock));
+
+    !are_all_locked || has_new_platform
+}

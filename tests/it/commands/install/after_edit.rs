@@ -1,0 +1,83 @@
+//! `install` after an edit of a configuration that was locked.
+
+use insta::assert_snapshot;
+
+use crate::commands::fixture::{Fixture, module};
+use crate::commands::module_fixture::file;
+use crate::support::Reply;
+use crate::support::archive::zip;
+use crate::support::module::call;
+use crate::support::registry::paths;
+
+const NOTE: &str = "`provender lock` completes them";
+
+/// Calls release `version` of a module that requires the same version of `acme/net`.
+fn use_release(fixture: &Fixture, version: &str) {
+    let path = format!("/{version}.zip");
+    let archive = zip(&[file("main.tf", &module([("acme/net", version)]))]);
+    fixture.registry.route(&path, Reply::body(archive));
+    fixture.cx.write("app.tf", call("app", &fixture.registry.url(&path)));
+}
+
+/// A root module that is locked for two platforms with release 1.1.0.
+fn locked() -> Fixture {
+    let fixture = Fixture::with_fixed_platforms();
+    fixture.cx.write("provender.hcl", "platforms = [\"linux_amd64\", \"darwin_arm64\"]\n");
+    use_release(&fixture, "1.1.0");
+    fixture.run(["lock"]).expect_code(0);
+    fixture
+}
+
+fn lock_files(fixture: &Fixture) -> [String; 2] {
+    [".terraform.lock.hcl", ".provender.lock.hcl"].map(|name| fixture.cx.read(name))
+}
+
+#[test]
+fn changed_module_and_its_provider_are_locked_with_one_download_each() {
+    let fixture = locked();
+    use_release(&fixture, "2.0.0");
+
+    assert_snapshot!(fixture.install(["--no-cache"]), @"");
+
+    assert_eq!(fixture.registry.requests_for("/2.0.0.zip").len(), 1);
+    assert_eq!(fixture.downloads("acme/net", "2.0.0"), 1);
+    fixture.run(["lock", "--check"]).expect_code(0);
+}
+
+#[test]
+fn refused_downgrade_changes_neither_lock_file() {
+    let fixture = locked();
+    let before = lock_files(&fixture);
+    use_release(&fixture, "1.0.0");
+
+    for outcome in [fixture.install([]), fixture.run(["lock"])] {
+        assert!(outcome.expect_code(11).stderr.contains("--allow-downgrade"));
+    }
+    assert_eq!(lock_files(&fixture), before);
+}
+
+#[test]
+fn unreachable_platform_is_left_to_lock() {
+    let fixture = locked();
+    use_release(&fixture, "2.0.0");
+    fixture
+        .registry
+        .route(&paths::archive("acme/net", "2.0.0", "darwin_arm64"), Reply::status(403));
+
+    for _ in 0..2 {
+        let outcome = fixture.install([]).expect_code(0);
+        assert!(outcome.stderr.contains(NOTE), "{outcome}");
+    }
+}
+
+#[test]
+fn untracked_override_file_keeps_the_module_lock() {
+    let fixture = locked();
+    let before = lock_files(&fixture);
+    fixture.cx.write("override.tf", call("app", &fixture.registry.url("/1.1.0.zip?archive=zip")));
+
+    let outcome = fixture.install([]).expect_code(0);
+
+    assert!(outcome.stderr.contains("`provender lock`"), "{outcome}");
+    assert_eq!(lock_files(&fixture), before);
+}
