@@ -1991,7 +1991,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__lock)
-            opts="-r -j -C -q -v -h -V --platform --upgrade --allow-downgrade --prune --like-tool --test-directory --oci-mirror --dry-run --recursive --no-recursive --root --exclude --missing-platform --providers-only --modules-only --mirror --no-mirror --expired-keys --var --var-file --allow-env --check --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
+            opts="-r -j -C -q -v -h -V --platform --upgrade --allow-downgrade --prune --like-tool --test-directory --oci-mirror --dry-run --recursive --no-recursive --root --exclude --providers-only --modules-only --mirror --no-mirror --expired-keys --var --var-file --allow-env --check --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2015,10 +2015,6 @@ _provender() {
                     ;;
                 --exclude)
                     COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
-                --missing-platform)
-                    COMPREPLY=($(compgen -W "error skip" -- "${cur}"))
                     return 0
                     ;;
                 --mirror)
@@ -2235,7 +2231,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror)
-            opts="-r -j -C -q -v -h -V --mirror --to --require-signature --accept-new-keys --replace --keys --expired-keys --dry-run --check --recursive --root --lock --exclude --platform --missing-platform --providers-only --var --var-file --allow-env --latest --all-versions --include-prereleases --from --lock-file --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version list verify prune delete copy export import receipt settings"
+            opts="-r -j -C -q -v -h -V --mirror --to --require-signature --accept-new-keys --replace --keys --expired-keys --dry-run --check --recursive --root --lock --exclude --platform --providers-only --var --var-file --allow-env --latest --all-versions --include-prereleases --from --lock-file --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version list verify prune delete copy export import receipt settings"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2271,10 +2267,6 @@ _provender() {
                     ;;
                 --platform)
                     COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
-                --missing-platform)
-                    COMPREPLY=($(compgen -W "error skip" -- "${cur}"))
                     return 0
                     ;;
                 --var)
@@ -2695,7 +2687,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror__subcmd__prune)
-            opts="-y -r -j -C -q -v -h -V --mirror --exclude --var --var-file --allow-env --unused-for --grace --include-adopted --yes --allow-empty --dry-run --check --recursive --root --lock --providers-only --platform --missing-platform --jobs --ca-file --client-cert --client-key --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
+            opts="-y -r -j -C -q -v -h -V --mirror --exclude --var --var-file --allow-env --unused-for --grace --include-adopted --yes --allow-empty --dry-run --check --recursive --root --lock --providers-only --platform --jobs --ca-file --client-cert --client-key --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2739,10 +2731,6 @@ _provender() {
                     ;;
                 --platform)
                     COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
-                --missing-platform)
-                    COMPREPLY=($(compgen -W "error skip" -- "${cur}"))
                     return 0
                     ;;
                 --jobs)
@@ -2917,7 +2905,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror__subcmd__verify)
-            opts="-r -j -C -q -v -h -V --mirror --var --var-file --allow-env --require-signature --keys --fix --expired-keys --recursive --root --lock --platform --missing-platform --providers-only --exclude --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
+            opts="-r -j -C -q -v -h -V --mirror --var --var-file --allow-env --require-signature --keys --fix --expired-keys --recursive --root --lock --platform --providers-only --exclude --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2957,10 +2945,6 @@ _provender() {
                     ;;
                 --platform)
                     COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
-                --missing-platform)
-                    COMPREPLY=($(compgen -W "error skip" -- "${cur}"))
                     return 0
                     ;;
                 --exclude)
@@ -3443,7 +3427,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__upgrade)
-            opts="-r -j -C -q -v -h -V --except --major --platform --missing-platform --recursive --no-recursive --root --exclude --mirror --no-mirror --expired-keys --var --var-file --allow-env --dry-run --check --format --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --json --color --no-progress --help --version"
+            opts="-r -j -C -q -v -h -V --except --major --platform --recursive --no-recursive --root --exclude --mirror --no-mirror --expired-keys --var --var-file --allow-env --dry-run --check --format --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3455,10 +3439,6 @@ _provender() {
                     ;;
                 --platform)
                     COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
-                --missing-platform)
-                    COMPREPLY=($(compgen -W "error skip" -- "${cur}"))
                     return 0
                     ;;
                 --root)

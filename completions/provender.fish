@@ -62,7 +62,7 @@ complete -c provender -n "__fish_provender_needs_command" -f -a "completions" -d
 complete -c provender -n "__fish_provender_needs_command" -f -a "man" -d 'Print the manual page, or write all pages into a directory'
 complete -c provender -n "__fish_provender_needs_command" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c provender -n "__fish_provender_using_subcommand install" -l dir -d 'Target directory; required with addresses' -r -F
-complete -c provender -n "__fish_provender_using_subcommand install" -l platform -d 'Platform, e.g. `linux_amd64`; with addresses also several, separated by commas [default: the current one]' -r
+complete -c provender -n "__fish_provender_using_subcommand install" -l platform -d 'Platform to install, e.g. `linux_amd64` [default: the current one]' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -l root -d 'Use the root module in DIR; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
@@ -113,8 +113,6 @@ complete -c provender -n "__fish_provender_using_subcommand lock" -l test-direct
 complete -c provender -n "__fish_provender_using_subcommand lock" -l oci-mirror -d 'The `-oci-mirror` of `providers lock`' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l root -d 'Use the root module in DIR; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand lock" -l missing-platform -d 'What to do if a version is not published for a platform' -r -f -a "error\t'Continue with the other platforms and exit with 12'
-skip\t'Continue with the other platforms and print a note'"
 complete -c provender -n "__fish_provender_using_subcommand lock" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
 warn\t'Accept them with a warning'
@@ -149,7 +147,7 @@ complete -c provender -n "__fish_provender_using_subcommand lock" -l no-recursiv
 complete -c provender -n "__fish_provender_using_subcommand lock" -l providers-only -d 'Lock only providers, using the modules that are already installed'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l modules-only -d 'Lock only modules, leaving the providers\' lock file alone'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
-complete -c provender -n "__fish_provender_using_subcommand lock" -l check -d 'Write nothing, and exit with 11 if a lock file would change'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l check -d 'Write nothing, and exit with 11 if a lock file is out of date'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l offline -d 'Do not use the network'
@@ -168,8 +166,6 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fi
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l lock -d 'Mirror exactly the providers in these lock files, but no modules' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`, or `all` for every published one; repeatable [default: those of the project file, or else those that the mirror already has, or else the current one]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l missing-platform -d 'What to do if a version is not published for a platform [default: `skip` for the platforms that the mirror already has, otherwise `error`]' -r -f -a "error\t'Continue with the other platforms and exit with 12'
-skip\t'Continue with the other platforms and print a note'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
@@ -253,8 +249,6 @@ reject\t'Reject them'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l root -d 'Check that the mirror has what the root modules in these directories need' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l lock -d 'Check that the mirror has the providers in these lock files' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`, or `all` for every published one; repeatable [default: those of the project file, or else those that the mirror already has, or else the current one]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l missing-platform -d 'What to do if a version is not published for a platform [default: `skip` for the platforms that the mirror already has, otherwise `error`]' -r -f -a "error\t'Continue with the other platforms and exit with 12'
-skip\t'Continue with the other platforms and print a note'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
@@ -295,8 +289,6 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l root -d 'Keep what the root modules in these directories require' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l lock -d 'Keep the providers in these lock files' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`, or `all` for every published one; repeatable [default: those of the project file, or else those that the mirror already has, or else the current one]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l missing-platform -d 'What to do if a version is not published for a platform [default: `skip` for the platforms that the mirror already has, otherwise `error`]' -r -f -a "error\t'Continue with the other platforms and exit with 12'
-skip\t'Continue with the other platforms and print a note'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
@@ -502,7 +494,7 @@ complete -c provender -n "__fish_provender_using_subcommand login" -l color -d '
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand login" -l no-browser -d 'Print the login URL instead of opening a browser'
-complete -c provender -n "__fish_provender_using_subcommand login" -l token-stdin -d 'Read a token from the first line of standard input'
+complete -c provender -n "__fish_provender_using_subcommand login" -l token-stdin -d 'Read a token from the first line of standard input; needs HOST'
 complete -c provender -n "__fish_provender_using_subcommand login" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand login" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand login" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
@@ -701,8 +693,6 @@ complete -c provender -n "__fish_provender_using_subcommand outdated" -s h -l he
 complete -c provender -n "__fish_provender_using_subcommand outdated" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l except -d 'Keep the version of this provider, module, repository or call; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l platform -d 'Platforms to lock, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as for `lock`]' -r
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l missing-platform -d 'What to do if a version is not published for a platform; `error` holds a new one back' -r -f -a "error\t'Continue with the other platforms and exit with 12'
-skip\t'Continue with the other platforms and print a note'"
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l root -d 'Use the root module in DIR; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
@@ -1042,7 +1032,7 @@ complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_see
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l no-browser -d 'Print the login URL instead of opening a browser'
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l token-stdin -d 'Read a token from the first line of standard input'
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l token-stdin -d 'Read a token from the first line of standard input; needs HOST'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'

@@ -27,7 +27,7 @@ fn read_only_init_fails_after_the_apply() {
     let Some(tool) = default_tool() else { return };
     let Some(_) = programs::from_variable(REAL_PROVIDERS) else { return };
 
-    let page = spoil(CI, "$ terraform init", "$ terraform init -lockfile=readonly");
+    let page = spoil(CI, "-- terraform init", "-- terraform init -lockfile=readonly");
     assert_fails_with("Provider dependency changes detected", || {
         assert_ci_survives_the_apply(&page, &tool);
     });

@@ -108,6 +108,7 @@ fn package_goes_into_the_plugin_cache_and_the_root_module_links_to_it() {
     assert_snapshot!(fixture.install_in("a", []), @"
     code: 0
     --- stdout
+    wrote .terraform.lock.hcl
     installed 1 provider in [TIME]
     --- stderr
     + registry.example.test/acme/net 1.0.0
@@ -303,9 +304,11 @@ fn any_entry_is_accepted_if_allowed_and_nothing_is_locked() {
     assert_snapshot!(fixture.install_in("b", []), @"
     code: 0
     --- stdout
+    wrote .terraform.lock.hcl
     installed 1 provider in [TIME]
     --- stderr
     warning: `registry.example.test/acme/net` 1.0.0 for `linux_amd64` is used from the plugin cache without verification, as `plugin_cache_may_break_dependency_lock_file` allows; the lock file gets no hashes for other platforms
+    note: the lock files may be incomplete; `provender lock --chdir b` completes them
     + registry.example.test/acme/net 1.0.0 (unauthenticated)
     ");
 

@@ -33,6 +33,7 @@ fn second_root_module_downloads_no_package() {
     assert_snapshot!(fixture.install_in("b", []), @"
     code: 0
     --- stdout
+    wrote .terraform.lock.hcl
     installed 1 provider in [TIME]
     --- stderr
     + registry.example.test/acme/net 1.0.0

@@ -79,9 +79,14 @@ hint: run `provender lock --recursive` and commit the result
 
 #[test]
 fn hint_moves_only_the_versions_that_no_longer_fit() {
-    for command in
-        ["lock --check", "lock", "install --locked", "install --check", "install", "verify"]
-    {
+    for command in [
+        "lock --check",
+        "lock",
+        "install --locked",
+        "install --locked --check",
+        "install",
+        "verify",
+    ] {
         let fixture = Fixture::with_providers(two_providers());
         let write = |dir, dns, net| fixture.root_in(dir, [("acme/dns", dns), ("acme/net", net)]);
         for dir in ["lower-dns", "lower-net", "raise", "loose"] {

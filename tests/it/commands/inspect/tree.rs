@@ -149,11 +149,8 @@ fn conflict_names_each_constraint_with_its_module_and_line() {
     assert_snapshot!(locked, @"
     code: 12
     --- stdout
-    wrote .provender.lock.hcl
-    locked 2 modules, 1 failure
+    1 failure
     --- stderr
-    + module a.far from registry.example.test/acme/far/any 1.0.0
-    + module b.far from registry.example.test/acme/far/any 1.0.0
     error: no version of `registry.example.test/acme/net` matches `>= 2.0.0, < 2.0.0`
       the root module requires `>= 2.0.0` (main.tf:3)
       module `a.far` from `registry.example.test/acme/far/any` 1.0.0 requires `< 2.0.0` (<package>/versions.tf:3)

@@ -37,7 +37,16 @@ fn changed_module_and_its_provider_are_locked_with_one_download_each() {
     let fixture = locked();
     use_release(&fixture, "2.0.0");
 
-    assert_snapshot!(fixture.install(["--no-cache"]), @"");
+    assert_snapshot!(fixture.install(["--no-cache"]), @"
+    code: 0
+    --- stdout
+    wrote .terraform.lock.hcl
+    wrote .provender.lock.hcl
+    installed 1 provider and 1 module in [TIME]
+    --- stderr
+    ~ registry.example.test/acme/net 1.1.0 -> 2.0.0
+    + module app from https://localhost:[PORT]/2.0.0.zip
+    ");
 
     assert_eq!(fixture.registry.requests_for("/2.0.0.zip").len(), 1);
     assert_eq!(fixture.downloads("acme/net", "2.0.0"), 1);

@@ -123,16 +123,16 @@ fn locked_refuses_a_version_that_the_constraints_no_longer_allow() {
     hint: run `provender lock --platform linux_amd64` and commit the result
     ");
 
-    assert_snapshot!(fixture.install([]), @"
-    code: 11
-    --- stdout
-    --- stderr
-    error: lock files are out of date
-      `registry.example.test/acme/net` 1.0.0 does not match `~> 2.0`
-
-    hint: run `provender lock --platform linux_amd64` and commit the result
-    ");
     assert_eq!(fixture.lock_file(), lock_file);
+
+    assert_snapshot!(fixture.install([]), @"
+    code: 0
+    --- stdout
+    wrote .terraform.lock.hcl
+    installed 1 provider in [TIME]
+    --- stderr
+    ~ registry.example.test/acme/net 1.0.0 -> 2.0.0
+    ");
 }
 
 #[test]

@@ -370,19 +370,17 @@ fn verify_notes_added_files_and_fails_for_added_configuration() {
 }
 
 #[test]
-fn upgrade_restores_a_missing_file_and_leaves_an_intact_package_alone() {
+fn missing_file_is_restored_by_verify_and_not_by_an_upgrade() {
     let (fixture, _) = installed();
     fs::remove_file(fixture.installed("a", "x/env.txt")).unwrap();
-    for path in ["x/fn.zip", "y/build/main.tf"] {
-        write(&fixture, path, "# built");
-    }
-    assert!(fixture.install("a", []).expect_code(0).stderr.contains("removed `env.txt`"));
+    write(&fixture, "x/fn.zip", "# built");
 
-    fixture.install("a", ["--upgrade"]).expect_code(0);
+    let outcome = fixture.install("a", ["--upgrade"]).expect_code(0);
+    assert!(outcome.stderr.contains("removed `env.txt`"), "{outcome}");
 
+    fixture.fixture.run(["verify", "--fix", "-C", "a"]).expect_code(0);
     assert_eq!(fixture.content("a", "x/env.txt"), "shipped");
     assert_eq!(fixture.content("a", "../provender/changed/x/1/fn.zip"), "# built");
-    assert_eq!(fixture.content("a", "y/build/main.tf"), "# built");
 }
 
 #[test]
@@ -448,11 +446,9 @@ fn checkout_cannot_replace_a_pinned_commit() {
 
 #[test]
 fn preview_agrees_with_install_about_changed_files() {
-    for (path, option, code) in [
-        ("x/env.txt", "--locked", 0),
-        ("x/env.txt", "--upgrade", 11),
-        ("x/main.tf", "--locked", 11),
-    ] {
+    for (path, option, code) in
+        [("x/env.txt", "--locked", 0), ("x/env.txt", "--upgrade", 0), ("x/main.tf", "--locked", 11)]
+    {
         let (fixture, _) = installed();
         write(&fixture, path, "# edited");
         fs::remove_dir_all(fixture.installed("a", ".provender")).unwrap();

@@ -51,6 +51,7 @@ fn modules_and_their_providers_are_installed() {
     assert_snapshot!(fixture.install(["-j1"]), @"
     code: 0
     --- stdout
+    wrote .terraform.lock.hcl
     installed 1 provider and 1 module in [TIME]
     --- stderr
     note: some modules are not locked; `provender lock` locks them
@@ -68,6 +69,7 @@ fn modules_and_their_providers_are_installed() {
     --- stdout
     kept 1 provider and 1 module in [TIME]
     --- stderr
+    note: some modules are not locked; `provender lock` locks them
     ");
 
     let json = fixture.install(["--json", "--upgrade"]).expect_code(0).result();
@@ -88,11 +90,11 @@ fn unlocked_modules_of_all_root_modules_cause_one_note() {
     fixture.cx.write("unit/terragrunt.hcl", "");
 
     let outcome = fixture.install(["--recursive"]).expect_code(0);
-    let note = "`provender lock --recursive` locks them";
+    let note = "`provender lock --recursive`";
     assert_eq!(outcome.stderr.matches(note).count(), 1, "{outcome}");
 
     let outcome = fixture.install(["--root", "unit"]).expect_code(0);
-    assert!(outcome.stderr.contains("`provender lock --root unit` locks them"), "{outcome}");
+    assert!(outcome.stderr.contains("`provender lock --root unit`"), "{outcome}");
 
     fixture.run(["lock", "--recursive", "--modules-only"]).expect_code(0);
     let outcome = fixture.install(["--recursive"]).expect_code(0);
@@ -111,7 +113,6 @@ fn failed_module_does_not_stop_the_others() {
     --- stdout
     installed 1 module in [TIME], 2 failures
     --- stderr
-    note: some modules are not locked; `provender lock` locks them
     + module far from registry.example.test/acme/far/any 1.0.0
     error: cannot install module `mercurial` (main.tf:4)
       caused by: `hg` sources are not supported yet
@@ -133,6 +134,7 @@ fn providers_and_modules_can_be_installed_separately() {
     assert_snapshot!(fixture.install(["--providers-only"]), @"
     code: 0
     --- stdout
+    wrote .terraform.lock.hcl
     installed 1 provider in [TIME]
     --- stderr
     warning: module `far` from `registry.example.test/acme/far/any` is not installed, so providers that only it requires are left out (main.tf:1)

@@ -57,15 +57,17 @@ fn check_fails_until_modules_are_installed() {
 }
 
 #[test]
-fn dry_run_notes_a_call_that_the_module_lock_lacks() {
+fn check_reports_a_change_of_the_module_lock_without_writing_it() {
     let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
+    fixture.cx.write("main.tf", far() + &far().replace("\"far\"", "\"more\""));
     fixture.run(["lock", "--modules-only"]).expect_code(0);
-    let preview = || fixture.install(["--modules-only", "--dry-run"]).expect_code(0).stderr;
-    assert!(!preview().contains("note:"));
+    fixture.install(["--modules-only"]).expect_code(0);
+    fixture.cx.write("main.tf", far());
 
-    fixture.cx.write("more.tf", far().replace("\"far\"", "\"more\""));
-    assert!(preview().contains("note: some modules are not locked"));
+    let outcome = fixture.install(["--modules-only", "--check"]).expect_code(11);
+
+    assert!(outcome.stderr.contains("`.provender.lock.hcl` would change"), "{outcome}");
+    assert!(fixture.cx.read(".provender.lock.hcl").contains("\"more\""));
 }
 
 #[test]

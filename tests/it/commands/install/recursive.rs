@@ -54,6 +54,7 @@ fn every_root_module_gets_its_packages_and_its_lock_file() {
     assert_snapshot!(recursive(&fixture, ["-j1"]), @"
     code: 0
     --- stdout
+    wrote .terraform.lock.hcl in a, b/c
     installed 2 providers into a, b/c in [TIME]
     --- stderr
     + registry.example.test/acme/dns 1.0.0
@@ -194,6 +195,7 @@ fn failing_root_module_does_not_stop_the_others() {
     assert_snapshot!(recursive(&fixture, []), @"
     code: 12
     --- stdout
+    wrote .terraform.lock.hcl in a
     installed 1 provider into a in [TIME], 3 root modules failed
     --- stderr
     + registry.example.test/acme/net 1.1.0
@@ -240,6 +242,7 @@ hint: a proxy or artifact store may have changed the package; if the error persi
         let expected = format!(
             "code: 10
 --- stdout
+wrote .terraform.lock.hcl in c
 installed 1 provider into a, c in [TIME], 2 root modules failed
 --- stderr
 + registry.example.test/acme/dns 1.0.0 (2 root modules)
@@ -347,7 +350,7 @@ fn called_hidden_and_linked_directories_are_no_root_modules() {
 
     let outcome = recursive(&fixture, []).expect_code(0);
 
-    assert_eq!(outcome.stdout, "installed 2 providers into a, b/c in [TIME]\n");
+    assert!(outcome.stdout.ends_with("installed 2 providers into a, b/c in [TIME]\n"), "{outcome}");
     assert!(net_in(&fixture, "a").is_dir(), "the local module counts");
     assert_eq!(lock_file_in(&fixture, "modules/near"), None);
 }
@@ -366,7 +369,7 @@ fn directory_of_chdir_is_a_root_module_too() {
 
     let outcome = recursive(&fixture, ["--chdir", "b"]).expect_code(0);
     let expected = "installed 2 providers into ., c";
-    assert!(outcome.stdout.starts_with(expected), "{outcome}");
+    assert!(outcome.stdout.contains(expected), "{outcome}");
     assert_eq!(lock_file_in(&fixture, "a"), None);
 }
 
@@ -474,6 +477,7 @@ fn unreadable_directory_is_reported_and_the_rest_installed() {
     assert_snapshot!(outcome, @"
     code: 0
     --- stdout
+    wrote .terraform.lock.hcl in a
     installed 1 provider into a in [TIME]
     --- stderr
     warning: skipping root modules: cannot read the directory `b/c`: Permission denied (os error 13)
@@ -489,7 +493,10 @@ fn root_modules_are_counted_if_their_names_are_long() {
     }
 
     let outcome = recursive(&fixture, []).expect_code(0);
-    assert_eq!(outcome.stdout, "installed 1 provider into 2 root modules in [TIME]\n");
+    assert!(
+        outcome.stdout.ends_with("installed 1 provider into 2 root modules in [TIME]\n"),
+        "{outcome}"
+    );
 }
 
 #[test]

@@ -62,6 +62,7 @@ fn requirements_of_local_modules_count() {
     assert_snapshot!(fixture.install(["-j1"]), @"
     code: 0
     --- stdout
+    wrote .terraform.lock.hcl
     installed 2 providers in [TIME]
     --- stderr
     + registry.example.test/acme/dns 1.0.0
@@ -133,6 +134,7 @@ fn tofu_reads_a_state_made_by_terraform_as_its_own() {
             "terraform {{\n  required_providers {{\n    dns = {{ source = \"{source}\" }}\n  }}\n}}\n"
         );
         fixture.cx.write("main.tf", configuration);
+        fixture.cx.write(".terraform.lock.hcl", "");
         fixture.install([]).expect_code(0);
         let lock = fixture.lock_file().unwrap();
         hosts.map(|host| lock.contains(&format!("\"{host}/acme/dns\"")))

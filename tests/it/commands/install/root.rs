@@ -17,6 +17,7 @@ fn fresh_root_module_gets_packages_and_a_lock_file() {
     assert_snapshot!(outcome, @"
     code: 0
     --- stdout
+    wrote .terraform.lock.hcl
     installed 1 provider in [TIME]
     --- stderr
     + registry.example.test/acme/net 1.1.0
@@ -101,6 +102,7 @@ fn upgrade_takes_the_newest_that_the_constraints_allow() {
     assert_snapshot!(fixture.install(["--upgrade"]), @"
     code: 0
     --- stdout
+    wrote .terraform.lock.hcl
     installed 1 provider in [TIME]
     --- stderr
     ~ registry.example.test/acme/net 1.0.0 -> 1.1.0
@@ -163,6 +165,7 @@ fn platform_of_another_machine_is_installed_and_locked() {
     assert_snapshot!(outcome, @"
     code: 0
     --- stdout
+    wrote .terraform.lock.hcl
     installed 1 provider in [TIME]
     --- stderr
     + registry.example.test/acme/net 1.0.0 (aix_ppc64)

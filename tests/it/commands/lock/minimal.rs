@@ -34,10 +34,16 @@ fn provider_rises_within_its_major_version_if_it_can() {
 }
 
 #[test]
-fn install_and_providers_lock_still_refuse() {
+fn locked_install_and_providers_lock_refuse() {
     let fixture = edited("1.0.0", "> 1.0.0");
 
-    assert!(fixture.install([]).expect_code(11).stderr.contains("run `provender lock --platform"));
+    assert!(
+        fixture
+            .install(["--locked"])
+            .expect_code(11)
+            .stderr
+            .contains("run `provender lock --platform")
+    );
     assert_ne!(fixture.run(["providers", "lock"]).code, 0);
     assert!(has_version(&fixture, "1.0.0"));
 }

@@ -188,11 +188,6 @@ fn locked_version_that_the_call_does_not_allow_is_resolved_again() {
     let original = module_lock(&fixture).unwrap();
     fixture.cx.write(LOCK, original.replace("\"1.0.0\"", "\"1.1.0\""));
 
-    let outcome = fixture.install(["--modules-only"]).expect_code(0);
-    let message = "note: some modules are not locked";
-    assert!(outcome.stderr.contains(message), "{outcome}");
-
-    fixture.uninstall_in(".");
     let outcome = fixture.run(["verify"]).expect_code(11);
     let message = "the source, version or directory in the module lock does not match the call";
     assert!(outcome.stdout.contains(message), "{outcome}");
@@ -307,10 +302,6 @@ fn lock_that_does_not_identify_the_package_is_incomplete() {
 
     let outcome = fixture.install(["--modules-only", "--locked"]).expect_code(11);
     let message = "is locked without its `commit` or `archive`";
-    assert!(outcome.stderr.contains(message), "{outcome}");
-
-    let outcome = fixture.install(["--modules-only"]).expect_code(0);
-    let message = "note: some modules are not locked";
     assert!(outcome.stderr.contains(message), "{outcome}");
 
     let outcome = lock(&fixture, &["--modules-only", "--check"]).expect_code(11);

@@ -443,7 +443,7 @@ fn packages_are_fetched_once_for_all_root_modules() {
 }
 
 #[test]
-fn install_uses_the_locked_version_and_reports_unlocked_calls() {
+fn install_uses_the_locked_version_until_an_upgrade() {
     let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
     lock(&fixture, &[]).expect_code(0);
@@ -457,15 +457,12 @@ fn install_uses_the_locked_version_and_reports_unlocked_calls() {
     fixture.install(["--modules-only"]).expect_code(0);
     assert!(has_locked_version(&fixture));
 
-    let outcome = fixture.install(["--modules-only", "--upgrade"]).expect_code(0);
-    assert!(outcome.stderr.contains("run `provender lock --upgrade` to upgrade them"), "{outcome}");
-    assert!(has_locked_version(&fixture));
-
-    fixture.cx.write("main.tf", far() + &far().replace("\"far\"", "\"more\""));
-    let outcome = fixture.install(["--modules-only"]).expect_code(0);
-    let message = "note: some modules are not locked; `provender lock` locks them\n";
-    assert!(outcome.stderr.contains(message), "{outcome}");
     assert_eq!(module_lock(&fixture), before);
+
+    let outcome = fixture.install(["--upgrade"]).expect_code(0);
+    assert!(outcome.stderr.contains("1.0.0 -> 1.1.0"), "{outcome}");
+    assert!(!has_locked_version(&fixture));
+    fixture.install(["--locked"]).expect_code(0);
 }
 
 #[test]

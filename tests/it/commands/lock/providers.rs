@@ -531,7 +531,7 @@ fn unknown_blocks_are_preserved() {
     lock(&fixture, ["--check"]).expect_code(0);
 
     fixture.install(["--upgrade"]).expect_code(0);
-    assert_eq!(fixture.lock_file(), with(&fixture.lock_block("acme/net", "1.1.0", "~> 1.0")));
+    assert_eq!(fixture.lock_file(), with(&block(&fixture, "acme/net", "1.1.0", "~> 1.0")));
 
     fixture.root([]);
     fixture.install([]).expect_code(0);
@@ -636,17 +636,14 @@ fn upgrade_learns_the_locked_platforms_from_the_cache() {
 }
 
 #[test]
-fn install_reports_that_hashes_of_other_platforms_are_gone() {
+fn upgrade_by_install_keeps_the_locked_platforms() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
     lock(&fixture, []).expect_code(0);
     fixture.root([("acme/net", ">= 1.0.0")]);
 
     let outcome = fixture.install(["--upgrade"]).expect_code(0);
-    let warning = "warning: hashes for other platforms were removed with the old versions; run `provender lock --platform OS_ARCH` to add them\n";
-    assert_eq!(outcome.stderr.matches(warning).count(), 1, "{outcome}");
-
-    let outcome = fixture.install([]).expect_code(0);
+    lock(&fixture, ["--check"]).expect_code(0);
     assert!(!outcome.stderr.contains("warning"), "{outcome}");
 }
 

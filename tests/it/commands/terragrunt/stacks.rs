@@ -209,7 +209,7 @@ fn upgrade_of_several_units_prints_one_note_about_their_copies() {
     run_with("1.0.0", "lock -r");
 
     let expected = "note: updated the versions in 2 units' copies of lock files\n";
-    assert_eq!(run_with("", "upgrade -r"), expected);
+    assert_eq!(run_with("", "upgrade -r --major"), expected);
 }
 
 /// A generated and locked unit that calls `acme/far/any` 1.0.0, with an initialized working copy.

@@ -76,6 +76,8 @@ fn provider_under_development_need_not_be_installed() {
 fn module_that_is_not_locked_is_skipped_with_a_note() {
     let fixture = installed();
     fixture.cx.write("more.tf", call("more", &format!("{HOST}/acme/far/any")));
+    // Beside an untracked override file, `install` does not lock the new call.
+    fixture.cx.write("override.tf", "");
     let outcome = install_and_verify(&fixture, &[]);
     assert!(outcome.stderr.contains("skipped modules that are not locked"), "{outcome}");
 }
