@@ -116,7 +116,9 @@ impl AddRequest<'_> {
 
         Box::pin(update.subtract(mirror, mode.write_mode())).await;
         update.check_patterns();
-        Ok(update.into_report(mirror, mode).await)
+
+        let has_unread_modules = update.summary.count_modules(Action::WouldFetch) > 0;
+        Ok(UpdateReport { has_unread_modules, ..update.into_report(mirror, mode).await })
     }
 
     async fn add_group(
@@ -183,7 +185,6 @@ impl AddRequest<'_> {
 
     fn module_options(&self, context: &RunContext<'_>) -> ModuleOptions {
         ModuleOptions {
-            limit: self.limit,
             prereleases: self.prereleases,
             overwrite: self.destination.overwrite,
             mode: self.destination.mode.write_mode(),

@@ -45,6 +45,9 @@ pub struct UpdateReport {
     /// `None` if no pattern has a match.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub matches: Option<MatchCount>,
+    /// Whether a preview lacks the dependencies of modules, because it has not downloaded them.
+    #[serde(skip)]
+    pub has_unread_modules: bool,
     /// The error of `--check`.
     #[serde(skip)]
     pub difference: Option<Diagnostic>,
@@ -135,6 +138,7 @@ impl Update {
             adopted: self.adopted,
             summary: self.summary,
             remainder: self.remainder,
+            has_unread_modules: false,
             difference,
         }
     }

@@ -80,7 +80,7 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
             self.run.access.scratch().redact_paths(&mut tree.walk);
 
             let results = &mut self.run.results;
-            results.providers.extend(tree.into_requirements(options.limit, &mut results.failures));
+            results.providers.extend(tree.into_requirements(&mut results.failures));
         }
     }
 

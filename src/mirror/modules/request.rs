@@ -13,8 +13,6 @@ use crate::Overwrite;
 /// How to mirror modules.
 #[derive(Debug, Clone)]
 pub(crate) struct ModuleOptions {
-    /// How many versions to mirror of the providers that modules require.
-    pub(crate) limit: VersionLimit,
     /// Whether constraints match prereleases.
     pub(crate) prereleases: Prereleases,
     /// Whether packages and tags that have changed at their origin are accepted.
@@ -47,7 +45,6 @@ impl ModuleOptions {
     /// The default options.
     pub(crate) fn new(tool: Tool, jobs: usize, temp_dir: PathBuf) -> Self {
         Self {
-            limit: VersionLimit::Default,
             prereleases: Prereleases::ExactOnly,
             overwrite: Overwrite::Refuse,
             jobs,

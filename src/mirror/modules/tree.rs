@@ -26,6 +26,8 @@ pub(super) struct MirrorTree {
     version: ModuleVersion,
     specified_by: SpecifiedBy,
     is_matched: bool,
+    /// How many versions to mirror of each provider that the modules require.
+    provider_limit: VersionLimit,
     /// The first modules in the tree, by their keys in the walk: the module itself, then the others
     /// in its package.
     seeds: BTreeMap<CallKey, RegistryModule>,
@@ -42,12 +44,17 @@ impl MirrorTree {
         version: ModuleVersion,
         tool: Tool,
     ) -> Self {
+        // A limit covers all packages of a root module, but not the dependencies of a named module.
+        let provider_limit =
+            if module.required_by.is_some() { module.limit } else { VersionLimit::Default };
+
         let mut tree = Self {
             walk: ModuleWalk::without_root(tool),
             addr: module.request.addr.clone(),
             version,
             specified_by: module.specified_by,
             is_matched: module.is_matched,
+            provider_limit,
             seeds: BTreeMap::new(),
             required_by: module.required_by.clone(),
             is_optional: false,
@@ -193,7 +200,6 @@ impl MirrorTree {
     /// The providers that the modules require. Adds the modules that cannot be read to `failures`.
     pub(super) fn into_requirements(
         mut self,
-        limit: VersionLimit,
         failures: &mut Vec<Diagnostic>,
     ) -> Vec<ProviderRequirement> {
         self.label_failures();
@@ -219,7 +225,7 @@ impl MirrorTree {
         let requirement = |(addr, constraints)| ProviderRequirement {
             addr,
             constraints,
-            choice: limit.choice(),
+            choice: self.provider_limit.choice(),
             previous: None,
             locked: Vec::new(),
             by: Some(format!("{} {}", self.addr, self.version)),

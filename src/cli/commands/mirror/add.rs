@@ -42,10 +42,14 @@ pub(super) struct AddArgs {
     targets: TargetArgs,
 
     /// Mirror the N newest matching versions, in addition to the locked ones [default: 1]
+    ///
+    /// Each version of a named module brings one version of each of its dependencies.
     #[arg(long, value_name = "N", conflicts_with = "all_versions", value_parser = parse_positive)]
     latest: Option<NonZeroUsize>,
 
     /// Mirror every matching version
+    ///
+    /// Each version of a named module brings one version of each of its dependencies.
     #[arg(long, hide_short_help = true)]
     all_versions: bool,
 

@@ -58,6 +58,10 @@ impl Report for UpdateReport {
         } else {
             printer.summary(remainder_lines(&self.remainder));
         }
+
+        if self.has_unread_modules {
+            printer.note("note: new modules may require more providers and modules");
+        }
     }
 
     fn errors(&self) -> Vec<Diagnostic> {

@@ -25,6 +25,15 @@ pub struct ProviderRequirement {
     pub necessity: Necessity,
 }
 
+impl ProviderRequirement {
+    /// Whether this selects the one version that a mirrored module version brings with it.
+    pub(crate) fn is_module_dependency(&self) -> bool {
+        self.host_by == SpecifiedBy::ThirdParty
+            && self.choice == VersionChoice::Newest
+            && self.necessity != Necessity::Required
+    }
+}
+
 /// Whether a run can do without a provider.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Necessity {

@@ -172,6 +172,10 @@ async fn resolve_provider(
 
     let mut choices = Vec::new();
     for requirement in requirements {
+        // A module's only version of a provider has to be one that the tools select.
+        let prereleases =
+            if requirement.is_module_dependency() { Prereleases::ExactOnly } else { prereleases };
+
         let candidates =
             VersionCandidates::new(source, addr, &response, requirement.previous.as_ref());
         let ProviderRequirement { constraints, choice, necessity, .. } = requirement;

@@ -224,12 +224,14 @@ fn a_dry_run_fetches_no_package_and_changes_nothing() {
         outcome.stdout.contains("fetch   registry.example.test/acme/app/any  1.0.0"),
         "{outcome}"
     );
+    assert!(outcome.stderr.contains("new modules may require more"), "{outcome}");
     assert!(!mirror_dir(&fixture).exists());
     assert_eq!(package_requests(&fixture), [""; 0]);
 
     fixture.mirror([&app()]).expect_code(0);
     let outcome = fixture.mirror([&app(), "--dry-run"]).expect_code(0);
     assert!(outcome.stdout.contains("kept 2 packages (2.7 KiB) and 2 modules"), "{outcome}");
+    assert!(!outcome.stderr.contains("may require more"), "{outcome}");
 }
 
 #[test]

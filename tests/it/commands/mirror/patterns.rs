@@ -4,7 +4,7 @@ use std::fs;
 
 use super::modules::publish;
 use super::prune::{expire_requests, prune};
-use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::commands::fixture::{Fixture, HOST, LINUX, module};
 use crate::commands::module_fixture::file;
 use crate::support::listing::list;
 use crate::support::{Outcome, ProviderSpec, Reply, TestServer};
@@ -76,6 +76,23 @@ fn private_host_of_a_pattern_needs_no_host_block_or_token() {
     for line in [format!("mirror {pattern} --to argument"), "mirror --to label".to_owned()] {
         let outcome = run(&fixture, &format!("{line} --platform {LINUX}")).expect_code(0);
         assert_says(&outcome, "mirrored 2 packages");
+    }
+}
+
+#[test]
+fn named_module_brings_one_version_of_its_provider() {
+    for arguments in
+        ["HOST/acme/vpc/aws --latest 2", "HOST/*/*/* --all-versions --include-prereleases"]
+    {
+        let net = ProviderSpec::new("acme/net").version("1.0.0").version("2.0.0");
+        let mut fixture = Fixture::with_providers([net.version("3.0.0-rc1")]);
+        let files = [file("main.tf", &module([("acme/net", "")]))];
+        publish(&fixture, "acme/vpc/aws", &["1.0.0", "2.0.0"], &files);
+        list(&fixture.registry, "modules", &["acme/vpc/aws"]);
+        offer(&mut fixture, HOST, &["providers", "modules"]);
+
+        run(&fixture, &format!("mirror {arguments} --to mirror")).expect_code(0);
+        assert_eq!(listed(&fixture), "acme/net@2 acme/vpc/aws@1 acme/vpc/aws@2", "{arguments}");
     }
 }
 
