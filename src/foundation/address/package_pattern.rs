@@ -159,6 +159,11 @@ impl PackagePattern {
     pub fn matches_module(&self, addr: &ModuleAddr) -> bool {
         self.modules.as_ref().is_some_and(|pattern| pattern.matches(addr))
     }
+
+    /// The match `addr`, with the upper and lower case of this pattern's literal parts.
+    pub fn respell_module(&self, addr: &ModuleAddr) -> ModuleAddr {
+        self.modules.as_ref().map_or_else(|| addr.clone(), |pattern| pattern.respell(addr))
+    }
 }
 
 impl fmt::Display for PackagePattern {

@@ -55,16 +55,20 @@ impl NameSource<'_> {
 }
 
 impl Matches {
-    /// Lists the pattern's registry, and tells the user how much matches.
+    /// Lists the pattern's registry, and tells the user how much matches. Modules get the spelling
+    /// of the pattern, because a mirror serves only the spelling that it stores.
     pub(crate) async fn from_registry(
         context: &RunContext<'_>,
         clients: &Clients,
         pattern: &PackagePattern,
     ) -> Self {
-        Self::from_former_registry(context, clients, pattern, pattern).await
+        let listed = Self::from_former_registry(context, clients, pattern, pattern).await;
+        let modules = listed.modules.iter().map(|addr| pattern.respell_module(addr)).collect();
+        Self { modules, ..listed }
     }
 
     /// Like [`Self::from_registry`], if the user has `written` the pattern with another host.
+    /// Modules keep the spelling of the listing.
     pub(crate) async fn from_former_registry(
         context: &RunContext<'_>,
         clients: &Clients,
@@ -98,7 +102,13 @@ impl Matches {
             }
         }
 
-        matches
+        // If the mirror has several spellings of a module, the pattern means its own.
+        let stored = &matches.modules;
+        let modules = stored
+            .iter()
+            .map(|addr| stored.get(&pattern.respell_module(addr)).unwrap_or(addr).clone())
+            .collect();
+        Self { modules, ..matches }
     }
 
     /// Lists each kind of package that `pattern` can match.

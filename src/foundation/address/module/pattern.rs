@@ -67,6 +67,14 @@ impl ModulePattern {
 
         self.host.matches(addr.hostname()) && names.into_iter().all(is_match)
     }
+
+    /// The match `addr`, with the literal parts of this pattern. Hosts and target systems have only
+    /// one spelling.
+    pub(crate) fn respell(&self, addr: &ModuleAddr) -> ModuleAddr {
+        let namespace = self.namespace().unwrap_or(addr.namespace());
+        let name = self.name.literal().map_or(addr.name(), String::as_str);
+        addr.with_names(namespace, name)
+    }
 }
 
 impl fmt::Display for ModulePattern {

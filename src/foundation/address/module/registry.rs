@@ -50,6 +50,11 @@ impl ModuleAddr {
         Self { hostname: hostname.clone(), ..self.clone() }
     }
 
+    /// The module with another namespace and name. Both must be valid.
+    pub(crate) fn with_names(&self, namespace: &str, name: &str) -> Self {
+        Self { namespace: namespace.to_owned(), name: name.to_owned(), ..self.clone() }
+    }
+
     /// The address as users of `tool` write it, without the default host.
     pub fn for_display(&self, tool: Tool) -> String {
         if self.hostname.for_display() == tool.default_host() {

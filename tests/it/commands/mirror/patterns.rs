@@ -97,13 +97,25 @@ fn named_module_brings_one_version_of_its_provider() {
 }
 
 #[test]
+fn literal_parts_are_stored_as_the_pattern_spells_them() {
+    for (pattern, stored) in [("Other/**", "Other/vpc/aws"), ("*/VPC/google", "acme/VPC/google")] {
+        let fixture = registry();
+        publish(&fixture, stored, &["1.0.0"], &[file("main.tf", "")]);
+
+        run(&fixture, &format!("mirror HOST/{pattern} --to mirror")).expect_code(0);
+        assert_says(&run(&fixture, "mirror list mirror"), stored);
+    }
+}
+
+#[test]
 fn argument_selects_only_its_matches() {
     for (arguments, expected) in [
         ("HOST/acme/*", "acme/dns@2 acme/net@2"),
         ("HOST/*/*@1.0.0", "acme/dns@1 acme/net@1 other/net@1"),
         ("HOST/*/*/aws", "acme/vpc/aws@2 other/vpc/aws@2"),
         ("HOST/acme/vpc/*", "acme/vpc/aws@2 acme/vpc/google@2"),
-        ("HOST/OTHER/**@<2.0.0", "other/net@1 other/vpc/aws@1"),
+        ("HOST/OTHER/*", "other/net@2"),
+        ("HOST/other/**@<2.0.0", "other/net@1 other/vpc/aws@1"),
         ("HOST/other/** --latest 2", "other/net@1 other/net@2 other/vpc/aws@1 other/vpc/aws@2"),
         ("HOST/other/* HOST/other/net@1.0.0", "other/net@1 other/net@2"),
         ("HOST/** --providers-only", "acme/dns@2 acme/net@2 other/net@2"),
