@@ -82,7 +82,7 @@ mirrors() {
   measure "mirror again, $shape" "$size" 0 "${fill[@]}"
   measure "verify, $shape" "$size" 0 mirror verify --mirror mirror
   measure "list, $shape" "$size" 0 mirror list --mirror mirror
-  measure "prune nothing, $shape" "$size" 0 mirror prune --mirror mirror --yes
+  measure "prune nothing, $shape" "$size" 0 mirror prune --mirror mirror --yes --unused-for 90d
   transfer "$shape" "$size"
 }
 

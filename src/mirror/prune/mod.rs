@@ -17,6 +17,7 @@ use serde::Serialize;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::context::MirrorAccess;
 use provender_packages::report::{Action, WriteMode, pluralize};
+use provender_settings::PROJECT_FILE_NAME;
 
 use crate::adopt::Preview;
 use crate::index::entry_files;
@@ -29,14 +30,17 @@ use crate::{
     existing_mirror,
 };
 
+const DEFAULT_UNUSED_FOR: Duration = Duration::from_secs(90 * 24 * 60 * 60);
+
 /// Which mirror `mirror prune` cleans up, and what it must keep.
 pub struct PruneRequest<'a> {
     /// `None` for the configured mirror.
     pub mirror: Option<&'a str>,
     /// What to keep besides what the project file needs.
     pub keep: Targets<'a>,
-    /// How long an entry stays after its last request.
-    pub unused_for: Duration,
+    /// How long an entry stays after it was last mirrored or served. `None` means 90 days, and
+    /// requires targets.
+    pub unused_for: Option<Duration>,
     /// How long the files of a pruned entry stay.
     pub grace: Duration,
     /// Whether the mirror may become empty.
@@ -94,9 +98,9 @@ struct PrunePlan {
 /// Unlists the entries that nothing needs, and deletes the files of those whose grace period is
 /// over.
 ///
-/// Fails if the mirror cannot be opened, read or updated. Also fails, and changes nothing, if a
-/// requirement is unknown, the user does not confirm, or the mirror would become empty without
-/// `allow_empty`.
+/// Fails if the mirror cannot be opened, read or updated. Also fails, and changes nothing, if
+/// nothing says what to keep, a requirement is unknown, the user does not confirm, or the mirror
+/// would become empty without `allow_empty`.
 pub async fn prune(
     context: &MirrorContext<'_>,
     request: &PruneRequest<'_>,
@@ -114,9 +118,14 @@ pub async fn prune(
 
     let mirror = existing_mirror(context, &location).await?;
     let needed = Box::pin(PackagesToKeep::find(context, &location, &mirror, request.keep)).await?;
+    if !needed.has_targets && request.unused_for.is_none() {
+        return Err(no_targets_error());
+    }
+
+    let unused_for = request.unused_for.unwrap_or(DEFAULT_UNUSED_FOR);
     let retention = Retention {
         needed,
-        unused_for: request.unused_for.try_into().unwrap_or(SignedDuration::MAX),
+        unused_for: unused_for.try_into().unwrap_or(SignedDuration::MAX),
         grace: request.grace.try_into().unwrap_or(SignedDuration::MAX),
         includes_adopted: request.include_adopted,
         now: Timestamp::now(),
@@ -128,6 +137,15 @@ pub async fn prune(
     } else {
         preview(&mirror, &retention, request).await
     }
+}
+
+fn no_targets_error() -> Diagnostic {
+    ExitCode::Usage
+        .error("`mirror prune` needs to know what to keep")
+        .hint(format!(
+            "pass `--recursive`, `--root DIR` or `--lock FILE`, or list packages in `{PROJECT_FILE_NAME}`"
+        ))
+        .hint("to keep only what was recently mirrored or served, pass `--unused-for 90d`")
 }
 
 async fn preview(
@@ -197,7 +215,6 @@ async fn plan(
 ) -> Result<PrunePlan, Diagnostic> {
     let mut plan = PrunePlan::default();
     let mut is_any_left = false;
-    let mut maybe_cached = 0;
 
     let mut catalogs = mirror.preview_all(Preview::Indexed).await?;
     while let Some(catalog) = catalogs.try_next().await? {
@@ -206,11 +223,6 @@ async fn plan(
             if matches!(step, Step::Keep | Step::KeepAdopted) {
                 is_any_left |= entry.status.is_listed();
                 continue;
-            }
-
-            let was_downloaded = step == Step::Hide && entry.used.is_some();
-            if was_downloaded && !retention.needed.knows_clients_of(&catalog.id) {
-                maybe_cached += 1;
             }
 
             catalog.check_understood()?;
@@ -222,21 +234,15 @@ async fn plan(
         plan.catalogs.push(catalog.id.clone());
     }
 
-    warn_about_caches(maybe_cached);
-
     let hides_any = plan.report.listing.entries.iter().any(|entry| entry.status.is_listed());
-    plan.report.empties_mirror = hides_any && !is_any_left;
-    Ok(plan)
-}
-
-/// A client with a cache asks only for the list of versions, so its use leaves no record.
-fn warn_about_caches(downloaded: usize) {
-    if downloaded > 0 {
-        let versions = pluralize(downloaded, "version");
+    if hides_any {
         tracing::warn!(
-            "clients with a cache do not show as use, and may still need {versions} that they have downloaded; to keep what your root modules need, pass `--recursive` or `--root DIR`"
+            "clients of a directory, a bucket or a web server leave no record, nor do clients with a cache; they may still use these versions"
         );
     }
+
+    plan.report.empties_mirror = hides_any && !is_any_left;
+    Ok(plan)
 }
 
 async fn prune_catalogs(

@@ -27,8 +27,8 @@ pub(super) struct PackagesToKeep {
     modules: BTreeSet<(CatalogId, EntryId)>,
     /// Whether all modules count as needed, for `--providers-only` or because calls are unknown.
     has_all_modules: bool,
-    has_roots: bool,
-    has_lock_files: bool,
+    /// Whether there is any root module, lock file, or package in a project file.
+    pub(super) has_targets: bool,
 }
 
 impl PackagesToKeep {
@@ -49,8 +49,7 @@ impl PackagesToKeep {
         let stored = StoredNames::new(context, location);
         let mut needed = Self { has_all_modules: targets.providers_only, ..Self::default() };
         for group in &groups {
-            needed.has_roots |= !group.roots.is_empty();
-            needed.has_lock_files |= !group.lock_files.is_empty();
+            needed.has_targets |= !group.is_empty();
 
             let named = &named_packages(group, &stored).await?;
             let mut wanted = needed.add(group, named, mirror, OfferedVersions::Listed).await;
@@ -74,11 +73,6 @@ impl PackagesToKeep {
         }
 
         Ok(needed)
-    }
-
-    /// Whether any target says which entries of a catalog clients use. Lock files list no modules.
-    pub(super) fn knows_clients_of(&self, catalog: &CatalogId) -> bool {
-        self.has_roots || (self.has_lock_files && matches!(catalog, CatalogId::Provider(_)))
     }
 
     pub(super) fn has_module(&self, key: &(CatalogId, EntryId)) -> bool {

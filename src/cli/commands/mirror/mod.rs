@@ -57,16 +57,18 @@ enum MirrorCommand {
     Verify(verify::VerifyArgs),
     /// Remove unused versions from a mirror
     ///
-    /// Keeps what was requested in the last 90 days, for whichever repository, and what the project
-    /// file, the root modules and the `--lock` files need. Shows the rest and asks before it removes
-    /// them; without a terminal, it needs `--yes`. Removes nothing if the needs of a root module are
-    /// unknown.
+    /// Keeps what the project file, the root modules and the `--lock` files need. Without any of
+    /// these, it needs `--unused-for`. It also keeps what was mirrored, or downloaded from
+    /// `provender serve`, in the last 90 days. Other clients leave no record.
+    ///
+    /// Shows the rest and asks before it removes them; without a terminal, it needs `--yes`. Removes
+    /// nothing if the needs of a root module are unknown.
     ///
     /// A removed version is no longer listed, but its files stay for two weeks. Until then, mirroring
     /// it again needs no download. Published versions always stay.
     #[command(args = shared_options(&[Group::Tls, Group::Jobs]))]
     #[command(short_help_adds = &["lock", "check", "json"])]
-    #[command(example = "mirror prune DIR --unused-for 30d")]
+    #[command(example = "mirror prune DIR --recursive")]
     Prune(prune::PruneArgs),
     /// Delete a published version, or the files of a denied package
     ///

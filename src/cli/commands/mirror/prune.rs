@@ -34,11 +34,12 @@ pub(super) struct PruneArgs {
     #[command(flatten)]
     keep: TargetArgs,
 
-    /// Remove only versions that nothing has requested for this long
+    /// Keep what was mirrored or served within this period [default: 90d]
     ///
-    /// A mirror records use by day, so this is at least `1d`, or `0` to ignore all use.
-    #[arg(long, value_name = "DURATION", value_parser = parse_unused_for, default_value = "90d")]
-    unused_for: Duration,
+    /// Required if no root module, lock file or project file says what to keep. A mirror records use
+    /// by day, so this is at least `1d`, or `0` to ignore all use.
+    #[arg(long, value_name = "DURATION", value_parser = parse_unused_for)]
+    unused_for: Option<Duration>,
 
     /// How long to keep the files of a version that is no longer listed
     #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "14d")]

@@ -26,6 +26,9 @@ use crate::output::text::summary::{SummaryFormat, plan_lines, update_lines};
 use crate::output::wrap::message_lines;
 use crate::output::{Printer, Report, TerminalDialog, format_list, stdout_width};
 
+/// A catalog has one date for the last run of `mirror` and the last download from `serve`.
+const DATE_HEADER: &str = "mirrored/served";
+
 impl Report for UpdateReport {
     fn replaces_changes(&self) -> bool {
         self.dry_run
@@ -278,11 +281,11 @@ fn source_cell(source: &ReleaseSource) -> String {
 
 fn mirrored_table(listed: &[&ListedEntry]) -> Lines {
     let headers =
-        ["address", "version", "platforms", "size", "verified as", "signed", "requested", "by"];
+        ["address", "version", "platforms", "size", "verified as", "signed", DATE_HEADER, "by"];
     let mut table = Table::new(&headers).with_optional(&[
         "signed",
         "by",
-        "requested",
+        DATE_HEADER,
         "verified as",
         "size",
         "platforms",
@@ -299,7 +302,7 @@ fn mirrored_table(listed: &[&ListedEntry]) -> Lines {
 
 /// One line for each entry that `prune` removes from the index files, or whose files it deletes.
 fn prune_lines(entries: &[ListedEntry]) -> Lines {
-    let headers = ["action", "address", "version", "platforms", "size", "requested", "by"];
+    let headers = ["action", "address", "version", "platforms", "size", DATE_HEADER, "by"];
     let mut table = Table::new(&headers).with_optional(&["by", "platforms", "size"]);
     for entry in entries {
         let action = [if entry.status.is_listed() { "remove" } else { "delete" }.to_owned()];

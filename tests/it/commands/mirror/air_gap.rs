@@ -381,7 +381,7 @@ fn pruned_version_comes_back_only_with_a_later_request() {
     let older = format!("{NET}@1.0.0");
     fixture.run(["mirror", "--to", "far", "--platform", LINUX, &older]).expect_code(0);
 
-    fixture.run(["mirror", "prune", "--mirror", "far", "--yes"]).expect_code(0);
+    fixture.run(["mirror", "prune", "--mirror", "far", "--unused-for=90d", "--yes"]).expect_code(0);
     assert_eq!(listed(&fixture, "far"), ["1.0.0"]);
     assert_eq!(export(&fixture, "near", "far"), None);
 
@@ -398,7 +398,7 @@ fn export_transfers_request_dates_for_prune() {
     transfer(&fixture, "near", "far");
     assert_eq!(count_exported_packages(&fixture), 0);
 
-    fixture.run(["mirror", "prune", "--mirror", "far", "--yes"]).expect_code(0);
+    fixture.run(["mirror", "prune", "--mirror", "far", "--unused-for=90d", "--yes"]).expect_code(0);
     assert_eq!(listed(&fixture, "far"), ["1.0.0", "1.1.0"]);
 }
 

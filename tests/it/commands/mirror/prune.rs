@@ -12,6 +12,9 @@ use crate::commands::fixture::{Fixture, LINUX, change};
 use crate::support::Outcome;
 use crate::support::archive::{release_entries, zip};
 
+/// Lets `prune` run without targets.
+const BY_AGE: &str = "--unused-for=90d";
+
 /// Runs `prune --mirror mirror` with further arguments.
 pub(crate) fn prune<const N: usize>(fixture: &Fixture, more: [&str; N]) -> Outcome {
     fixture.cx.run(["mirror", "prune", "--mirror", "mirror"].into_iter().chain(more))
@@ -48,7 +51,7 @@ fn archive_count(fixture: &Fixture) -> usize {
 #[test]
 fn recent_requests_keep_everything() {
     let fixture = mirrored();
-    assert_snapshot!(prune(&fixture, ["--yes"]), @"
+    assert_snapshot!(prune(&fixture, [BY_AGE, "--yes"]), @"
     code: 0
     --- stdout
     nothing to do
@@ -65,10 +68,11 @@ fn prune_removes_unused_versions() {
     assert_snapshot!(prune(&fixture, ["--lock", "lock.hcl", "--dry-run"]), @"
     code: 0
     --- stdout
-    action  address                         version  platforms    size     requested   by
+    action  address                         version  platforms    size     mirrored/served  by
     remove  registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB  2020-01-01
     would remove 1 package (1.3 KiB)
     --- stderr
+    warning: clients of a directory, a bucket or a web server leave no record, nor do clients with a cache; they may still use these versions
     ");
 
     let document =
@@ -79,10 +83,11 @@ fn prune_removes_unused_versions() {
     assert_snapshot!(prune(&fixture, ["--lock", "lock.hcl", "--yes"]), @"
     code: 0
     --- stdout
-    action  address                         version  platforms    size     requested   by
+    action  address                         version  platforms    size     mirrored/served  by
     remove  registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB  2020-01-01
     removed 1 package (1.3 KiB)
     --- stderr
+    warning: clients of a directory, a bucket or a web server leave no record, nor do clients with a cache; they may still use these versions
     ");
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);
     assert_eq!(warnings(&fixture), Value::Null);
@@ -112,7 +117,8 @@ fn prune_shows_the_plan_and_asks_on_a_terminal() {
     let fixture = outdated();
     for (input, code, visible) in [("", 1, &["1.0.0", "1.1.0", "1.2.0"][..]), ("y", 0, &["1.2.0"])]
     {
-        let command = fixture.cx.command(["mirror", "prune", "--mirror", "mirror", "--quiet"]);
+        let command =
+            fixture.cx.command(["mirror", "prune", "--mirror", "mirror", BY_AGE, "--quiet"]);
         let shown = run_with_input(command, input).expect_code(code).stderr;
 
         assert!(shown.contains("1.1.0") && shown.contains("Remove 2 versions"), "{shown}");
@@ -123,7 +129,7 @@ fn prune_shows_the_plan_and_asks_on_a_terminal() {
 #[test]
 fn pruned_version_comes_back_without_a_download() {
     let fixture = outdated();
-    prune(&fixture, ["--yes"]).expect_code(0);
+    prune(&fixture, [BY_AGE, "--yes"]).expect_code(0);
 
     fixture.mirror([&format!("{NET}@1.1.0")]).expect_code(0);
     assert_eq!(fixture.downloads("acme/net", "1.1.0"), 1);
@@ -135,14 +141,14 @@ fn pruned_version_comes_back_without_a_download() {
 fn files_are_deleted_after_the_grace_period() {
     let fixture = outdated();
     for _ in 0..2 {
-        prune(&fixture, ["--yes"]).expect_code(0);
+        prune(&fixture, [BY_AGE, "--yes"]).expect_code(0);
         assert_eq!(archive_count(&fixture), 3);
     }
 
-    assert_snapshot!(prune(&fixture, ["--yes", "--grace", "0d"]), @"
+    assert_snapshot!(prune(&fixture, [BY_AGE, "--yes", "--grace", "0d"]), @"
     code: 0
     --- stdout
-    action  address                         version  platforms    size     requested   by
+    action  address                         version  platforms    size     mirrored/served  by
     delete  registry.example.test/acme/net  1.0.0    linux_amd64  1.3 KiB  2020-01-01
     delete  registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB  2020-01-01
     deleted the files of 2 versions pruned earlier
@@ -186,10 +192,19 @@ fn prune_takes_the_mirror_and_targets_from_the_project_file() {
 }
 
 #[test]
-fn project_file_needs_no_root_modules() {
+fn prune_must_be_told_what_to_keep() {
     let fixture = outdated();
+    let assert_refused = |option: &str| {
+        let outcome = prune(&fixture, [option]).expect_code(2);
+        assert!(outcome.stderr.contains("needs to know what to keep"), "{outcome}");
+    };
+
+    assert_refused("--dry-run");
     fixture.cx.write("provender.hcl", "mirror = \"mirror\"\n");
-    fixture.run(["mirror", "prune", "--yes"]).expect_code(0);
+    assert_refused("--yes");
+    assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
+
+    fixture.run(["mirror", "prune", BY_AGE, "--yes"]).expect_code(0);
     assert_visible(&fixture, &["1.2.0"]);
 }
 
@@ -198,13 +213,13 @@ fn mirror_is_only_emptied_on_request() {
     let fixture = mirrored();
     expire_requests(&fixture);
 
-    let outcome = prune(&fixture, ["--dry-run"]).expect_code(0);
+    let outcome = prune(&fixture, [BY_AGE, "--dry-run"]).expect_code(0);
     assert!(outcome.stderr.contains("`--allow-empty`"), "{outcome}");
 
-    prune(&fixture, ["--yes"]).expect_code(1);
+    prune(&fixture, [BY_AGE, "--yes"]).expect_code(1);
     assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
 
-    prune(&fixture, ["--yes", "--allow-empty"]).expect_code(0);
+    prune(&fixture, [BY_AGE, "--yes", "--allow-empty"]).expect_code(0);
     assert!(!fixture.mirrored("net").join("index.json").exists());
 }
 
@@ -216,7 +231,7 @@ fn next_run_completes_an_interrupted_prune() {
         catalog["entries"][1]["status"] = json!({ "kind": "pruned", "at": jiff::Timestamp::now() });
     });
 
-    prune(&fixture, ["--yes"]).expect_code(0);
+    prune(&fixture, [BY_AGE, "--yes"]).expect_code(0);
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);
     assert_verifies(&fixture);
 }
@@ -227,7 +242,7 @@ fn request_does_not_list_packages_that_an_interrupted_run_has_deleted() {
     fixture.mirror(["--all-versions", "--platform", "darwin_arm64", NET]).expect_code(0);
     expire_requests(&fixture);
     fixture.mirror([NET]).expect_code(0);
-    prune(&fixture, ["--yes"]).expect_code(0);
+    prune(&fixture, [BY_AGE, "--yes"]).expect_code(0);
     fs::remove_dir_all(fixture.mirrored("net").join("unlisted")).unwrap();
 
     fixture.mirror([&format!("{NET}@1.1.0")]).expect_code(0);
@@ -255,7 +270,7 @@ fn prune_uses_the_lock_file_if_modules_are_missing() {
 fn signers_are_remembered_when_everything_was_deleted() {
     let mut fixture = mirrored();
     expire_requests(&fixture);
-    prune(&fixture, ["--yes", "--allow-empty", "--grace", "0d"]).expect_code(0);
+    prune(&fixture, [BY_AGE, "--yes", "--allow-empty", "--grace", "0d"]).expect_code(0);
     assert_eq!(archive_count(&fixture), 0);
 
     let name = format!("disk/{NET}/terraform-provider-net_1.3.0_{LINUX}.zip");
@@ -264,19 +279,4 @@ fn signers_are_remembered_when_everything_was_deleted() {
 
     fixture.mirror(["--offline", "--from", "disk", NET]).expect_code(10);
     assert_eq!(archive_count(&fixture), 0);
-}
-
-#[test]
-fn prune_without_root_modules_warns_about_downloaded_versions() {
-    let fixture = outdated();
-    let warns = |outcome: Outcome| outcome.expect_code(0).stderr.contains("clients with a cache");
-    assert!(!warns(prune(&fixture, ["--dry-run"])));
-
-    let catalog = fixture.cx.work_dir().join(format!("mirror/catalogs/providers/{NET}.json"));
-    change(&catalog, |catalog| catalog["entries"][0]["used"] = json!("2020-01-01T00:00:00Z"));
-    fixture.root_in("root", [("acme/net", "1.2.0")]);
-
-    assert!(!warns(prune(&fixture, ["--dry-run", "--root", "root"])));
-    assert!(warns(prune(&fixture, ["--dry-run"])));
-    assert!(warns(prune(&fixture, ["--yes"])));
 }

@@ -48,7 +48,7 @@ fn check_fails_while_packages_are_missing_or_unused() {
         &format!("mirror {NET} --platform linux_amd64 --mirror added"),
         "mirror copy --from mirror --to copied",
         &format!("mirror import a.tar --digest {digest} --mirror imported"),
-        "mirror prune --mirror mirror --yes --allow-empty",
+        "mirror prune --mirror mirror --unused-for 90d --yes --allow-empty",
     ] {
         assert_check_fails_until_applied(&fixture, line);
     }
@@ -73,7 +73,7 @@ fn json_names_the_subcommand_and_has_its_result() {
     for (line, key) in [
         ("list", "entries"),
         ("verify", "findings"),
-        ("prune --dry-run", "empties_mirror"),
+        ("prune --unused-for 90d --dry-run", "empties_mirror"),
         ("export a.tar", "digest"),
         ("receipt", "receipt"),
         ("settings https://m.example/", "content"),

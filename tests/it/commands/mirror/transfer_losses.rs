@@ -197,7 +197,8 @@ fn hinted_command_restores_pruned_versions() {
         let fixture = filled();
         expire_requests(&fixture, "near");
         send(&fixture, Method::Export, "near", "").expect_code(0);
-        let prune = || mirror(&fixture, "prune --mirror far --yes --allow-empty").expect_code(0);
+        let prune =
+            || mirror(&fixture, "prune far --unused-for 90d --yes --allow-empty").expect_code(0);
         prune();
         mirror(&fixture, "receipt far.json --mirror far").expect_code(0);
 

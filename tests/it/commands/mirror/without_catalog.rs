@@ -256,11 +256,11 @@ fn prune_removes_adopted_versions_only_on_request() {
     let fixture = scripted();
     fixture.mirror([NET]).expect_code(0);
 
-    let outcome = prune(&fixture, ["--grace", "0d"]);
+    let outcome = prune(&fixture, ["--unused-for=90d", "--grace", "0d"]);
     assert!(outcome.stderr.contains("--include-adopted"), "{outcome}");
     assert_eq!(listed_versions(&fixture), ["1.0.0", "1.1.0", "2.0.0"]);
 
-    prune(&fixture, ["--grace", "0d", "--include-adopted"]);
+    prune(&fixture, ["--unused-for=90d", "--grace", "0d", "--include-adopted"]);
     assert_eq!(listed_versions(&fixture), ["2.0.0"]);
     assert!(!fixture.mirrored("net").join("files").exists());
     assert_eq!(fixture.cx.read("outside.zip"), "not ours");
@@ -285,7 +285,7 @@ fn prune_keeps_adopted_versions_whose_signatures_were_fetched() {
 fn later_additions_of_the_tool_are_adopted_even_if_they_were_pruned() {
     let fixture = scripted();
     fixture.mirror([NET]).expect_code(0);
-    prune(&fixture, ["--include-adopted"]);
+    prune(&fixture, ["--unused-for=90d", "--include-adopted"]);
 
     for (version, platform) in [("1.0.0", LINUX), ("2.0.0", OTHER)] {
         add_archive(&fixture, "mirror", version, platform, &standard_name(version, platform));

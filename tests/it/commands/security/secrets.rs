@@ -143,7 +143,7 @@ fn no_secret_is_shown_or_left_anywhere() {
     for command in [
         &["-C", "root", "list"][..],
         &["mirror", "list", "--mirror", "mirror"],
-        &["mirror", "prune", "--mirror", "mirror", "--dry-run"],
+        &["mirror", "prune", "--mirror", "mirror", "--unused-for=90d", "--dry-run"],
         &["versions", &format!("{HOST}/acme/net")],
         &["auth", "status"],
         &["cache", "info"],
