@@ -75,6 +75,13 @@ impl AsRef<Path> for MirrorPath {
     }
 }
 
+/// Whether macOS or Windows adds such a file to directories by itself. Clients ignore it, except in
+/// an unpacked package, whose hash it changes.
+pub(crate) fn is_os_metadata(file: &Path) -> bool {
+    let name = file.file_name().unwrap_or_default().to_string_lossy();
+    name == ".DS_Store" || name == "Thumbs.db" || name.starts_with("._")
+}
+
 impl CatalogId {
     /// The directories in the root of a mirror that are not named after the host of a provider.
     pub(crate) const OTHER_DIRS: [&str; 4] = [CATALOGS_DIR, "modules", "git", "archives"];

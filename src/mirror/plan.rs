@@ -9,7 +9,7 @@ use crate::catalog::{Catalog, Entry, EntryId, ProviderRelease, ReservationState}
 use crate::index::{
     IndexFile, entry_files, is_download_response, is_misplaced_index, list_files, list_paths,
 };
-use crate::layout::{MirrorPath, PackageFile, provider_archive};
+use crate::layout::{MirrorPath, PackageFile, is_os_metadata, provider_archive};
 
 /// The files in the directories of a catalog.
 pub(crate) type Observation = BTreeMap<MirrorPath, ObservedFile>;
@@ -101,6 +101,8 @@ impl MirrorPlan {
         }
         let lists = list_paths(&catalog.id).into_iter();
         plan.deletes.extend(lists.filter(|path| observed.remove(path).is_some()));
+
+        observed.retain(|path, _| !is_os_metadata(path.as_ref()));
 
         // A replaced release may have lost platforms.
         let is_obsolete = |path: &MirrorPath| {

@@ -12,6 +12,7 @@ use provender_packages::context::{MirrorAccess, RunContext};
 
 use crate::Mirror;
 use crate::backend::has_writers_lock;
+use crate::layout::is_os_metadata;
 
 /// The destination that `paths` among the addresses of `mirror` name, or else `to`.
 ///
@@ -85,9 +86,13 @@ fn is_new(dir: &Path) -> bool {
     !dir.exists() && !fs::normalize_path(dir).exists()
 }
 
-/// Whether `dir` has no files, except the temporary ones that a failed first run leaves.
+/// Whether `dir` has no files, except the operating system's and the temporary ones of a failed run.
 fn is_empty(dir: &Path) -> bool {
     fs::walk_unsorted(dir, WalkLimits::default()).all(|entry| {
-        entry.is_ok_and(|entry| entry.file_type().is_dir() || fs::is_temp_file(entry.path()))
+        entry.is_ok_and(|entry| {
+            entry.file_type().is_dir()
+                || fs::is_temp_file(entry.path())
+                || is_os_metadata(entry.path())
+        })
     })
 }

@@ -20,7 +20,7 @@ use provender_project::VerifyResults;
 use provender_protocols::signature::Verdict;
 
 use crate::adopt::{Inventory, Layout, ReadArchive, Survey, UnindexedPackage};
-use crate::layout::CATALOGS_DIR;
+use crate::layout::{CATALOGS_DIR, is_os_metadata};
 use crate::verify::repairs::Repairs;
 use crate::verify::request::VerifyMirrorRequest;
 use crate::{Catalog, CatalogId, MirrorPath};
@@ -300,7 +300,7 @@ fn files_outside(root: &Path, known: &BTreeSet<PathBuf>) -> Vec<Result<PathBuf, 
             Ok(entry) if known.contains(entry.path()) || is_ignored(root, entry.path()) => {
                 entries.exclude(&entry);
             }
-            Ok(entry) if entry.file_type().is_dir() => {}
+            Ok(entry) if entry.file_type().is_dir() || is_os_metadata(entry.path()) => {}
             Ok(entry) => files.push(Ok(entry.into_path())),
             Err(error) => files.push(Err(error)),
         }

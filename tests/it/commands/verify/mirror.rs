@@ -219,6 +219,22 @@ fn version_with_upper_case_letters_needs_its_unpacked_files() {
 }
 
 #[test]
+fn metadata_of_macos_and_windows_is_ignored() {
+    let fixture = mirrored();
+    let catalogs = format!("catalogs/providers/{HOST}/acme");
+    for dir in [".", HOST, NET, &format!("{NET}/1.0.0/download/linux"), &catalogs] {
+        for name in [".DS_Store", "._net.json", "Thumbs.db"] {
+            fixture.cx.write(&format!("mirror/{dir}/{name}"), "x");
+        }
+    }
+    verify(&fixture, &[]).expect_code(0);
+
+    write(&fixture, "._dir/notes.txt", "");
+    let outcome = verify(&fixture, &[]).expect_code(11);
+    assert!(outcome.to_string().contains("notes.txt"), "{outcome}");
+}
+
+#[test]
 fn stray_file_does_not_change_the_package_count() {
     let fixture = mirrored();
     write(&fixture, "notes.txt", "");
