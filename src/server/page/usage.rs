@@ -1,6 +1,6 @@
 //! The HCL snippet that users copy into their configuration to use a package.
 
-use provender_foundation::address::escape_component;
+use provender_foundation::address::{Tool, escape_component};
 use provender_mirror::{Catalog, CatalogId, Contents, Entry};
 
 /// HCL for `entry`. `tag` selects a tag of a repository.
@@ -13,12 +13,13 @@ pub(super) fn block(catalog: &Catalog, entry: &Entry, tag: Option<&str>) -> Stri
             r#"terraform {{
   required_providers {{
     {} = {{
-      source  = "{name}"
+      source  = "{}"
       version = "{version}"
     }}
   }}
 }}"#,
-            label(addr.ty())
+            label(addr.ty()),
+            without_default_host(&name)
         ),
         (CatalogId::Module(addr), _) => registry_block(addr.name(), &name, &version),
         (_, Contents::Repository(repository)) => {
@@ -39,7 +40,7 @@ pub(super) fn submodule_block(catalog: &Catalog, version: &str, path: &str) -> S
 }
 
 fn registry_block(name: &str, source: &str, version: &str) -> String {
-    let source = quote(source);
+    let source = quote(without_default_host(source));
     format!("module \"{}\" {{\n  source  = {source}\n  version = \"{version}\"\n}}", label(name))
 }
 
@@ -47,6 +48,15 @@ fn source_block(name: &str, source: &str) -> String {
     let file = name.split('?').next().and_then(|path| path.rsplit('/').next()).unwrap_or_default();
     let stem = file.split('.').next().unwrap_or_default();
     format!("module \"{}\" {{\n  source = {}\n}}", label(stem), quote(source))
+}
+
+/// Lets each tool use its own registry. With the host of the other tool, it would lock a provider
+/// twice.
+fn without_default_host(address: &str) -> &str {
+    match address.split_once('/') {
+        Some((host, rest)) if Tool::ALL.map(Tool::default_host).contains(&host) => rest,
+        Some(_) | None => address,
+    }
 }
 
 /// A block label: `name` if it is a plain identifier, and `this` otherwise.
@@ -64,6 +74,17 @@ fn quote(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_default_hosts_are_left_out() {
+        for (address, expected) in [
+            ("registry.terraform.io/acme/net", "acme/net"),
+            ("registry.opentofu.org/acme/vpc/aws//modules/a", "acme/vpc/aws//modules/a"),
+            ("registry.terraform.io:8443/acme/net", "registry.terraform.io:8443/acme/net"),
+        ] {
+            assert_eq!(without_default_host(address), expected);
+        }
+    }
 
     #[test]
     fn source_stays_one_string() {
