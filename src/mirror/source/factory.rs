@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use provender_foundation::diagnostic::UserDisplay;
+use provender_foundation::fs::file_names;
 use provender_packages::context::{
     MirrorLocation, MirrorSourceFactory, NetworkMode, PackageSources, Sources,
 };
@@ -104,12 +105,15 @@ impl SourceBuilder<'_> {
         dir: PathBuf,
         layouts: AcceptedLayouts,
     ) -> Sources {
-        let has_catalogs = dir.join(CATALOGS_DIR).is_dir();
+        // Another program's mirror has no modules. An empty directory is a new mirror of ours.
+        let serves_modules =
+            dir.join(CATALOGS_DIR).is_dir() || file_names(&dir).is_ok_and(|names| names.is_empty());
+
         let options =
             SourceOptions { layouts, locks_archive_hash: false, locks_published_hashes: true };
         Sources {
             providers: self.directory_providers(&reader, dir, options),
-            modules: has_catalogs.then(|| Arc::new(MirrorModules::new(reader)) as Arc<_>),
+            modules: serves_modules.then(|| Arc::new(MirrorModules::new(reader)) as Arc<_>),
         }
     }
 
