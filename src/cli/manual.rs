@@ -568,7 +568,7 @@ const JSON_RESULTS: &[(&str, &str)] = &[
          If the mirror does not serve all that was wanted, `remainder` is a list of objects with \
          `address`, `reason`, and if they apply, `version`, `platform` and `detail`. The reason \
          is `denied`, `held_back`, `pruned`, `deleted`, `filtered`, `unrunnable`, `unpublished`, \
-         `blocked`, `built_in`, `unknown`, `no_release`, \
+         `blocked`, `built_in`, `unknown`, `no_release`, `direct`, \
          `external`, `local`, `not_exported`, `superseded` or `missing`. Only `missing` fails the \
          command. Packages that could not be fetched are in `packages` instead. With patterns, \
          `matches` has the numbers `total` and `skipped`. If `mirror` adopts \

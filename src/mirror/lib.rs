@@ -63,4 +63,4 @@ pub use transfer::{
     ReceiptReport, ReceiptRequest, copy, export, import, receipt,
 };
 pub use verify::command::{VerifyRequest, VerifyScope, verify};
-pub use wanted::{LockFileRule, Targets};
+pub use wanted::{LockFileRule, Targets, direct_summary};

@@ -56,6 +56,8 @@ pub enum Excuse {
     External,
     /// A module with a `file://` source or an absolute path.
     Local,
+    /// The `direct` setting matches it, so clients do not ask the mirror for it.
+    Direct,
     /// An export assumes that the mirror has it. The mirror may have pruned it.
     NotExported,
     /// The destination keeps branches of a repository that are newer than those of the source.
@@ -331,6 +333,7 @@ impl Excuse {
             Self::NoRelease => "no_release",
             Self::External => "external",
             Self::Local => "local",
+            Self::Direct => "direct",
             Self::NotExported => "not_exported",
             Self::Superseded => "superseded",
         }

@@ -54,7 +54,7 @@ pub async fn explain_provider(
     platform: Platform,
 ) -> Result<ExplainReport, Diagnostic> {
     let sources = context.package_sources(Purpose::Install)?;
-    let chain = sources.chain()?;
+    let chain = sources.chain(&request.addr)?;
 
     let request = ExplainRequest {
         root_version: root_version(context, &request).await,

@@ -12,7 +12,7 @@ pub(crate) struct SourceArgs {
     /// in the project file]
     ///
     /// LOCATION is a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or
-    /// an https URL.
+    /// an https URL. The sources in the project file's `direct` bypass the mirror.
     #[arg(long, value_name = "LOCATION", value_parser = NonEmptyStringValueParser::new())]
     #[arg(hide_short_help = true)]
     pub(crate) mirror: Option<String>,

@@ -38,9 +38,10 @@ const BLOCKS: [&str; 14] = [
 ];
 
 /// Arguments whose values are shown, apart from the secrets in URLs.
-const ARGUMENTS: [&str; 17] = [
+const ARGUMENTS: [&str; 18] = [
     "alias",
     "constraints",
+    "direct",
     "exclude",
     "hash",
     "hashes",

@@ -21,6 +21,7 @@ use crate::policy::PolicyRun;
 use crate::providers::mirrored_platforms;
 use crate::wanted::{
     NameSource, NamedPackages, StoredNames, TargetGroup, TargetGroups, Wanted, WantedOptions,
+    suggest_direct,
 };
 use crate::{
     Destination, Excuse, LockFileRule, Mirror, MirrorContext, PackageName, Remainder, Targets,
@@ -116,6 +117,9 @@ impl AddRequest<'_> {
 
         Box::pin(update.subtract(mirror, mode.write_mode())).await;
         update.check_patterns();
+        if all.groups.iter().any(|group| !group.roots.is_empty() || !group.lock_files.is_empty()) {
+            suggest_direct(&mut update.summary);
+        }
 
         let has_unread_modules = update.summary.count_modules(Action::WouldFetch) > 0;
         Ok(UpdateReport { has_unread_modules, ..update.into_report(mirror, mode).await })
@@ -144,7 +148,7 @@ impl AddRequest<'_> {
         let run = ModuleRun::new(origins, mirror, offered, &*reporter, &module_options);
         let mut wanted = Box::pin(Wanted::find(group, named.clone(), options, run)).await;
 
-        update.remainder.merge(omitted_modules(&wanted, &named, options));
+        update.remainder.merge(omitted_packages(&wanted, &named, options));
         if !reads_registries(context) && !self.targets.providers_only {
             update
                 .remainder
@@ -228,8 +232,8 @@ fn record_matches(named: &NamedPackages, update: &mut Update) {
     }
 }
 
-/// The modules on this machine's disk, and those that the options leave out.
-fn omitted_modules(
+/// The modules on this machine's disk, and the packages that `direct` or the options leave out.
+fn omitted_packages(
     wanted: &Wanted<'_>,
     named: &NamedPackages,
     options: WantedOptions,
@@ -239,6 +243,9 @@ fn omitted_modules(
         remainder.excuse(PackageName::new(&local.source), Excuse::Local);
     }
 
+    for name in &wanted.direct {
+        remainder.excuse(PackageName::new(name), Excuse::Direct);
+    }
     for addr in &named.filtered {
         remainder.excuse(PackageName::new(addr), Excuse::Filtered);
     }

@@ -24,7 +24,7 @@ use crate::verify::run::verify_mirror;
 use crate::verify::unusable::unrunnable_errors;
 use crate::{
     AddRequest, Destination, LockFileRule, Mirror, MirrorContext, Overwrite, Targets, UpdateMode,
-    UpdateReport, existing_mirror,
+    UpdateReport, direct_summary, existing_mirror,
 };
 
 /// Which mirror `mirror verify` checks, against what, and whether it repairs it.
@@ -146,13 +146,18 @@ impl<'a> Verifier<'a> {
         };
         let check = WantedCheck { location, targets, all, mirrored };
 
-        let mut report = self.compare(&check, mirror.as_ref()).await?;
+        let (mut report, direct_count) = self.compare(&check, mirror.as_ref()).await?;
+        if direct_count > 0 {
+            self.context.note(&direct_summary(direct_count));
+        }
+
         match &mirror {
             None => report.fix_state = FixState::Unavailable,
             Some(mirror) if self.fix && (report.is_fixable() || lacks_open_selection(&report)) => {
                 let UpdateReport { summary, remainder, .. } =
                     Box::pin(self.add(&check, mirror)).await?;
-                report = self.compare(&check, Some(mirror)).await?.after_fix(&report);
+                let (after, _) = self.compare(&check, Some(mirror)).await?;
+                report = after.after_fix(&report);
 
                 // They only explain the problems that remain. Both steps report the same gaps.
                 if report.remaining().next().is_some() {
@@ -175,12 +180,13 @@ impl<'a> Verifier<'a> {
         Ok(report)
     }
 
-    /// Compares what is wanted with the mirror. `mirror` is `None` for a web server.
+    /// Compares what is wanted with the mirror. `mirror` is `None` for a web server. Also returns
+    /// how many packages `direct` leaves out.
     async fn compare(
         &self,
         wanted: &WantedCheck<'_>,
         mirror: Option<&Mirror>,
-    ) -> Result<VerifyReport, Diagnostic> {
+    ) -> Result<(VerifyReport, usize), Diagnostic> {
         let context = self.context;
         let reporter = context.reporter();
         let found = Box::pin(CheckedNeeds::find(context, wanted)).await?;
@@ -204,7 +210,7 @@ impl<'a> Verifier<'a> {
 
         report.findings.extend(found.findings);
         report.summary.merge(found.summary);
-        Ok(report)
+        Ok((report, found.direct.len()))
     }
 
     /// Runs `mirror` for the same targets, which also replaces damaged providers.

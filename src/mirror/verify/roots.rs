@@ -44,6 +44,8 @@ pub(super) struct CheckedNeeds {
     pub(super) packages: BTreeMap<PackageId, Vec<Range<usize>>>,
     /// Those of `packages` that `--fix` cannot add.
     pub(super) denied: BTreeSet<PackageId>,
+    /// The addresses and sources that are not checked because `direct` matches them.
+    pub(super) direct: BTreeSet<String>,
     pub(super) findings: Vec<Finding>,
     pub(super) summary: Summary,
 }
@@ -111,6 +113,8 @@ impl CheckedNeeds {
         let selected = stored.select(&wanted.providers).await;
         self.findings.extend(selected.findings);
         self.summary.failures.extend(selected.failures);
+
+        self.direct.extend(wanted.direct);
 
         let first = self.locks.len();
         self.locks.extend(wanted.locks);

@@ -5,9 +5,10 @@
 //! - `targets` finds the root modules, lock files and project files, and splits them into groups.
 //! - `named` has the packages of a group that arguments and project files name.
 //! - `expand` finds the matches of their patterns, in a registry or in `stored_names`.
-//! - `roots` adds the needs of its root modules and lock files.
+//! - `roots` adds the needs of its root modules and lock files, except those in `direct`.
 //! - `platforms` says for which platforms.
 
+mod direct;
 mod expand;
 mod named;
 mod platforms;
@@ -15,12 +16,16 @@ mod roots;
 mod stored_names;
 mod targets;
 
+pub use direct::direct_summary;
+pub(crate) use direct::suggest_direct;
 pub(crate) use expand::{Matches, NameSource, warn_if_only_providers};
 pub(crate) use named::NamedPackages;
 pub use roots::LockFileRule;
 pub(crate) use stored_names::StoredNames;
 pub use targets::Targets;
 pub(crate) use targets::{TargetGroup, TargetGroups};
+
+use std::collections::BTreeSet;
 
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
@@ -45,6 +50,8 @@ pub(crate) struct Wanted<'g> {
     pub(crate) modules: MirroredModules,
     /// The root modules that have neither configuration nor a module lock.
     pub(crate) may_call_any_module: Vec<&'g NamedRoot>,
+    /// The addresses and sources that are left out because `direct` matches them.
+    pub(crate) direct: BTreeSet<String>,
     pub(crate) gaps: Vec<Gap>,
 }
 
@@ -117,6 +124,12 @@ impl<'g> Wanted<'g> {
 
         wanted.modules = run.finish().await;
         wanted.providers.append(&mut wanted.modules.providers);
+
+        // A package that an argument or a block names is mirrored even if `direct` matches it.
+        wanted.direct.retain(|name| {
+            wanted.providers.iter().all(|provider| provider.addr.to_string() != *name)
+                && modules.iter().all(|module| module.request.addr.to_string() != *name)
+        });
         wanted
     }
 

@@ -18,6 +18,7 @@ use provender_protocols::http::SpecifiedBy;
 use provender_settings::display_path_in_repository;
 
 use crate::modules::ModuleMirrorRequirement;
+use crate::wanted::direct::is_direct;
 use crate::wanted::{Gap, Wanted, WantedOptions};
 
 /// What the lock files of root modules mean to a run.
@@ -49,7 +50,7 @@ impl<'g> Wanted<'g> {
         if options.lock_files == LockFileRule::Require && !needs.stale_providers.is_empty() {
             self.gaps.push(Gap::Packages(root.error(options.verb, stale_error(&needs))));
         } else {
-            self.add_providers(root, &needs, options);
+            self.add_providers(context, root, &needs, options);
         }
 
         let unknown_providers = unknown_provider_errors(root, &needs, options.verb);
@@ -58,14 +59,28 @@ impl<'g> Wanted<'g> {
         self.gaps.extend(unknown_providers.into_iter().map(Gap::Providers));
 
         self.may_call_any_module.extend(needs.may_call_any_module.then_some(root));
+        self.direct.extend(needs.direct_modules);
         self.calls.extend(needs.modules.into_iter().map(|call| (root, call)));
     }
 
-    fn add_providers(&mut self, root: &NamedRoot, needs: &Needs, options: WantedOptions) {
+    fn add_providers(
+        &mut self,
+        context: &RunContext<'_>,
+        root: &NamedRoot,
+        needs: &Needs,
+        options: WantedOptions,
+    ) {
         let by = display_path_in_repository(&root.module.dir);
+        let policy = context.policy();
         let mut locks = Locks::default();
 
         for provider in &needs.providers {
+            let locked = provider.lock.as_ref().map(|lock| &lock.version);
+            if is_direct(&policy.rules, &provider.addr, locked) {
+                self.direct.insert(provider.addr.to_string());
+                continue;
+            }
+
             if options.lock_files != LockFileRule::Ignore {
                 self.providers.extend(provider.requirements(&by));
 
@@ -89,12 +104,17 @@ impl<'g> Wanted<'g> {
         file: &LockFileLocation,
     ) -> Result<(), Diagnostic> {
         let written = read_lock_file(&file.path, file.read_root.as_ref(), context.tool)?;
+        let policy = context.policy();
         let mut locks = Locks::default();
 
         for (locked, lock) in &written.providers {
             let moved =
                 context.settings.second_tool.and(locked.with_default_registry(context.tool));
             let addr = moved.unwrap_or_else(|| locked.clone());
+            if is_direct(&policy.rules, &addr, Some(&lock.version)) {
+                self.direct.insert(addr.to_string());
+                continue;
+            }
 
             let mut hashes = Vec::new();
             if addr == *locked {

@@ -138,6 +138,7 @@ impl RunContext<'_> {
     ) -> ModuleResolver {
         ModuleResolver {
             mirror,
+            direct: sources.direct.clone(),
             is_behind_mirror: sources.is_behind_mirror(),
             cache_limitation: sources.cache_limitation,
             registry: sources.module_registry(),
@@ -235,6 +236,8 @@ impl RunContext<'_> {
         Ok(PackageSources {
             url_rewrites: purpose.url_rewrites(&kind),
             kind,
+            direct: self.direct_sources(purpose),
+            kind_without_mirror: purpose.source_kind(None, Ok(None))?,
             discovery: Arc::new(discovery),
             credentials,
             http,

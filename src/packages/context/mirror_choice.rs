@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs::ResolvedPath;
-use provender_settings::{find_repository_root, home_dir, temp_dir};
+use provender_settings::{DirectSources, find_repository_root, home_dir, temp_dir};
 
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::package_sources::is_same_dir;
@@ -53,8 +53,20 @@ impl RunContext<'_> {
         Ok(Some(value))
     }
 
-    /// Whether a mirror replaces all other sources of `install`. Also true if its location is
-    /// malformed.
+    /// The packages that bypass the mirror for `purpose`.
+    pub fn direct_sources(&self, purpose: Purpose<'_>) -> DirectSources {
+        let is_set_by_checkout = self.settings.project_files.is_in_checkout()
+            || self.project.path().is_some_and(|file| self.settings.checkout.contains(file));
+
+        if purpose.obeys_direct(is_set_by_checkout) {
+            self.policy().rules.direct.clone()
+        } else {
+            DirectSources::default()
+        }
+    }
+
+    /// Whether a mirror replaces the sources of `install`, apart from those in `direct`. Also true
+    /// if its location is malformed.
     pub fn installs_from_mirror(&self) -> bool {
         matches!(self.source_kind(Purpose::Install), Ok(SourceKind::Mirror(..)) | Err(_))
     }
@@ -62,9 +74,11 @@ impl RunContext<'_> {
     /// Prints a note if a configured mirror limits the search for newer versions.
     pub fn note_configured_mirror(&self) {
         if self.settings.source.is_none() && self.installs_from_mirror() {
-            self.note(
-                "note: using only the configured mirror; pass `--no-mirror` to ask the registries",
-            );
+            let has_direct = !self.policy().rules.direct.is_empty();
+            let others = if has_direct { " and the sources in `direct`" } else { "" };
+            self.note(&format!(
+                "note: using only the configured mirror{others}; pass `--no-mirror` to ask the registries"
+            ));
         }
     }
 

@@ -20,7 +20,7 @@ use provender_protocols::signature::{
     ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, KnownSigners, RevokedKeys,
 };
 use provender_settings::{
-    Checkout, CliConfig, Environment, InstallationMethod, InstallationMethodKind,
+    Checkout, CliConfig, DirectSources, Environment, InstallationMethod, InstallationMethodKind,
     ProviderInstallation, implied_mirror_dirs,
 };
 
@@ -32,8 +32,8 @@ use crate::context::settings::NetworkMode;
 use crate::module::ModuleMirror;
 use crate::provider::{
     AcceptedLayouts, AliasSource, ChainedSource, HashTrust, NetworkMirrorSource, OciMirrorSource,
-    OfflineSource, OriginPolicy, OriginSource, PackageSource, SourceChain, SourceFilter,
-    SourceTrust,
+    OfflineSource, OriginPolicy, OriginSource, PackageSource, RoutingSource, SourceChain,
+    SourceFilter, SourceTrust,
 };
 
 /// Where providers and modules come from.
@@ -61,6 +61,10 @@ pub trait MirrorSourceFactory: Send + Sync {
 /// Builds provider sources from the CLI configuration and the clients of one tool.
 pub struct PackageSources {
     pub(super) kind: SourceKind,
+    /// The packages that bypass the mirror, if `kind` is one.
+    pub(super) direct: DirectSources,
+    /// The source of the providers in `direct`.
+    pub(super) kind_without_mirror: SourceKind,
     pub(super) url_rewrites: UrlRewrites,
     pub config: CliConfig,
     pub http: Client,
@@ -107,7 +111,22 @@ impl PackageSources {
 
     /// Builds the sources of this [`SourceKind`]. Fails if `-plugin-dir` is malformed.
     pub(super) fn build(&self) -> Result<Sources, Diagnostic> {
-        let providers: Box<dyn PackageSource> = match (&self.kind, self.installation()) {
+        let sources = self.build_kind(&self.kind)?;
+        if self.direct.is_empty() || !matches!(self.kind, SourceKind::Mirror(..)) {
+            return Ok(sources);
+        }
+
+        let providers = Box::new(RoutingSource {
+            mirror: sources.providers,
+            without_mirror: self.build_kind(&self.kind_without_mirror)?.providers,
+            direct: self.direct.clone(),
+            backend_host: self.backend_host.clone(),
+        });
+        Ok(Sources { providers, modules: sources.modules })
+    }
+
+    fn build_kind(&self, kind: &SourceKind) -> Result<Sources, Diagnostic> {
+        let providers: Box<dyn PackageSource> = match (kind, self.installation()) {
             (SourceKind::Registries, _) | (SourceKind::InstallationMethodsExcept(_), None) => {
                 self.registries()
             }
@@ -118,7 +137,7 @@ impl PackageSources {
                 self.resolving_alias(self.network_mirror(url.clone(), HashTrust::Matching))
             }
             (SourceKind::OciMirror(template), _) => self.oci_mirror(template),
-            (SourceKind::InstallationMethods, _) => Box::new(self.chain()?),
+            (SourceKind::InstallationMethods, _) => Box::new(self.installation_chain()?),
             (SourceKind::InstallationMethodsExcept(target), Some(block)) => {
                 Box::new(self.configured_chain(block, Some(target)))
             }
@@ -127,14 +146,20 @@ impl PackageSources {
         Ok(Sources { providers, modules: None })
     }
 
-    /// The mirror, or else the installation methods in the order that the tools use.
+    /// The sources of `addr`: the mirror, or else the installation methods in the tools' order.
     ///
     /// Fails if the variable that may contain `-plugin-dir` has an open quote or a shell operator.
-    pub fn chain(&self) -> Result<SourceChain, Diagnostic> {
-        if let SourceKind::Mirror(location, _) = &self.kind {
+    pub fn chain(&self, addr: &ProviderAddr) -> Result<SourceChain, Diagnostic> {
+        if let SourceKind::Mirror(location, _) = &self.kind
+            && !self.direct.has_provider(addr)
+        {
             return Ok(self.mirror_chain(location));
         }
 
+        self.installation_chain()
+    }
+
+    fn installation_chain(&self) -> Result<SourceChain, Diagnostic> {
         let plugin_dirs =
             self.plugin_dirs.as_ref().map_err(|variable| {
                 ExitCode::Usage.error(format!(

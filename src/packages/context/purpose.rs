@@ -121,6 +121,27 @@ impl Purpose<'_> {
         })
     }
 
+    /// Whether the packages that `direct` matches bypass the mirror that is read.
+    pub(super) fn obeys_direct(self, is_set_by_checkout: bool) -> bool {
+        match self {
+            Self::Install
+            | Self::InstallInto(_)
+            | Self::InstallFromPluginDirs
+            | Self::Resolve
+            | Self::LockLikeTool
+            | Self::LockFromOci(_)
+            | Self::VerifyInstalled => true,
+            // A pull request must not choose what its lock files are compared with (promise 3).
+            Self::VerifyRegistry => !is_set_by_checkout,
+            // These ask for a matching package only if an argument or a block names it.
+            Self::VerifyMirror(_)
+            | Self::Publish { .. }
+            | Self::Repair { .. }
+            | Self::PublishOnRequest
+            | Self::PublishOpenly => false,
+        }
+    }
+
     /// Whether to ignore client settings that were downloaded from `provender serve`. They may point
     /// to the server of the destination mirror, which has only the packages that are to be replaced.
     pub(super) fn bypasses_servers(self, kind: &SourceKind) -> bool {

@@ -48,9 +48,8 @@ pub use lock::mismatch::{ModuleMismatch, describe_identity, relock_command};
 pub use lock::verify::{DownloadedModule, check_directory, check_downloaded, is_locked_package};
 pub use mirror::{MirroredRelease, ModuleMirror};
 pub use resolve::releases::{MirroredVersions, OfflineVersions};
-pub use resolve::resolver::{
-    FetchedRelease, ModuleResolver, ModuleVersionCache, prerelease_syntax,
-};
+pub(crate) use resolve::resolver::ModuleVersionCache;
+pub use resolve::resolver::{FetchedRelease, ModuleResolver, prerelease_syntax};
 pub use resolve::tags::{GitModule, RefsCache};
 pub use resolve::versions::{list_module_versions, module_versions_error};
 pub use visitor::{ModuleVisit, ModuleVisitor, fetch_each, visit_modules};

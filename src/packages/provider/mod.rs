@@ -51,4 +51,4 @@ pub use source::{
     OriginSource, PackageLocation, PackageMeta, PackageSource, ReleaseChecksums, SourceChain,
     SourceError, SourceFilter, SourceTrust, StoredArchive, find_packages,
 };
-pub(crate) use source::{OciMirrorSource, PolicySource};
+pub(crate) use source::{OciMirrorSource, PolicySource, RoutingSource};

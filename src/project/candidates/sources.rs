@@ -72,7 +72,7 @@ async fn list_releases(root: &RootContext<'_>, package: &Package) -> ReleaseList
         }
         Package::Module(addr) => {
             let resolver = root.module_resolver;
-            if resolver.is_offline() {
+            if resolver.is_offline_for(addr) {
                 return Err(module_versions_error(addr, ModuleFetchError::Offline.into()));
             }
 

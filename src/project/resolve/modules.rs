@@ -11,10 +11,11 @@ use std::slice;
 
 use provender_configuration::lockfile::LockedModule;
 use provender_configuration::{ModuleWalk, ParsedPackages, RootModule, UnresolvedCall};
-use provender_foundation::address::CallKey;
+use provender_foundation::address::{CallKey, ModuleSource};
 use provender_foundation::archive::ModuleHashes;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
+use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
     DownloadedModule, FetchedModulePackage, ModuleInstallError, ModuleJob, ModuleRecord,
     ModuleVisit, ModuleVisitor, ModulesDir, ModulesManifest, ResolvedModuleJob, check_directory,
@@ -51,6 +52,7 @@ pub(super) struct ModuleTree<'t> {
     manifest: ModulesManifest,
     walk: ModuleWalk,
     calls: BTreeMap<CallKey, ResolvedCall>,
+    skips_direct: bool,
 }
 
 /// A package on disk, with its entry for the module lock.
@@ -101,6 +103,12 @@ impl<'r> ModuleReading<'r> {
         ModuleVisit { visitor, resolver: supplier.resolver(), offline: supplier.offline_versions() }
     }
 
+    /// Whether a mirror leaves out a module because of `direct`. A denied one fails as usual.
+    pub(super) fn is_direct(self, source: &ModuleSource, version: Option<&ModuleVersion>) -> bool {
+        let rules = &self.supplier.resolver().policy.rules;
+        rules.direct.has_call(source) && rules.check_call(source, version).is_ok()
+    }
+
     /// Obtains the package that all `calls` need. It has to match the lock entry of each.
     pub(super) async fn fetch<'l>(
         self,
@@ -143,7 +151,12 @@ impl<'t> ModuleTree<'t> {
         }
 
         let calls = BTreeMap::new();
-        Self { root, pins, locks, reading, modules_dir, manifest, walk, calls }
+        Self { root, pins, locks, reading, modules_dir, manifest, walk, calls, skips_direct: false }
+    }
+
+    /// Leaves the modules in `direct` unread, since they may not be reachable from here.
+    pub(super) fn skipping_direct(self) -> Self {
+        Self { skips_direct: true, ..self }
     }
 
     /// The root module, after its calls have been followed. Blocks.
@@ -164,6 +177,12 @@ impl<'t> ModuleTree<'t> {
     fn plan_call(&mut self, call: UnresolvedCall) -> Option<ModuleJob> {
         let locked = self.locks.modules.as_ref().and_then(|lock| find_lock_entry(lock, &call));
         let previous = locked.and_then(|locked| locked.version.clone());
+
+        if self.skips_direct && self.reading.is_direct(&call.source, previous.as_ref()) {
+            let job = ModuleJob::new(call, locked.cloned());
+            self.record(job, Ok(None));
+            return None;
+        }
 
         if let Some(pinned) = self.pins.modules.get(&call.key)
             && previous.as_ref() != Some(pinned)

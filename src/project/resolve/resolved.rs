@@ -77,7 +77,7 @@ pub enum CallPackage {
     /// Its installed files were read. They do not say which commit or archive they come from.
     Installed,
     /// It was not read, which is no error of this call: it is locked and not cached in an offline
-    /// run, or the supplier has none.
+    /// run, the supplier has none, or a mirror leaves it out because of `direct`.
     Unread,
     /// It is not available. `mismatch` says how it differs from the locked one, if that is why.
     Failed { error: Diagnostic, mismatch: Option<Box<ModuleMismatch>> },

@@ -185,6 +185,14 @@ async fn check_published(
         );
     }
 
+    let ignores_direct =
+        context.direct_sources(Purpose::VerifyRegistry) != context.policy().rules.direct;
+    if ignores_direct && mirror.is_some() && !report.errors().is_empty() {
+        context.note(
+            "note: `--registry` ignores `direct` in the checkout; pass `--config FILE` with a copy outside of it",
+        );
+    }
+
     let is_unreachable = report.errors().iter().any(|error| error.exit_code() == ExitCode::Remote);
     if is_unreachable && mirror.is_none() && context.installs_from_mirror() {
         context.note(

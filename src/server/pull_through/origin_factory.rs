@@ -5,7 +5,7 @@ use std::sync::Arc;
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::{PackageSources, Purpose, RunContext};
-use provender_packages::module::{ModuleFetcher, ModuleResolver, ModuleVersionCache};
+use provender_packages::module::{ModuleFetcher, ModuleResolver};
 use provender_packages::provider::{OriginPolicy, OriginSource};
 use provender_protocols::http::RetryPolicy;
 use provender_protocols::registry::{
@@ -64,11 +64,7 @@ fn build_factory(
         let modules = ModuleResolver {
             registry: Some(ModuleRegistryClient::new(http.clone(), Arc::clone(&discovery), retry)),
             getter: ModuleFetcher { oci: Some(remote.registry(&http)), ..getter.clone() },
-            mirror: None,
-            policy: Arc::default(),
-            is_behind_mirror: false,
-            cache_limitation: None,
-            version_cache: ModuleVersionCache::default(),
+            ..ModuleResolver::offline(tool)
         };
 
         Origins {

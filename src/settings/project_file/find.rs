@@ -86,7 +86,7 @@ impl ProjectFiles {
             let path = dir.join(PROJECT_FILE_NAME);
             if path.symlink_metadata().is_ok() {
                 let loaded = LoadedProjectFile::read_in_repository(&path, top)?;
-                warn_about_ignored_mirror(&settings, &loaded);
+                warn_about_ignored_settings(&settings, &loaded);
                 settings.push(loaded);
             }
             known.insert(dir.to_owned(), settings.clone());
@@ -96,7 +96,7 @@ impl ProjectFiles {
     }
 }
 
-fn warn_about_ignored_mirror(outer: &ProjectSettings, nested: &LoadedProjectFile) {
+fn warn_about_ignored_settings(outer: &ProjectSettings, nested: &LoadedProjectFile) {
     if let Some((_, file)) = outer.mirror()
         && nested.file.mirror.is_some()
     {
@@ -104,6 +104,16 @@ fn warn_about_ignored_mirror(outer: &ProjectSettings, nested: &LoadedProjectFile
             "ignoring `mirror` in `{}`, because `{}` sets it",
             nested.path.user_display(),
             file.user_display()
+        );
+    }
+
+    if let Some(top) = outer.files().first()
+        && !nested.file.rules.direct.is_empty()
+    {
+        tracing::warn!(
+            "ignoring `direct` in `{}`; move it to the top project file, `{}`",
+            nested.path.user_display(),
+            top.path.user_display()
         );
     }
 }

@@ -3,9 +3,11 @@
 //! `find` locates the file, `loaded` reads it from disk, and `read` parses it into a
 //! [`ProjectFile`]. `release_rules` applies its `allow` and `deny` blocks, and `age_rules` its
 //! `min_age` and `not_after`. `nested` combines the files of a directory and its parents.
+//! `direct` matches the sources that bypass a mirror.
 
 mod age_rules;
 mod blocked_release;
+mod direct;
 mod file;
 mod find;
 mod loaded;
@@ -18,6 +20,7 @@ mod uncertain_source;
 
 pub use age_rules::AgeLimit;
 pub use blocked_release::{BlockReason, BlockedRelease, ReleaseName, format_utc_minute};
+pub use direct::DirectSources;
 pub use file::{PROJECT_FILE_NAME, ProjectFile};
 pub use find::ProjectFiles;
 pub use loaded::LoadedProjectFile;

@@ -200,6 +200,16 @@ mod tests {
     }
 
     #[test]
+    fn only_the_top_file_sets_direct() {
+        let direct = "direct = [\"acme/*\"]";
+
+        for (texts, expected) in [([direct, ""], true), (["", direct], false)] {
+            let settings = settings(&texts);
+            assert_eq!(settings.rules(None, &settings).direct.has_provider(&net()), expected);
+        }
+    }
+
+    #[test]
     fn nearest_value_applies_except_for_the_mirror() {
         let settings = settings(&[
             "tool = \"terraform\"\nplatforms = [\"linux_amd64\"]\nmirror = \"a\"\nrecursive = true",

@@ -26,6 +26,7 @@ use provender_foundation::version::{LatestVersions, VersionGrouping};
 
 use crate::duration::parse_duration;
 use crate::project_file::age_rules::AgeOverride;
+use crate::project_file::direct::DirectSources;
 use crate::project_file::file::{MirrorEntry, ProjectFile};
 use crate::project_file::release_pattern::ReleasePattern;
 use crate::project_file::release_rules::{ReleaseRules, Rule, RuleAction};
@@ -34,8 +35,8 @@ use crate::project_file::suggestion::unknown_name_message;
 /// The maximum number of `exclude` patterns. Each directory is matched against all of them.
 const MAX_EXCLUSIONS: usize = 1000;
 
-const ARGUMENTS: [&str; 7] =
-    ["tool", "platforms", "recursive", "exclude", "mirror", "min_age", "not_after"];
+const ARGUMENTS: [&str; 8] =
+    ["tool", "platforms", "recursive", "exclude", "mirror", "direct", "min_age", "not_after"];
 const BLOCKS: [&str; 5] = ["provider", "module", "allow", "deny", "deprecate"];
 const PACKAGE_ARGUMENTS: [&str; 4] = ["versions", "latest", "per", "min_age"];
 
@@ -115,6 +116,7 @@ impl Reader<'_> {
                 }
             }
             "mirror" => file.mirror = problems.decode_value(argument, read_mirror),
+            "direct" => rules.direct = DirectSources(problems.decode_values(argument, read_direct)),
             "min_age" => rules.age.min_age = problems.decode_value(argument, parse_duration),
             "not_after" => rules.age.not_after = problems.decode_value(argument, read_timestamp),
             name if BLOCKS.contains(&name) => {
@@ -320,6 +322,14 @@ fn read_releases(text: &str) -> Result<ReleasePattern, HclMessage> {
         let constraints = constraints.map(parse).transpose()?;
         ReleasePattern::Provider(pattern, constraints.unwrap_or_default())
     })
+}
+
+/// Reads a pattern of `direct`. All versions of a package must have the same source.
+fn read_direct(text: &str) -> Result<ReleasePattern, HclMessage> {
+    if text.contains('@') && !PathPattern::looks_like(text) {
+        return Err("a pattern in `direct` cannot have a version".into());
+    }
+    read_releases(text)
 }
 
 /// Why a `deprecate` block is invalid; `None` if it is valid.

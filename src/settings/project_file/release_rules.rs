@@ -8,6 +8,7 @@ use provender_foundation::version::{ModuleVersion, Version};
 
 use crate::project_file::age_rules::{AgeLimit, AgeRules};
 use crate::project_file::blocked_release::{BlockReason, BlockedRelease, ReleaseName};
+use crate::project_file::direct::DirectSources;
 use crate::project_file::release_pattern::{KnownProviders, ReleasePattern};
 use crate::project_file::uncertain_source::UncertainSource;
 
@@ -29,6 +30,8 @@ pub struct ReleaseRules {
     /// What `localterraform.com` stands for. A checkout chooses it, so a rule that names the alias
     /// can block a release, but cannot allow one that is blocked under its real host.
     pub(super) backend_host: Option<Hostname>,
+    /// The sources that bypass a mirror. Those of the `nested` files do not count.
+    pub direct: DirectSources,
 }
 
 /// An `allow`, `deny` or `deprecate` block.
@@ -77,6 +80,7 @@ impl ReleaseRules {
             is_selection_only: false,
             nested: Vec::new(),
             backend_host: None,
+            direct: DirectSources(Vec::new()),
         }
     }
 
@@ -93,7 +97,7 @@ impl ReleaseRules {
 
     /// Whether this file has no rule of any kind.
     pub(super) fn is_empty(&self) -> bool {
-        self.rules.is_empty() && self.age == AgeRules::none()
+        self.rules.is_empty() && self.age == AgeRules::none() && self.direct.is_empty()
     }
 
     /// The rules of all project files, one for each block.

@@ -4,10 +4,9 @@
 //! (facts/modules 6.4, 2.5).
 
 use std::io::Write as _;
-use std::sync::Arc;
 
 use provender_foundation::address::Tool;
-use provender_packages::module::{ModuleResolver, ModuleVersionCache};
+use provender_packages::module::ModuleResolver;
 use provender_packages::report::Action;
 use provender_protocols::http::{Client, ClientOptions};
 use serde_json::Value;
@@ -50,13 +49,8 @@ fn archive(case: &Value) -> Result<(), String> {
 
     let http = Client::new(ClientOptions::default()).unwrap();
     let origins = ModuleResolver {
-        registry: None,
         getter: getter(&http, Tool::Terraform),
-        policy: Arc::default(),
-        mirror: None,
-        is_behind_mirror: false,
-        cache_limitation: None,
-        version_cache: ModuleVersionCache::default(),
+        ..ModuleResolver::offline(Tool::Terraform)
     };
 
     let summary = block_on(install(root.path(), &origins, &http, Tool::Terraform))?;

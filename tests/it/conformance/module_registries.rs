@@ -9,7 +9,7 @@ use std::sync::Arc;
 use provender_configuration::{RootModule, ToolChoice};
 use provender_foundation::address::Tool;
 use provender_foundation::archive::ModuleLimits;
-use provender_packages::module::{ModuleFetcher, ModuleResolver, ModuleVersionCache};
+use provender_packages::module::{ModuleFetcher, ModuleResolver};
 use provender_packages::provider::{
     OfflineSource, PackageSizes, ProviderFetcher, SeenSigners, SignaturePolicy,
 };
@@ -188,11 +188,7 @@ fn resolver(http: &Client, environment: &Environment, tool: Tool) -> ModuleResol
     ModuleResolver {
         registry: Some(ModuleRegistryClient::new(http.clone(), discovery, retry)),
         getter: getter(http, tool),
-        policy: Arc::default(),
-        mirror: None,
-        is_behind_mirror: false,
-        cache_limitation: None,
-        version_cache: ModuleVersionCache::default(),
+        ..ModuleResolver::offline(tool)
     }
 }
 

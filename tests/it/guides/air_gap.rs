@@ -83,6 +83,13 @@ impl<'a> Fixture<'a> {
         self.client(&self.inside).try_run("terraform init").expect_code(1);
     }
 
+    /// Runs only the command of the section. `commands::mirror::direct` has its whole procedure.
+    fn lock_inside(&mut self) {
+        let [lock] = self.page.steps("Use sources that exist only inside");
+        let command = format!("{} --platform linux_amd64", lock.commands.join("\n"));
+        self.client(&self.inside).run(&command);
+    }
+
     fn use_one_way_link(&mut self) {
         let site = self.new_site();
         let [first, later] = self.page.steps("Use a one-way link");
@@ -163,6 +170,7 @@ fn commands_work_in_order() {
         let mut fixture = Fixture::new(&network, &tool);
 
         fixture.use_mirror();
+        fixture.lock_inside();
         fixture.use_one_way_link();
         fixture.supply_a_site_on_small_media();
         fixture.upgrade_and_prune();

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use provender_foundation::version::VersionSortKey;
-use provender_mirror::{Excuse, ExcusedPackages, MatchCount, PackageName, Remainder};
+use provender_mirror::{
+    Excuse, ExcusedPackages, MatchCount, PackageName, Remainder, direct_summary,
+};
 
 use crate::output::abbreviation::format_long_list;
 use crate::output::format_list;
@@ -22,6 +24,9 @@ pub(crate) fn skipped_match_lines(MatchCount { total, skipped }: MatchCount) -> 
 
 fn line(excused: &ExcusedPackages<'_>) -> String {
     let ExcusedPackages { excuse, packages, hint } = excused;
+    if *excuse == Excuse::Direct {
+        return direct_summary(packages.len());
+    }
 
     let first_detail = packages.first().and_then(|(_, detail)| *detail);
     let is_shared = packages.iter().all(|(_, detail)| *detail == first_detail);
@@ -76,7 +81,7 @@ fn predicate(excuse: Excuse, pronoun: &str, detail: Option<&str>) -> String {
         Excuse::HeldBack => format!("held back{}, because {pronoun} too new", detail(" ")),
         Excuse::Pruned => "pruned".to_owned(),
         Excuse::Deleted => "deleted".to_owned(),
-        Excuse::Filtered => "filtered out by the options".to_owned(),
+        Excuse::Filtered | Excuse::Direct => "filtered out by the options".to_owned(),
         Excuse::Unrunnable => "built for a protocol that neither tool can run".to_owned(),
         Excuse::Unpublished => "not published".to_owned(),
         Excuse::Blocked => "blocked by the registry".to_owned(),

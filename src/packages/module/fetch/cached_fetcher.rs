@@ -196,12 +196,13 @@ impl<'g> CachedModuleFetcher<'g> {
         };
 
         let tool = self.resolver.tool();
-        let is_offline = self.resolver.is_offline();
+        let is_offline = self.resolver.is_offline_for(addr);
         let locked = job.locked_package();
         // A mirror is always asked, since it may deny the version.
         let cached = match &self.releases {
             Some(releases)
-                if self.resolver.mirror.is_none() && self.cache.for_job(job).is_some() =>
+                if self.resolver.registry_mirror(addr).is_none()
+                    && self.cache.for_job(job).is_some() =>
             {
                 lookup_release(releases, (addr, version), tool, locked, is_offline).await
             }
@@ -302,8 +303,8 @@ impl<'g> CachedModuleFetcher<'g> {
         content: &RootedPath,
     ) -> Result<NewPackage, ModuleInstallError> {
         let is_from_mirror = matches!(
-            origin,
-            ModulePackageSource::Source(module) if self.resolver.mirror_for(module).is_some()
+            &resolved.package,
+            ModulePackage::Remote(module) if self.resolver.mirror_for(module).is_some()
         );
         let cached = if is_from_mirror {
             // Only the mirror may say what the source points to.

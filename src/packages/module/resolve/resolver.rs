@@ -22,7 +22,7 @@ use provender_foundation::version::{
 use provender_protocols::git::{GitClient, GitSource, LockedCommit};
 use provender_protocols::http::{RetryPolicy, SpecifiedBy};
 use provender_protocols::registry::{ModuleLocation, ModuleRegistryClient, SpecifiedModule};
-use provender_settings::{BlockedRelease, Environment, ReleaseName};
+use provender_settings::{BlockedRelease, DirectSources, Environment, ReleaseName};
 
 use crate::cache::CacheLimitation;
 use crate::module::error::ModuleInstallError;
@@ -44,6 +44,8 @@ pub struct ModuleResolver {
     pub getter: ModuleFetcher,
     /// Replaces the registries, and all sources that are not on this machine.
     pub mirror: Option<Arc<dyn ModuleMirror>>,
+    /// The modules that bypass `mirror`.
+    pub direct: DirectSources,
     /// Which releases may be chosen.
     pub policy: Arc<ReleasePolicy>,
     /// Whether all providers come from mirrors, as on an air-gapped machine.
@@ -64,7 +66,7 @@ pub struct FetchedRelease {
 
 /// The versions of each module that a run can choose from, newest first. Of several equal ones, the
 /// first is chosen.
-pub type ModuleVersionCache = SingleFlightCache<ModuleAddr, Vec<ModuleVersion>>;
+pub(crate) type ModuleVersionCache = SingleFlightCache<ModuleAddr, Vec<ModuleVersion>>;
 
 /// The maximum number of versions of a module that are compared with the constraints of each call.
 /// No module has that many.
@@ -85,6 +87,7 @@ impl ModuleResolver {
                 environment: Environment::default(),
             },
             mirror: None,
+            direct: DirectSources::default(),
             policy: Arc::default(),
             is_behind_mirror: false,
             cache_limitation: None,
@@ -102,11 +105,22 @@ impl ModuleResolver {
         self.registry.is_none() && self.mirror.is_none()
     }
 
+    /// Like [`Self::is_offline`], for one module, which may bypass the mirror.
+    pub fn is_offline_for(&self, addr: &ModuleAddr) -> bool {
+        self.registry.is_none() && self.registry_mirror(addr).is_none()
+    }
+
+    /// The mirror that replaces the registry of `addr`.
+    pub(crate) fn registry_mirror(&self, addr: &ModuleAddr) -> Option<&dyn ModuleMirror> {
+        if self.direct.has_module(addr) { None } else { self.mirror.as_deref() }
+    }
+
     /// The mirror that replaces the server of `module`.
     pub(crate) fn mirror_for(&self, module: &SpecifiedModule) -> Option<&dyn ModuleMirror> {
         let is_local = module.module.is_local_path()
             || GitSource::from_module(module).is_ok_and(|source| source.is_local());
-        if is_local { None } else { self.mirror.as_deref() }
+        let is_direct = self.direct.has_source(module.module.package());
+        if is_local || is_direct { None } else { self.mirror.as_deref() }
     }
 
     /// Finds the package of a call, and how the call names the module's directory in it. Selects
@@ -263,11 +277,11 @@ impl ModuleResolver {
             return Ok(version);
         }
 
-        if self.is_offline() {
+        if self.is_offline_for(addr) {
             return Err(ModuleFetchError::Offline.into());
         }
 
-        if let Some(mirror) = &self.mirror {
+        if let Some(mirror) = self.registry_mirror(addr) {
             let versions = mirror.versions(addr).await?.into_iter();
             let unlisted: BTreeMap<_, _> =
                 versions.filter_map(|(version, reason)| Some((version, reason?))).collect();
@@ -291,7 +305,7 @@ impl ModuleResolver {
         offline: OfflineVersions<'_>,
     ) -> Result<Arc<Vec<ModuleVersion>>, ModuleInstallError> {
         let load = async || {
-            let mut versions = match (&self.mirror, &self.registry) {
+            let mut versions = match (self.registry_mirror(addr), &self.registry) {
                 (Some(mirror), _) => {
                     let versions = mirror.versions(addr).await?.into_iter();
                     versions
@@ -313,7 +327,7 @@ impl ModuleResolver {
             self.policy.record_denied(denied);
 
             if let OfflineVersions::Mirror(destination) = offline
-                && !self.is_offline()
+                && !self.is_offline_for(addr)
             {
                 self.policy.refuse(destination.refused_versions(addr, rules).await?);
             }
@@ -331,7 +345,7 @@ impl ModuleResolver {
         &self,
         addr: &ModuleAddr,
     ) -> Result<BTreeMap<ModuleVersion, String>, Diagnostic> {
-        match (&self.mirror, &self.registry) {
+        match (self.registry_mirror(addr), &self.registry) {
             (Some(mirror), _) => mirror.deprecations(addr).await,
             (None, Some(registry)) => {
                 Ok(registry.available_versions(addr).await?.deprecations.clone())
@@ -399,7 +413,7 @@ impl ModuleResolver {
         addr: &ModuleAddr,
         version: &ModuleVersion,
     ) -> Result<Option<Timestamp>, Diagnostic> {
-        match (&self.mirror, &self.registry) {
+        match (self.registry_mirror(addr), &self.registry) {
             (Some(mirror), _) => mirror.release_date(addr, version).await,
             (None, Some(registry)) => registry.published_at(addr, version).await,
             (None, None) => Ok(None),
@@ -415,7 +429,7 @@ impl ModuleResolver {
         addr: &ModuleAddr,
         version: &ModuleVersion,
     ) -> Result<(ModulePackageSource, PackageDir), ModuleInstallError> {
-        if let Some(mirror) = &self.mirror {
+        if let Some(mirror) = self.registry_mirror(addr) {
             let (release, dir) = mirror.locate(addr, version).await?;
             return Ok((ModulePackageSource::Mirrored(release), dir));
         }
@@ -472,9 +486,9 @@ impl ModuleResolver {
         locked: Option<&LockedCommit>,
         dir: &RootedPath,
     ) -> Result<FetchedRelease, ModuleFetchError> {
-        let result = Box::pin(self.fetch(origin, locked, dir)).await;
+        let result = Box::pin(self.fetch_located(origin, locked, dir)).await;
         let (Err(ModuleFetchError::UrlRefused(error)), Some(registry), None) =
-            (&result, &self.registry, &self.mirror)
+            (&result, &self.registry, self.registry_mirror(addr))
         else {
             return Ok(FetchedRelease { module: result?, renewed: None });
         };
@@ -483,7 +497,7 @@ impl ModuleResolver {
         let location = Box::pin(registry.renew_location(addr, version, self.tool())).await?;
         let (origin, subdir) = split_location(&location)?;
 
-        let module = Box::pin(self.fetch(&origin, locked, dir)).await?;
+        let module = Box::pin(self.fetch_located(&origin, locked, dir)).await?;
         Ok(FetchedRelease { module, renewed: Some((origin, subdir)) })
     }
 
@@ -497,14 +511,25 @@ impl ModuleResolver {
         locked: Option<&LockedCommit>,
         dir: &RootedPath,
     ) -> Result<FetchedModule, ModuleFetchError> {
+        if let ModulePackageSource::Source(module) = origin
+            && let Some(mirror) = self.mirror_for(module)
+        {
+            let identity = mirror.fetch_source(module, locked, &self.getter, dir).await?;
+            return Ok(FetchedModule::Files(identity));
+        }
+
+        self.fetch_located(origin, locked, dir).await
+    }
+
+    /// Fetches from exactly `origin`. If a registry bypasses the mirror, so do its downloads.
+    async fn fetch_located(
+        &self,
+        origin: &ModulePackageSource,
+        locked: Option<&LockedCommit>,
+        dir: &RootedPath,
+    ) -> Result<FetchedModule, ModuleFetchError> {
         match origin {
-            ModulePackageSource::Source(module) => match self.mirror_for(module) {
-                Some(mirror) => mirror
-                    .fetch_source(module, locked, &self.getter, dir)
-                    .await
-                    .map(FetchedModule::Files),
-                None => self.getter.fetch(module, locked, dir).await,
-            },
+            ModulePackageSource::Source(module) => self.getter.fetch(module, locked, dir).await,
             ModulePackageSource::Mirrored(release) => {
                 let mirror = self.mirror.as_ref().ok_or(ModuleFetchError::Offline)?;
                 mirror.fetch_release(release, &self.getter, dir).await.map(FetchedModule::Files)
@@ -546,8 +571,9 @@ pub(crate) fn no_matching_module_version(
     constraints: &ModuleConstraints,
     available: &[ModuleVersion],
 ) -> ModuleInstallError {
-    let source = if resolver.mirror.is_some() { "mirror" } else { "registry" };
-    let location = if resolver.mirror.is_some() { " in the mirror" } else { "" };
+    let is_mirrored = resolver.registry_mirror(addr).is_some();
+    let source = if is_mirrored { "mirror" } else { "registry" };
+    let location = if is_mirrored { " in the mirror" } else { "" };
 
     let (message, hint) = match available.iter().find(|version| !version.is_prerelease()) {
         None => (

@@ -89,7 +89,7 @@ pub struct RefsCache(SingleFlightCache<RefsKey, Result<Arc<Refs>, Diagnostic>>);
 
 impl RefsCache {
     /// The branches and tags of a module's repository, from the resolver's mirror if it has one and
-    /// the repository is not local.
+    /// the repository is neither local nor in `direct`.
     ///
     /// Fails if a rule denies the source, or git or the mirror cannot list the refs. Later calls
     /// return the same error.
@@ -100,7 +100,8 @@ impl RefsCache {
     ) -> Result<Arc<Refs>, Diagnostic> {
         resolver.policy.rules.check_source(&source.url)?;
 
-        let mirror = if source.is_local() { None } else { resolver.mirror.as_ref() };
+        let bypasses_mirror = source.is_local() || resolver.direct.has_source(&source.url);
+        let mirror = if bypasses_mirror { None } else { resolver.mirror.as_ref() };
         let key = RefsKey {
             url: source.url_with_user(),
             specified_by: source.specified_by,

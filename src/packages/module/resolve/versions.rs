@@ -38,7 +38,7 @@ async fn list(
     request: &ModuleRequest,
     tool: Tool,
 ) -> Result<ListedModuleVersions, ModuleInstallError> {
-    if resolver.is_offline() {
+    if resolver.is_offline_for(&request.addr) {
         return Err(ModuleFetchError::Offline.into());
     }
 

@@ -48,8 +48,7 @@ pub enum SourceError {
 }
 
 /// Follows the advice to add a package to a mirror, which needs the package's origin.
-pub const AIR_GAP_HINT: &str =
-    "in an air gap, add it outside, then use `mirror export` and `mirror import`";
+pub const AIR_GAP_HINT: &str = "in an air gap, add it outside, then use `mirror export` and `mirror import`; if it exists only inside, add it to `direct` in `provender.hcl`";
 
 impl SourceError {
     /// The error for a package that a mirror lacks. It may have the version for other platforms.

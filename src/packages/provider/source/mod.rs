@@ -4,6 +4,7 @@
 //! `network_mirror`, `oci_mirror` and `filesystem_mirror` implement it. `chain` combines sources as
 //! `provider_installation` does, `policy_source` adds the release policy, and `offline` replaces a
 //! remote source under `--offline`. `alias_source` resolves `localterraform.com`.
+//! `routing_source` applies the `direct` setting.
 //! Mirrors with catalogs are read by `mirror::source`.
 
 mod alias_source;
@@ -19,6 +20,7 @@ mod package_meta;
 mod package_source;
 mod policy_source;
 mod release_checksums;
+mod routing_source;
 
 pub(crate) use alias_source::AliasSource;
 pub use chain::{ChainedSource, SourceChain, SourceFilter};
@@ -36,3 +38,4 @@ pub use package_meta::{
 pub use package_source::{MirrorUse, PackageSource};
 pub(crate) use policy_source::PolicySource;
 pub use release_checksums::ReleaseChecksums;
+pub(crate) use routing_source::RoutingSource;

@@ -215,7 +215,9 @@ impl Comparison<'_> {
         let root = RootContext::new(&clients, self.unit.clone());
         let Err(error) = self.check_source(&root).await else { return Ok(Evidence::SourceAgrees) };
 
-        let has_asked_origin = self.context.is_online() && clients.modules.mirror.is_none();
+        let is_mirrored =
+            clients.modules.mirror.is_some() && !clients.modules.direct.has_call(&self.call.source);
+        let has_asked_origin = self.context.is_online() && !is_mirrored;
         let is_unavailable =
             matches!(error.exit_code(), ExitCode::Remote | ExitCode::Authentication);
         if error.exit_code() == ExitCode::Verification || (has_asked_origin && !is_unavailable) {

@@ -4,7 +4,7 @@ use provender_configuration::{ParsedPackages, RootModule, UnitSource, Unresolved
 use provender_foundation::address::{CallKey, ModuleSource, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Location, UserDisplay, with_causes};
 use provender_packages::module::{
-    ModuleInstallError, ModuleJob, ModuleVisitor, ResolvedModuleJob, visit_modules,
+    ModuleInstallError, ModuleJob, ModuleVisitor, ResolvedModuleJob, find_lock_entry, visit_modules,
 };
 use provender_packages::report::SilentReporter;
 
@@ -51,11 +51,20 @@ pub async fn find_needs(roots: &[NamedRoot], reading: ModuleReading<'_>) -> Vec<
 
     for (index, (root, resolved)) in roots.iter().zip(resolve(roots, reading).await).enumerate() {
         let (mut needs, modules) = match resolved {
-            Ok(resolved) => derive_needs(&root.module, resolved),
+            Ok(resolved) => derive_needs(&root.module, resolved, reading),
             Err(error) => (Needs { unknown: vec![error], ..Needs::default() }, Vec::new()),
         };
 
         for module in modules {
+            let source = module.entry.source.as_str();
+            let version = module.entry.version.as_ref();
+            if parse_source(source, version.is_some(), root.module.tool)
+                .is_some_and(|source| reading.is_direct(&source, version))
+            {
+                needs.direct_modules.push(source.to_owned());
+                continue;
+            }
+
             match job_for_entry(&root.module, module) {
                 Ok(job) => unreached.push(ModuleJob { tree_index: index, ..job }),
                 Err(error) => needs.unknown.push(error),
@@ -88,7 +97,7 @@ async fn resolve(
             if !root.module.is_first_party {
                 files.locks = RootLocks::default();
             }
-            Ok(ModuleTree::new(&root.module, files, &pins, &packages, reading))
+            Ok(ModuleTree::new(&root.module, files, &pins, &packages, reading).skipping_direct())
         });
         resolve_trees(trees.collect(), scope, reading.jobs).await
     };
@@ -98,7 +107,11 @@ async fn resolve(
 }
 
 /// The needs without the lock entries that no call has reached, and these entries. Blocks.
-fn derive_needs(root: &RootModule, resolved: ResolvedRoot) -> (Needs, Vec<UnreachedModule>) {
+fn derive_needs(
+    root: &RootModule,
+    resolved: ResolvedRoot,
+    reading: ModuleReading<'_>,
+) -> (Needs, Vec<UnreachedModule>) {
     let rules = NeedsRules::new(&resolved, root.is_first_party);
     let providers = rules.providers();
     let unreached = rules.unreached_modules();
@@ -115,7 +128,11 @@ fn derive_needs(root: &RootModule, resolved: ResolvedRoot) -> (Needs, Vec<Unreac
     for error in &covered {
         tracing::warn!("using the lock files in `{dir}`: {}", with_causes(error));
     }
-    if required.unread.is_everything && !root.is_cache_only() {
+
+    let is_direct =
+        |called: &ResolvedCall| reading.is_direct(&called.call.source, called.version.as_ref());
+    let has_direct_source = resolved.calls.get(&CallKey::unit_source()).is_some_and(is_direct);
+    if required.unread.is_everything && !root.is_cache_only() && !has_direct_source {
         tracing::warn!("using the lock files in `{dir}`: it contains no configuration files");
     }
 
@@ -134,10 +151,23 @@ fn derive_needs(root: &RootModule, resolved: ResolvedRoot) -> (Needs, Vec<Unreac
     }
 
     let NeedsRules { stale_providers, stale_modules, .. } = rules;
-    let modules = resolved.calls.into_values().collect();
+    let (direct, modules): (Vec<_>, Vec<_>) = resolved.calls.into_values().partition(is_direct);
+
+    let module_lock = resolved.locks.modules.as_ref();
+    let mut direct_modules = Vec::new();
+    for ResolvedCall { call, .. } in &direct {
+        if !has_lock_file {
+            unknown.push(unlocked_direct_error(call));
+        } else if module_lock.and_then(|lock| find_lock_entry(lock, call)).is_none() {
+            unknown_modules.push(unlocked_direct_error(call));
+        }
+        direct_modules.push(call.source.id().as_str().to_owned());
+    }
+
     let needs = Needs {
         providers,
         modules,
+        direct_modules,
         may_call_any_module,
         stale_providers,
         stale_modules,
@@ -146,6 +176,16 @@ fn derive_needs(root: &RootModule, resolved: ResolvedRoot) -> (Needs, Vec<Unreac
         has_lock_file,
     };
     (needs, unreached)
+}
+
+/// The error for a module in `direct` whose dependencies the lock files do not list.
+fn unlocked_direct_error(call: &UnresolvedCall) -> Diagnostic {
+    let message = format!(
+        "module `{}` matches `direct` and is not locked, so the packages that it needs are unknown",
+        call.key
+    );
+    let hint = "run `provender lock` where its source is reachable, and bring both lock files here";
+    ExitCode::Local.error(message).hint(hint)
 }
 
 /// Whether `root` is a unit whose source is neither computed nor locked. Blocks.

@@ -28,6 +28,9 @@ pub struct Needs {
     /// The calls, then the lock entries that no call has reached. Each says whether the supplier
     /// had its package.
     pub modules: Vec<ResolvedCall>,
+    /// The sources of the modules that are not in `modules` because `direct` matches them, without
+    /// secrets.
+    pub direct_modules: Vec<String>,
     /// Whether no configuration was read and there is no module lock, so that only the providers
     /// are known.
     pub may_call_any_module: bool,

@@ -15,6 +15,8 @@ mod content;
 mod dead_matches;
 #[cfg(unix)]
 mod delete;
+#[cfg(unix)]
+mod direct;
 mod failures;
 pub(super) mod from;
 mod http2;

@@ -1,0 +1,112 @@
+//! The `direct` setting: sources that bypass the mirror.
+
+use std::fs;
+
+use super::modules::{app, locate, registry_with_modules, repository};
+use super::prune::{expire_requests, prune};
+use crate::commands::fixture::{Fixture, HOST, LINUX, module};
+use crate::commands::lock::modules::LOCK;
+use crate::support::Outcome;
+use crate::support::module::call;
+
+const INNER_GIT: &str = "direct = [\"git.example.test/**\"]\n";
+
+/// Runs a command that reads the mirror.
+fn inside(fixture: &Fixture, line: &str) -> Outcome {
+    fixture.cx.run(line.split(' ').chain(["--mirror", "mirror", "--platform", LINUX]))
+}
+
+fn mirror_root(fixture: &Fixture) -> Outcome {
+    fixture.mirror(["--root", ".", "--allow-host", "localhost"])
+}
+
+#[track_caller]
+fn assert_prints(outcome: Outcome, code: i32, text: &str) {
+    let outcome = outcome.expect_code(code);
+    assert!(outcome.stdout.contains(text) || outcome.stderr.contains(text), "{outcome}");
+}
+
+/// A fixture whose mirror has only `acme/dns`.
+fn with_mirror() -> Fixture {
+    let fixture = registry_with_modules();
+    fixture.mirror([&format!("{HOST}/acme/dns")]).expect_code(0);
+    fixture
+}
+
+#[test]
+fn lock_files_list_the_public_packages_of_a_direct_module() {
+    let fixture = with_mirror();
+    let base = format!("{HOST}/acme/base/any");
+    let inner = repository(&fixture, "inner", &[("main.tf", &call("base", &base))]);
+    fixture.cx.write("main.tf", call("inner", &inner) + &module([("acme/dns", "")]));
+    assert_prints(inside(&fixture, "lock"), 12, "add it to `direct`");
+
+    fixture.cx.write("provender.hcl", INNER_GIT);
+    assert_prints(inside(&fixture, "lock"), 12, "acme/base/any");
+    for name in [LOCK, ".terraform.lock.hcl"] {
+        assert!(!fixture.cx.work_dir().join(name).exists(), "{name}");
+    }
+
+    assert_prints(fixture.mirror([&base, "--root", "."]), 1, "matches `direct` and is not locked");
+    inside(&fixture, "lock").expect_code(0);
+
+    fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).unwrap();
+    assert_prints(mirror_root(&fixture), 0, "left out 1 package that");
+    assert_prints(inside(&fixture, "mirror verify --root ."), 0, "left out 1 package that");
+
+    expire_requests(&fixture);
+    prune(&fixture, ["--root", ".", "--yes", "--grace", "0d"]).expect_code(0);
+    inside(&fixture, "install --locked --no-cache").expect_code(0);
+
+    assert_prints(inside(&fixture, "verify --registry"), 12, "ignores `direct` in the checkout");
+
+    fixture.cx.write("provender.hcl", format!("{INNER_GIT}deny \"git.example.test/**\" {{}}\n"));
+    assert_prints(inside(&fixture, "lock"), 12, "is denied");
+}
+
+#[test]
+fn direct_registry_packages_bypass_the_mirror_unless_they_are_named() {
+    let fixture = with_mirror();
+    let net = format!("{HOST}/acme/net");
+
+    // No pattern matches the repository in which the registry keeps the module.
+    let files = repository(&fixture, "files", &[("main.tf", &module([("acme/net", "")]))]);
+    locate(&fixture, "acme/app/any", "1.0.0", &files);
+    fixture.cx.write("main.tf", call("app", &app()));
+    fixture.cx.write("provender.hcl", format!("direct = [\"{net}\", \"{}\"]\n", app()));
+
+    inside(&fixture, "lock").expect_code(0);
+    inside(&fixture, "install --locked --no-cache").expect_code(0);
+
+    assert_prints(mirror_root(&fixture), 0, "left out 2 packages that");
+    assert_prints(fixture.mirror(["--lock", ".terraform.lock.hcl"]), 0, "left out 1 package that");
+    assert!(!fixture.mirrored("net").exists());
+
+    fixture.mirror([&net]).expect_code(0);
+    assert!(fixture.mirrored("net").exists());
+}
+
+#[test]
+fn empty_mirror_names_a_missing_module() {
+    let fixture = registry_with_modules();
+    fixture.cx.write("main.tf", call("app", &app()));
+    fs::create_dir(fixture.cx.work_dir().join("mirror")).unwrap();
+
+    assert_prints(inside(&fixture, "lock"), 12, &format!("does not have `{}`", app()));
+}
+
+#[test]
+fn unreachable_host_suggests_direct() {
+    let fixture = Fixture::standard();
+    fixture.cx.write("main.tf", call("inner", "git::https://127.0.0.1:1/team/inner.git"));
+
+    assert_prints(mirror_root(&fixture), 13, "add `direct = [");
+}
+
+#[test]
+fn pattern_with_a_version_is_refused() {
+    let fixture = Fixture::standard();
+    fixture.cx.write("provender.hcl", "direct = [\"acme/net@1.0.0\"]\n");
+
+    assert_prints(fixture.run(["lock"]), 2, "cannot have a version");
+}
