@@ -456,7 +456,7 @@ const CACHE_FILES: &[(&str, &str)] = &[
 const MIRROR_FILES: &[(&str, &str)] = &[
     (
         "catalogs/providers/HOST/NAMESPACE/TYPE.json, catalogs/modules/..., catalogs/git/..., catalogs/archives/...",
-        "The catalogs, which are the only state: versions, digests, signed checksums, reported hashes, pinned keys, status, when a version was denied or allowed, and who requested what. Do not serve them.",
+        "The catalogs, which are the only state: versions, digests, signed checksums, reported hashes, pinned keys, status, and who requested what. Do not serve them.",
     ),
     (
         "HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH.zip",
@@ -602,8 +602,8 @@ const JSON_RESULTS: &[(&str, &str)] = &[
     ),
     (
         "mirror export",
-        "`file`, `digest` (null if nothing is new), the numbers of `packages`, \
-         `provider_packages`, `modules` and `bytes`, and the `remainder` that the other mirror will not serve.",
+        "`file`, `digest`, the numbers of `packages`, \
+         `provider_packages`, `modules` and `bytes`, and the `remainder` that cannot be exported.",
     ),
     ("mirror receipt", "The number of `packages`, and either the `file` or the `receipt` itself."),
     (

@@ -59,8 +59,8 @@ pub use store::read_only::{CatalogSnapshot, ReadOnlyMirror};
 pub use store::recognize::{destination_from_paths, reject_mirrors_as_roots};
 pub(crate) use store::staged_file::StagedFile;
 pub use transfer::{
-    CopyRequest, DigestCheck, ExportReport, ExportRequest, ImportRequest, PrunedVersions,
-    ReceiptReport, ReceiptRequest, copy, export, import, receipt,
+    CopyRequest, DigestCheck, ExportReport, ExportRequest, ImportRequest, ReceiptReport,
+    ReceiptRequest, copy, export, import, receipt,
 };
 pub use verify::command::{VerifyRequest, VerifyScope, verify};
 pub use wanted::{LockFileRule, Targets, direct_summary};

@@ -380,15 +380,20 @@ pub(super) fn apply_rules(catalog: &mut Catalog, rules: &ReleaseRules) -> Vec<Po
             | (RuleAction::Deprecate, _) => return None,
         };
 
-        let is_changed = status != entry.status || entry.denial_imported;
-        is_changed.then(|| Entry { status, ..entry.clone() })
+        (status != entry.status).then(|| Entry { status, ..entry.clone() })
     };
 
     let changed: Vec<Entry> = catalog.entries().filter_map(change).collect();
     let mut outcomes: Vec<_> = changed.iter().map(|entry| outcome(catalog, entry)).collect();
 
     for entry in changed {
-        catalog.decide(entry);
+        // An entry without packages exists only to say why its version is not listed.
+        if entry.status.is_listed() && entry.files(&catalog.id).is_empty() && !entry.has_external()
+        {
+            catalog.remove(&entry.id());
+        } else {
+            catalog.insert(entry);
+        }
     }
 
     outcomes.extend(apply_deprecations(catalog, rules));
@@ -434,7 +439,7 @@ fn record_skipped(catalog: &mut Catalog, skipped: &[Entry], now: Timestamp) -> V
             outcomes.push(outcome(catalog, entry));
         }
         if is_new && entry.contents.validate(&catalog.id).is_ok() {
-            catalog.decide(entry.clone());
+            catalog.insert(entry.clone());
         }
     }
 

@@ -4,7 +4,6 @@
 //! A catalog may come from a mirror that somebody else operates, or from an export. Its signatures
 //! are always verified, and only values that were parsed into types become paths.
 
-mod denials;
 mod evicted;
 mod foreign;
 mod id;
@@ -45,7 +44,6 @@ use provender_foundation::json::JsonError;
 use provender_foundation::secret::sanitize_server_text;
 use provender_foundation::version::ModuleVersion;
 
-use crate::catalog::denials::DenialHistories;
 use crate::catalog::unknown::{StrictStatus, UnknownPart};
 
 /// The largest catalog that is read or written, in bytes (promise 8).
@@ -68,8 +66,6 @@ pub struct Catalog {
     evicted: BTreeMap<EntryId, Arc<Entry>>,
     /// The published versions that are pending or deleted. Never served.
     reserved: BTreeMap<EntryId, Reservation>,
-    /// When versions were denied and allowed. Never served.
-    denials: DenialHistories,
     /// See [`Self::check_understood`].
     unknown: UnknownPart,
 }
@@ -83,9 +79,6 @@ pub struct Entry {
     /// Whether clients are offered this entry.
     #[serde(default, with = "StrictStatus", skip_serializing_if = "Status::is_listed")]
     pub status: Status,
-    /// Whether the denial is that of another mirror, and not of this mirror's project file.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub denial_imported: bool,
     /// Why clients should not choose it. It stays until a project file allows the version.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deprecation: Option<String>,
@@ -151,8 +144,6 @@ struct Document<K, E, V> {
     evicted: Vec<V>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     reserved: Vec<Reservation>,
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    denials: DenialHistories,
 }
 
 impl Catalog {
@@ -165,7 +156,6 @@ impl Catalog {
             entries: BTreeMap::new(),
             evicted: BTreeMap::new(),
             reserved: BTreeMap::new(),
-            denials: BTreeMap::new(),
             unknown: UnknownPart::default(),
         }
     }
@@ -184,13 +174,12 @@ impl Catalog {
             entries,
             evicted,
             reserved,
-            denials,
         } = document;
         if format != FORMAT {
             return Err(JsonError::FormatVersion { found: format.to_string() });
         }
 
-        let mut catalog = Self { host_has_other_services, denials, unknown, ..Self::new(id) };
+        let mut catalog = Self { host_has_other_services, unknown, ..Self::new(id) };
         for key in keys {
             catalog.pin(key);
         }
@@ -223,12 +212,7 @@ impl Catalog {
         let entries: Vec<_> = self.entries().collect();
         let reserved = self.reserved.values().cloned().collect();
 
-        self.render_entries(
-            entries,
-            self.evicted_entries().collect(),
-            reserved,
-            self.denials.clone(),
-        )
+        self.render_entries(entries, self.evicted_entries().collect(), reserved)
     }
 
     /// Like [`Self::render`], but fails if the result would lack an unknown part, or is too large
@@ -266,7 +250,6 @@ impl Catalog {
                 status,
                 deprecation,
                 contents,
-                denial_imported: _,
                 requested: _,
                 required_by: _,
                 used: _,
@@ -276,7 +259,7 @@ impl Catalog {
             } = entry;
             Public { status, deprecation: deprecation.as_deref(), contents }
         });
-        self.render_entries(entries.collect::<Vec<_>>(), Vec::new(), Vec::new(), BTreeMap::new())
+        self.render_entries(entries.collect::<Vec<_>>(), Vec::new(), Vec::new())
     }
 
     fn render_entries(
@@ -284,7 +267,6 @@ impl Catalog {
         entries: impl Serialize,
         evicted: Vec<&Entry>,
         reserved: Vec<Reservation>,
-        denials: DenialHistories,
     ) -> Vec<u8> {
         let keys: Vec<&PinnedKey> = self.keys.values().map(Arc::as_ref).collect();
         let document = Document {
@@ -295,7 +277,6 @@ impl Catalog {
             entries,
             evicted,
             reserved,
-            denials,
         };
 
         let mut bytes = Vec::with_capacity(self.buffer_capacity());
@@ -438,7 +419,6 @@ impl Entry {
     pub fn new(contents: Contents) -> Self {
         Self {
             status: Status::Listed,
-            denial_imported: false,
             deprecation: None,
             requested: None,
             required_by: BTreeSet::new(),
@@ -456,7 +436,6 @@ impl Entry {
             contents,
             status: _,
             deprecation: _,
-            denial_imported: _,
             requested: _,
             required_by: _,
             used: _,

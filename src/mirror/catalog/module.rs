@@ -2,13 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::hash::{CommitId, PackageIdentity, Sha256Digest};
 use provender_foundation::version::ModuleVersion;
-
-use crate::catalog::denials::time_after;
 
 /// Stands for the default branch in [`Repository::updated`].
 const HEAD: &str = "HEAD";
@@ -218,4 +216,12 @@ impl Repository {
         self.urls.extend(new.urls);
         moved_tag
     }
+}
+
+/// The current time, or just after `earlier` if this machine's clock has not passed it.
+fn time_after(earlier: Option<Timestamp>) -> Timestamp {
+    let step = SignedDuration::from_nanos(1);
+    let next = earlier.map(|time| time.checked_add(step).unwrap_or(time));
+
+    Timestamp::now().max(next.unwrap_or(Timestamp::MIN))
 }

@@ -162,7 +162,7 @@ async fn delete_entry(
     let begin = |catalog: &mut Catalog| {
         // A package that no index lists has no entry yet.
         if planned.status.is_denied() && catalog.get(id).is_none() {
-            catalog.decide(without_packages(planned.clone()));
+            catalog.insert(without_packages(planned.clone()));
         }
 
         begin_deletion(catalog, id, rules).ok_or_else(|| {
@@ -192,7 +192,7 @@ fn begin_deletion(catalog: &mut Catalog, id: &EntryId, rules: &ReleaseRules) -> 
     let denial =
         |catalog: &Catalog| catalog.get(id).filter(|entry| entry.status.is_denied()).cloned();
     if let (None, Some(entry)) = (denial(catalog), denial(&decided)) {
-        catalog.decide(entry);
+        catalog.insert(entry);
     }
     let denied = denial(catalog);
 

@@ -21,9 +21,7 @@ use crate::transfer::export::{Export, write_export};
 use crate::transfer::export_file::ExportFile;
 use crate::transfer::filter::CopyFilter;
 use crate::transfer::import::Importer;
-use crate::transfer::receipt::ReceiptLabel;
-use crate::transfer::subtraction::restore_hint;
-use crate::transfer::{PrunedVersions, Receipt};
+use crate::transfer::receipt::{Receipt, ReceiptLabel};
 use crate::trust::{NewKeyPolicy, TrustPolicy};
 use crate::{
     Excuse, MirrorContext, Overwrite, Remainder, UpdateMode, UpdateReport, existing_mirror,
@@ -58,7 +56,7 @@ pub async fn receipt(
     let location = context.required_mirror(request.mirror, MirrorAccess::Read, "--mirror")?;
     let mirror = open_mirror(context, &location).await?;
 
-    let receipt = Receipt::from_mirror(&mirror, context).await?;
+    let receipt = Receipt::from_mirror(&mirror, context.settings.jobs).await?;
     let packages = receipt.count_packages();
     let Some(file) = request.file else {
         return Ok(ReceiptReport { file: None, packages, receipt: Some(receipt) });
@@ -76,7 +74,6 @@ pub struct ExportRequest<'a> {
     pub file: &'a Path,
     /// The receipt of the mirror that will import the file.
     pub since: Option<&'a Path>,
-    pub pruned: PrunedVersions,
 }
 
 /// The file of `mirror export`, and what it contains.
@@ -88,7 +85,7 @@ pub struct ExportReport {
     pub contents: Export,
 }
 
-/// Writes the contents of a mirror into one file, unless the receipt has all of them.
+/// Writes the catalogs of a mirror, and the packages that the receipt lacks, into one file.
 ///
 /// Fails if the receipt or the mirror cannot be read or the file cannot be written, and with exit
 /// code 10 if a package to export is missing or damaged.
@@ -102,23 +99,10 @@ pub async fn export(
     let mirror = existing_mirror(context, &location).await?;
     let mirror = SourceMirror::open(mirror, CopyFilter::default(), context).await?;
 
-    if since.as_ref().is_some_and(|receipt| receipt.counts_unindexed(&mirror)) {
-        context.note(
-            "note: the receipt's unindexed packages count as sent if their files are unchanged; if it is of a clone of this mirror, export once without `--since`",
-        );
-    }
-
     let target = RootedPath::from_file(&context.resolve_path(request.file));
-    let jobs = context.settings.jobs;
-    let mut contents = write_export(&mirror, since.as_ref(), request.pruned, target, jobs).await?;
+    let contents = write_export(&mirror, since.as_ref(), target, context.settings.jobs).await?;
 
-    let file = request.file.display().to_string();
-    if let Some(receipt) = request.since.map(Path::to_string_lossy) {
-        let arguments = ["export", &file, "--since", &receipt, "--mirror", &location.to_string()];
-        contents.remainder.hint(Excuse::Pruned, restore_hint(&arguments));
-    }
-
-    Ok(ExportReport { file, contents })
+    Ok(ExportReport { file: request.file.display().to_string(), contents })
 }
 
 fn read_receipt(path: &Path) -> Result<Receipt, Diagnostic> {
@@ -140,7 +124,6 @@ pub struct ImportRequest<'a> {
     pub digest: DigestCheck<'a>,
     /// Whether a provider with pinned keys may get an unsigned version.
     pub unsigned: NewKeyPolicy,
-    pub pruned: PrunedVersions,
     pub overwrite: Overwrite,
     pub mode: UpdateMode,
 }
@@ -180,7 +163,6 @@ pub async fn import(
         mirror: &mirror,
         trust: &trust,
         unsigned: request.unsigned,
-        pruned: request.pruned.max(file.pruned()),
         filter: &CopyFilter::default(),
         signatures: SignaturePolicy::SourceDefault,
         rules: &context.policy().rules,
@@ -191,17 +173,11 @@ pub async fn import(
     };
 
     let receipt = file.receipt().cloned();
-    let name = request.file.to_string_lossy();
-    let digest = format!("sha256:{}", file.digest());
-    let location = location.to_string();
-
     let scratch = TempDir::create_scratch_in(&context.temp_dir())?;
     let mut update = Box::pin(importer.import(file, scratch.path())).await;
 
-    let arguments = ["import", &name, "--digest", &digest, "--mirror", &location];
-    update.remainder.hint(Excuse::Pruned, restore_hint(&arguments));
     if let Some(receipt) = &receipt {
-        warn_about_lacking(&update.remainder, receipt, &location);
+        warn_about_lacking(&update.remainder, receipt, &location.to_string());
     }
 
     if update.summary.exit_code().is_none() {

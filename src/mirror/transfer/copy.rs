@@ -1,15 +1,13 @@
 //! `mirror copy`: adds everything that another mirror has.
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::context::{MirrorLocation, RunContext};
 
 use crate::adopt::SourceMirror;
 use crate::policy::PolicyRun;
-use crate::transfer::PrunedVersions;
 use crate::transfer::filter::CopyFilter;
 use crate::transfer::import::Importer;
-use crate::transfer::subtraction::restore_hint;
-use crate::{Destination, Excuse, Mirror, MirrorContext, UpdateReport, existing_mirror};
+use crate::{Destination, MirrorContext, UpdateReport, existing_mirror};
 
 /// Where to copy the source mirror of the run.
 #[derive(Debug)]
@@ -18,7 +16,6 @@ pub struct CopyRequest<'a> {
     /// Whether to take every platform instead of those of the run.
     pub all_platforms: bool,
     pub providers_only: bool,
-    pub pruned: PrunedVersions,
 }
 
 /// Verifies and copies the packages of a mirror.
@@ -48,7 +45,6 @@ pub async fn copy(
         mirror: &mirror,
         trust: &destination.trust(context)?,
         unsigned: destination.new_keys,
-        pruned: request.pruned,
         filter: &filter,
         signatures: destination.signatures,
         rules: &context.policy().rules,
@@ -58,22 +54,10 @@ pub async fn copy(
         jobs: context.settings.jobs,
     };
     let mut update = Box::pin(importer.copy(&source)).await;
-    update.remainder.hint(Excuse::Pruned, pruned_hint(source_location(context)?, &mirror, &filter));
 
     update.changes_status |= policy.changes_status();
     policy.finish(&mut update.summary).await;
     Ok(update.into_report(&mirror, destination.mode).await)
-}
-
-fn pruned_hint(source: &MirrorLocation, destination: &Mirror, filter: &CopyFilter) -> Hint {
-    let source = source.to_string();
-    let destination = destination.backend().location();
-    let platforms: Vec<_> = filter.platforms.iter().flatten().map(ToString::to_string).collect();
-
-    let mut arguments = vec!["copy", "--from", &source, "--to", &destination];
-    arguments.extend(platforms.iter().flat_map(|platform| ["--platform", platform]));
-    arguments.extend(filter.providers_only.then_some("--providers-only"));
-    restore_hint(&arguments)
 }
 
 fn source_location<'c>(context: &'c RunContext<'_>) -> Result<&'c MirrorLocation, Diagnostic> {

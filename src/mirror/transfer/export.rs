@@ -11,17 +11,16 @@ use provender_foundation::fs::{DiskError, RootedPath};
 use provender_foundation::task::run_blocking;
 
 use crate::adopt::SourceMirror;
-use crate::catalog::ReservationState;
 use crate::transfer::export_file::ExportWriter;
-use crate::transfer::receipt::{CatalogReceipt, Difference, Receipt};
-use crate::transfer::rules::{PrunedVersions, deletion_advice, outgoing, transferred_files};
-use crate::{Catalog, Excuse, PackageFile, PackageName, Remainder};
+use crate::transfer::receipt::Receipt;
+use crate::transfer::rules::{outgoing, transferred_files};
+use crate::{Catalog, PackageFile, Remainder};
 
 /// The result of an export.
-#[derive(Debug, Default, Serialize)]
+#[derive(Debug, Serialize)]
 pub struct Export {
-    /// The file's digest, as `sha256:HEX`. `None` if nothing is new, so that no file was written.
-    pub digest: Option<String>,
+    /// The file's digest, as `sha256:HEX`.
+    pub digest: String,
     /// The packages of providers and modules.
     pub(crate) packages: usize,
     pub provider_packages: usize,
@@ -29,16 +28,9 @@ pub struct Export {
     pub modules: usize,
     /// The total size of the packages in the file. Identical packages are stored and counted once.
     pub bytes: u64,
-    /// What this mirror serves, and the other one will not serve after the import.
+    /// The packages of this mirror that cannot be exported, each with its reason.
     #[serde(skip_serializing_if = "Remainder::is_empty")]
     pub remainder: Remainder,
-}
-
-#[derive(Default)]
-struct ExportContents {
-    packages: Vec<PackageFile>,
-    remainder: Remainder,
-    has_news: bool,
 }
 
 /// Writes all catalogs, and the packages that are not in the receipt `since`, to `target`.
@@ -47,33 +39,22 @@ struct ExportContents {
 pub(super) async fn write_export(
     mirror: &SourceMirror,
     since: Option<&Receipt>,
-    pruned: PrunedVersions,
     target: RootedPath,
     jobs: usize,
 ) -> Result<Export, Diagnostic> {
     let mut writer = run_blocking(move || ExportWriter::create(target)).await?;
 
-    let mut selection = ExportContents::default();
+    let mut packages: Vec<PackageFile> = Vec::new();
     let read = |id| async move { mirror.read_for_transfer(&id).await };
     let mut catalogs = stream::iter(mirror.ids()).map(read).buffered(jobs);
     while let Some(stored) = catalogs.try_next().await? {
         stored.check_understood()?;
 
-        let inventory =
-            &since.map(|receipt| receipt.inventory(mirror, &stored)).unwrap_or_default();
         let catalog = outgoing(&stored, Timestamp::now(), |_| true);
-        selection.add(&catalog, inventory, pruned);
-        selection.add_reservations(&catalog, inventory, since);
-        if !catalog.is_empty() || catalog.has_own_releases() || catalog.has_denial_history() {
+        packages.extend(packages_to_send(mirror, &catalog, since));
+        if !catalog.is_empty() || catalog.has_own_releases() {
             writer = write(writer, move |writer| writer.add_catalog(&catalog)).await?;
         }
-    }
-
-    selection.remainder.merge(mirror.take_remainder());
-
-    let ExportContents { packages, remainder, has_news } = selection;
-    if !has_news {
-        return Ok(Export { remainder, ..Export::default() });
     }
 
     // Identical packages are written once.
@@ -85,7 +66,7 @@ pub(super) async fn write_export(
     }
 
     let since = since.map(|receipt| receipt.label.clone());
-    let digest = run_blocking(move || writer.finish(since, pruned)).await?;
+    let digest = run_blocking(move || writer.finish(since)).await?;
 
     let bytes = distinct.values().map(|file| file.size).sum();
     let (providers, modules): (Vec<_>, Vec<_>) =
@@ -93,12 +74,12 @@ pub(super) async fn write_export(
     let modules: BTreeSet<_> = modules.iter().map(|file| (&file.catalog, &file.entry)).collect();
 
     Ok(Export {
-        digest: Some(format!("sha256:{digest}")),
+        digest: format!("sha256:{digest}"),
         packages: packages.len(),
         provider_packages: providers.len(),
         modules: modules.len(),
         bytes,
-        remainder,
+        remainder: mirror.take_remainder(),
     })
 }
 
@@ -109,40 +90,17 @@ async fn write(
     run_blocking(move || step(&mut writer).map(|()| writer)).await
 }
 
-impl ExportContents {
-    /// Looks for reserved numbers of `catalog` that `inventory` lacks.
-    fn add_reservations(
-        &mut self,
-        catalog: &Catalog,
-        inventory: &CatalogReceipt,
-        since: Option<&Receipt>,
-    ) {
-        self.has_news |=
-            catalog.reservations().any(|reservation| !inventory.has_reservation(reservation));
+/// The packages of an [`outgoing`] catalog that the receipt lacks, and all that no index lists.
+fn packages_to_send(
+    mirror: &SourceMirror,
+    catalog: &Catalog,
+    since: Option<&Receipt>,
+) -> Vec<PackageFile> {
+    let is_sent = |file: &PackageFile| {
+        since.is_none_or(|receipt| !receipt.lists(file)) || mirror.unindexed_package(file).is_some()
+    };
 
-        let Some(receipt) = since else { return };
-        for entry in catalog.reserved_entries(ReservationState::Deleted) {
-            if inventory.has_packages(&entry.id()) {
-                tracing::warn!("{}", deletion_advice(catalog, &entry.id(), &receipt.label.mirror));
-            }
-        }
-    }
-
-    /// Selects the packages that `inventory` lacks, and names those that its mirror would not serve.
-    fn add(&mut self, catalog: &Catalog, inventory: &CatalogReceipt, pruned: PrunedVersions) {
-        for entry in catalog.entries() {
-            match (inventory.compare(catalog, entry), pruned) {
-                (Difference::None, _) => {}
-                (Difference::News, _)
-                | (Difference::LeftOut(Excuse::Pruned), PrunedVersions::Restore) => {
-                    let files = transferred_files(&catalog.id, entry).into_iter();
-                    self.packages.extend(files.filter(|file| !inventory.covers(file)));
-                    self.has_news = true;
-                }
-                (Difference::LeftOut(excuse), _) => {
-                    self.remainder.excuse(PackageName::for_entry(catalog, &entry.id()), excuse);
-                }
-            }
-        }
-    }
+    let standard = catalog.with_standard_names();
+    let files = standard.entries().flat_map(|entry| transferred_files(&catalog.id, entry));
+    files.filter(is_sent).map(|file| catalog.stored_file(&file)).collect()
 }

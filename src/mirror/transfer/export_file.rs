@@ -19,7 +19,6 @@ use provender_foundation::hash::{Sha256Digest, Sha256Hasher};
 use provender_foundation::json::JsonError;
 
 use crate::catalog::{MAX_CATALOG_LEN, UPGRADE_HINT};
-use crate::transfer::PrunedVersions;
 use crate::transfer::receipt::ReceiptLabel;
 use crate::{Catalog, PackageFile};
 
@@ -33,8 +32,6 @@ const BUFFER_LEN: usize = 128 << 10;
 struct Manifest {
     format: u32,
     since: Option<ReceiptLabel>,
-    #[serde(default)]
-    pruned: PrunedVersions,
 }
 
 /// What the manifests of all formats have in common.
@@ -67,7 +64,6 @@ pub(crate) struct ExportFile {
 #[derive(Debug, Default)]
 struct Members {
     since: Option<ReceiptLabel>,
-    pruned: PrunedVersions,
     catalogs: Vec<Member>,
     packages: BTreeMap<Sha256Digest, Member>,
 }
@@ -102,12 +98,8 @@ impl ExportWriter {
     }
 
     /// Moves the file into place, and returns its digest.
-    pub(super) fn finish(
-        mut self,
-        since: Option<ReceiptLabel>,
-        pruned: PrunedVersions,
-    ) -> Result<Sha256Digest, DiskError> {
-        let manifest = serde_json::to_vec(&Manifest { format: FORMAT, since, pruned });
+    pub(super) fn finish(mut self, since: Option<ReceiptLabel>) -> Result<Sha256Digest, DiskError> {
+        let manifest = serde_json::to_vec(&Manifest { format: FORMAT, since });
         let manifest = manifest.expect("texts and numbers make JSON");
         self.add(MANIFEST, manifest.len() as u64, &*manifest)?;
 
@@ -161,10 +153,6 @@ impl ExportFile {
     /// The receipt that the export is based on, if any.
     pub(super) fn receipt(&self) -> Option<&ReceiptLabel> {
         self.members.since.as_ref()
-    }
-
-    pub(super) fn pruned(&self) -> PrunedVersions {
-        self.members.pruned
     }
 
     /// Whether the export leaves out a package of its catalogs because of its receipt.
@@ -244,8 +232,8 @@ impl Members {
                     return Ok(None);
                 }
 
-                let Manifest { since, pruned, .. } = serde_json::from_slice(&bytes)?;
-                return invalid.map_or(Ok(Some(Self { since, pruned, ..members })), Err);
+                let Manifest { since, .. } = serde_json::from_slice(&bytes)?;
+                return invalid.map_or(Ok(Some(Self { since, ..members })), Err);
             }
 
             let mut hashing = Hashing::new(io::sink());

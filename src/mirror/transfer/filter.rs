@@ -43,9 +43,6 @@ impl CopyFilter {
         let mut selected = outgoing(catalog, Timestamp::now(), |entry| {
             !is_excluded && retain_packages(&catalog.id, entry, is_taken)
         });
-        if is_excluded {
-            selected.forget_denial_history();
-        }
 
         for entry in catalog.entries().filter(|entry| entry.is_own_release(&catalog.id)) {
             selected.reserve(entry);

@@ -17,7 +17,7 @@ use provender_packages::report::{
     Action, ModuleOutcome, PackageOutcome, PolicyDecision, PolicyOutcome, Reporter, Summary,
     WriteMode,
 };
-use provender_settings::ReleaseRules;
+use provender_settings::{ReleaseRules, RuleAction};
 
 use crate::add::update::Update;
 use crate::adopt::SourceMirror;
@@ -25,10 +25,8 @@ use crate::catalog::{ProviderPackage, ProviderRelease, Reservation, ReservationS
 use crate::policy::{apply_rules, find_rule, outcome};
 use crate::transfer::export_file::ExportFile;
 use crate::transfer::filter::CopyFilter;
-use crate::transfer::receipt::CatalogReceipt;
-use crate::transfer::rules::{
-    PrunedVersions, add_entry, deletion_advice, outgoing, restore_pruned, transferred_files,
-};
+use crate::transfer::rules::{add_entry, deletion_advice, outgoing, transferred_files};
+use crate::transfer::stored::StoredPackages;
 use crate::transfer::subtraction::Subtraction;
 use crate::transfer::unpacked::keep_archives;
 use crate::trust::{NewKeyPolicy, TrustError, TrustPolicy, verify_release};
@@ -47,7 +45,6 @@ pub(crate) struct Importer<'a> {
     pub(crate) trust: &'a TrustPolicy,
     /// Whether a provider with pinned keys may get an unsigned version.
     pub(crate) unsigned: NewKeyPolicy,
-    pub(crate) pruned: PrunedVersions,
     pub(crate) filter: &'a CopyFilter,
     pub(crate) signatures: SignaturePolicy,
     /// The `deny` and `allow` blocks of the project file.
@@ -91,7 +88,7 @@ struct Addition {
     /// The packages that the mirror lacks.
     needed: Vec<PackageFile>,
     /// What the mirror had before.
-    inventory: CatalogReceipt,
+    inventory: StoredPackages,
     failed: BTreeSet<EntryId>,
     summary: Summary,
 }
@@ -205,14 +202,17 @@ impl Importer<'_> {
         }
 
         self.warn_about_new_keys(&addition);
-        self.warn_about_lifted_denials(&addition);
+        self.warn_about_allow_blocks(&addition.incoming);
 
         let Addition { original, merged, inventory, failed, .. } = &addition;
         let omission = |file: &PackageFile| {
-            if self.filter.excludes(file) && !inventory.covers(file) {
+            if inventory.has(file) {
+                return None;
+            }
+            if self.filter.excludes(file) {
                 return Some(Excuse::Filtered);
             }
-            (pass.omits(file) && !inventory.has(file)).then_some(Excuse::NotExported)
+            pass.omits(file).then_some(Excuse::NotExported)
         };
         let subtraction =
             Subtraction { source: original, destination: merged, failed, omission: &omission };
@@ -240,40 +240,14 @@ impl Importer<'_> {
         }
     }
 
-    fn warn_about_lifted_denials(&self, addition: &Addition) {
-        let Addition { snapshot, original, merged, .. } = addition;
-        let stored = &snapshot.catalog;
-
-        for entry in addition.lifted_denials() {
-            let id = entry.id();
-            if stored.has_denial_unknown_to(original, &id)
-                && find_rule(stored, &id, self.rules).is_none()
-            {
-                let name = stored.entry_name(entry);
-                tracing::warn!(
-                    "the source lifts another mirror's denial of {name}; to keep it, add a `deny` block here"
-                );
+    /// Names the versions that the source denies and the project file allows.
+    fn warn_about_allow_blocks(&self, incoming: &Catalog) {
+        for entry in incoming.entries().filter(|entry| entry.status.is_denied()) {
+            let rule = find_rule(incoming, &entry.id(), self.rules);
+            if rule.is_some_and(|rule| rule.action == RuleAction::Allow) {
+                let name = incoming.entry_name(entry);
+                tracing::warn!("the source denies {name}, but the project file allows it");
             }
-        }
-
-        for entry in original.entries().filter(|entry| entry.status.is_denied()) {
-            let id = entry.id();
-            if merged.has_lifted_denial(original, &id)
-                && find_rule(merged, &id, self.rules).is_none()
-            {
-                let name = original.entry_name(entry);
-                tracing::warn!("the source denies {name}, but this mirror has a later `allow`");
-            }
-        }
-    }
-
-    /// Lists the stored versions that may return, before the entries of `incoming` are added.
-    fn prepare(&self, catalog: &mut Catalog, incoming: &Catalog, now: Timestamp) {
-        apply_rules(catalog, self.rules);
-        catalog.lift_denials(incoming);
-
-        if self.pruned == PrunedVersions::Restore {
-            restore_pruned(catalog, incoming, now);
         }
     }
 
@@ -282,7 +256,7 @@ impl Importer<'_> {
         if self.mode == WriteMode::Write {
             self.mirror.adopt(&mut snapshot).await?;
         }
-        let inventory = CatalogReceipt::observe(self.mirror, &snapshot.catalog).await?;
+        let inventory = StoredPackages::observe(self.mirror, &snapshot.catalog).await?;
 
         // An import reports these while it stores the rest.
         let mut summary = Summary::default();
@@ -302,7 +276,7 @@ impl Importer<'_> {
 
         // Apply the rules twice: `allow` blocks must act before the entries are added, and `deny` blocks
         // afterwards.
-        self.prepare(&mut merged, incoming, now);
+        apply_rules(&mut merged, self.rules);
         let incoming = outgoing(incoming, now, |entry| {
             let added = add_entry(&mut merged, incoming, entry, self.overwrite, now);
             let Err(error) = added else { return true };
@@ -502,7 +476,7 @@ impl Importer<'_> {
         *merged = Catalog::new(incoming.id.clone());
 
         let change = |catalog: &mut Catalog| {
-            self.prepare(catalog, incoming, now);
+            apply_rules(catalog, self.rules);
             for entry in incoming.entries() {
                 add_entry(catalog, incoming, entry, self.overwrite, now)?;
             }
@@ -529,7 +503,7 @@ impl Importer<'_> {
 }
 
 impl Addition {
-    /// The stored entries that are no longer denied. Those without packages are then removed.
+    /// The denied entries that the project file has allowed. `merged` lacks those without packages.
     fn lifted_denials(&self) -> impl Iterator<Item = &Entry> {
         self.snapshot.catalog.entries().filter(|stored| {
             stored.status.is_denied()
@@ -553,11 +527,15 @@ impl Addition {
         self.failed.insert(id.clone());
     }
 
-    /// Reports the needed packages with `action`, the others that came as kept, and new statuses.
+    /// Reports the new statuses, and the packages that came: with `action` if the mirror lacked them
+    /// or had pruned them, and otherwise as kept.
     fn into_summary(mut self, pass: Pass<'_>, action: Action) -> Summary {
         let needed: BTreeSet<_> = self.needed.iter().map(|file| &file.path).collect();
-        let action =
-            |file: &PackageFile| if needed.contains(&file.path) { action } else { Action::Kept };
+        let action = |file: &PackageFile| {
+            let stored = self.snapshot.catalog.get(&file.entry);
+            let was_pruned = stored.is_some_and(|stored| stored.status.is_pruned());
+            if was_pruned || needed.contains(&file.path) { action } else { Action::Kept }
+        };
 
         let allowed = |entry: &Entry| {
             let entry = Entry { status: Status::Listed, deprecation: None, ..entry.clone() };

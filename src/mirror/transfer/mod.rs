@@ -1,7 +1,7 @@
 //! Moves the contents of one mirror to another, directly or through a file (`docs/air-gap.md`).
 //!
 //! - `copy` and `air_gap` have the commands.
-//! - `receipt` describes what a mirror has.
+//! - `stored` finds the packages that a mirror has, and `receipt` lists them.
 //! - `export` writes what a receipt lacks to a file, whose format is in `export_file`.
 //! - `import` verifies such a file, or another mirror, and adds it.
 //! - `filter`, `rules` and `unpacked` decide which entries are transferred, and what they change.
@@ -15,6 +15,7 @@ mod filter;
 mod import;
 mod receipt;
 mod rules;
+mod stored;
 mod subtraction;
 mod unpacked;
 
@@ -25,4 +26,3 @@ pub use air_gap::{
 pub use copy::{CopyRequest, copy};
 pub(crate) use filter::CopyFilter;
 pub use receipt::Receipt;
-pub use rules::PrunedVersions;

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use jiff::Timestamp;
 use jiff::tz::Offset;
-use serde::{Deserialize, Serialize};
 
 use provender_foundation::diagnostic::{Diagnostic, hint};
 
@@ -13,17 +12,6 @@ use crate::policy::is_old_enough;
 use crate::{
     Catalog, CatalogId, Contents, Entry, EntryId, EntryOrigin, Overwrite, PackageFile, Status,
 };
-
-/// What a transfer does with the versions that its source lists and its destination has pruned.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum PrunedVersions {
-    /// They return only with a later request, so that a transfer does not undo `mirror prune`.
-    #[default]
-    Skip,
-    /// `--restore-pruned`: the transfer itself counts as a request.
-    Restore,
-}
 
 /// The part of a catalog that is transferred, with the keys that it needs. `select` may change an
 /// entry, and returns whether to take it.
@@ -60,8 +48,7 @@ pub(super) fn outgoing(
 
 fn outgoing_entry(catalog: &CatalogId, entry: &Entry, now: Timestamp) -> Option<Entry> {
     if entry.status.is_listed() || entry.is_own_release(catalog) {
-        // For the destination, every denial is one of this mirror.
-        return Some(Entry { denial_imported: false, ..entry.clone() });
+        return Some(entry.clone());
     }
 
     (!entry.status.is_pruned() && !is_old_enough(entry, now)).then(|| without_packages(entry))
@@ -78,7 +65,6 @@ pub(super) fn without_packages(entry: &Entry) -> Entry {
     let Entry {
         status,
         contents,
-        denial_imported: _,
         requested: _,
         required_by: _,
         used: _,
@@ -111,8 +97,7 @@ fn copy_key(from: &Catalog, entry: &Entry, to: &mut Catalog) {
 
 /// Adds an `entry` of the [`outgoing`] catalog `from` to `catalog`. Changes nothing if it fails.
 ///
-/// A denied version stays denied, see [`Catalog::lift_denials`]. A pruned one comes back with a later
-/// request, or if the other mirror has adopted it since. A deleted one never does.
+/// A pruned version is listed again. A denied one stays denied, and a deleted one stays deleted.
 pub(super) fn add_entry(
     catalog: &mut Catalog,
     from: &Catalog,
@@ -125,23 +110,12 @@ pub(super) fn add_entry(
         return Ok(());
     }
 
-    let stored = catalog.get(&id);
-    let takes_packages = match (&entry.status, stored.map(|stored| &stored.status)) {
-        _ if entry.is_own_release(&catalog.id) => true,
-        (Status::Listed, Some(Status::Pruned { .. })) => {
-            let is_adopted = |entry: &Entry| entry.origin == EntryOrigin::Adopted;
-            entry.requested > stored.and_then(|stored| stored.requested)
-                || (is_adopted(entry) && !stored.is_some_and(is_adopted))
-        }
-        (Status::Listed, None | Some(Status::Listed | Status::HeldBack { .. })) => true,
-        (Status::Listed, Some(Status::Denied { .. }))
-        | (Status::Denied { .. } | Status::HeldBack { .. } | Status::Pruned { .. }, _) => false,
-    };
-    if takes_packages {
+    let is_denied = catalog.get(&id).is_some_and(|stored| stored.status.is_denied());
+    if entry.is_own_release(&catalog.id) || (entry.status.is_listed() && !is_denied) {
         add_packages(catalog, from, entry, overwrite, now)?;
     }
 
-    add_status(catalog, from, entry);
+    add_status(catalog, entry);
     Ok(())
 }
 
@@ -161,7 +135,6 @@ fn add_packages(
         deprecation,
         // See `add_status`.
         status: _,
-        denial_imported: _,
         // These describe the server of the other mirror.
         used: _,
         upstream: _,
@@ -205,16 +178,21 @@ fn add_packages(
     Ok(())
 }
 
-/// Denies or holds back the version of `entry`, if the other mirror does.
-fn add_status(catalog: &mut Catalog, from: &Catalog, entry: &Entry) {
+/// Denies or holds back the version of `entry`, if the other mirror does. A stored denial keeps its
+/// reason.
+fn add_status(catalog: &mut Catalog, entry: &Entry) {
     let stored = catalog.get(&entry.id());
-    match (&entry.status, stored.map(|stored| &stored.status)) {
-        (Status::Denied { .. }, _) => catalog.import_denial(from, entry),
-        (Status::HeldBack { .. }, None | Some(Status::HeldBack { .. })) => {
-            let status = entry.status.clone();
-            catalog.insert(Entry { status, ..stored.unwrap_or(entry).clone() });
+    let takes_status = match entry.status {
+        Status::Denied { .. } => stored.is_none_or(|stored| !stored.status.is_denied()),
+        Status::HeldBack { .. } => {
+            stored.is_none_or(|stored| matches!(stored.status, Status::HeldBack { .. }))
         }
-        (Status::Listed | Status::HeldBack { .. } | Status::Pruned { .. }, _) => {}
+        Status::Listed | Status::Pruned { .. } => false,
+    };
+
+    if takes_status {
+        let status = entry.status.clone();
+        catalog.insert(Entry { status, ..stored.unwrap_or(entry).clone() });
     }
 }
 
@@ -229,17 +207,6 @@ pub(super) fn deletion_advice(catalog: &Catalog, id: &EntryId, destination: &str
     )
 }
 
-/// Lists the pruned versions that `from` lists, as requested `now`.
-pub(super) fn restore_pruned(catalog: &mut Catalog, from: &Catalog, now: Timestamp) {
-    let requested = Some(Offset::UTC.to_datetime(now).date());
-
-    for entry in from.entries().filter(|entry| entry.status.is_listed()) {
-        if let Some(stored) = catalog.get(&entry.id()).filter(|stored| stored.status.is_pruned()) {
-            catalog.insert(Entry { status: Status::Listed, requested, ..stored.clone() });
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use serde_json::{from_value, json};
@@ -247,11 +214,9 @@ mod tests {
     use provender_foundation::hash::Sha256Digest;
 
     use super::*;
-    use crate::Excuse;
-    use crate::transfer::receipt::{CatalogReceipt, Difference};
 
-    /// A catalog with one module version, requested on a day of January.
-    fn catalog(status: &str, day: u8) -> Catalog {
+    /// A catalog with one module version.
+    fn catalog(status: &str) -> Catalog {
         let mut catalog = Catalog::new("modules/example.com/acme/vpc/aws".parse().unwrap());
         let package = json!({ "sha256": Sha256Digest::compute(b""), "size": 1 });
         let entry = json!({
@@ -259,7 +224,7 @@ mod tests {
                 "pruned" => json!({ "kind": status, "at": "2026-01-01T00:00:00Z" }),
                 _ => json!({ "kind": status }),
             },
-            "requested": format!("2026-01-{day:02}"),
+            "requested": "2026-01-01",
             "contents": { "module": {
                 "version": "1.0.0",
                 "package": (status != "held_back").then_some(package),
@@ -270,47 +235,33 @@ mod tests {
     }
 
     #[test]
-    fn receipt_predicts_what_an_entry_changes() {
-        use Difference::{LeftOut, News, None};
-
-        // The sent status and its day, the stored status (day 1), and the results.
-        for (sent, day, stored, result, difference) in [
-            ("listed", 1, "listed", "listed", None),
-            ("listed", 2, "listed", "listed", None),
-            ("listed", 31, "listed", "listed", News),
-            ("listed", 2, "denied", "denied", LeftOut(Excuse::Denied)),
-            ("listed", 1, "held_back", "listed", News),
-            ("listed", 1, "pruned", "pruned", LeftOut(Excuse::Pruned)),
-            ("listed", 2, "pruned", "listed", News),
-            ("denied", 1, "listed", "denied", News),
-            ("denied", 1, "pruned", "denied", News),
-            ("denied", 2, "denied", "denied", None),
-            ("held_back", 2, "listed", "listed", None),
-            ("held_back", 2, "denied", "denied", None),
+    fn transfer_lists_what_the_source_serves_unless_one_side_denies_it() {
+        for (sent, stored, expected) in [
+            ("listed", "listed", "listed"),
+            ("listed", "denied", "denied"),
+            ("listed", "held_back", "listed"),
+            ("listed", "pruned", "listed"),
+            ("denied", "listed", "denied"),
+            ("denied", "pruned", "denied"),
+            ("denied", "denied", "denied"),
+            ("held_back", "listed", "listed"),
+            ("held_back", "denied", "denied"),
         ] {
-            let case = format!("{sent} on day {day} to {stored}");
             let now = Timestamp::UNIX_EPOCH;
-            let from = outgoing(&catalog(sent, day), now, |_| true);
-            let before = catalog(stored, 1);
-
+            let from = outgoing(&catalog(sent), now, |_| true);
             let entry = from.entries().next().unwrap();
-            let inventory = CatalogReceipt::new(&before, true, |_| true);
-            assert_eq!(inventory.compare(&from, entry), difference, "{case}");
 
-            let mut after = before.clone();
-            add_entry(&mut after, &from, entry, Overwrite::Refuse, now).unwrap();
+            let mut destination = catalog(stored);
+            add_entry(&mut destination, &from, entry, Overwrite::Refuse, now).unwrap();
 
-            let status = |catalog: &Catalog| catalog.get(&entry.id()).unwrap().status.clone();
-            assert_eq!(status(&after), status(&catalog(result, 1)), "{case}");
-            let is_requested = [sent, stored] == ["listed"; 2] && day > 1;
-            assert_eq!(after != before, difference == News || is_requested, "{case}");
+            assert_eq!(destination, catalog(expected), "{sent} to {stored}");
         }
     }
 
     #[test]
     fn only_listed_versions_are_transferred_with_their_packages() {
         for (status, packages) in [("listed", Some(1)), ("denied", Some(0)), ("pruned", None)] {
-            let sent = outgoing(&catalog(status, 1), Timestamp::UNIX_EPOCH, |_| true);
+            let sent = outgoing(&catalog(status), Timestamp::UNIX_EPOCH, |_| true);
             let count = sent.entries().next().map(|entry| entry.files(&sent.id).len());
             assert_eq!(count, packages, "{status}");
         }

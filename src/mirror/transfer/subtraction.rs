@@ -2,12 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use provender_foundation::diagnostic::{CommandLine, ExitCode, Hint, hint};
+use provender_foundation::diagnostic::ExitCode;
 
 use crate::{Catalog, Contents, Entry, EntryId, Excuse, PackageFile, PackageName, Remainder};
 
-const UNLIFTED_HINT: &str =
-    "the source has no later `allow`; to lift the denial, add an `allow` block here";
+const DENIED_HINT: &str = "only an `allow` block for this mirror lifts a denial";
 
 /// One catalog on both sides of a transfer.
 pub(super) struct Subtraction<'a> {
@@ -51,9 +50,7 @@ impl Subtraction<'_> {
 
         let stored = self.destination.get(&id);
         if let Some(stored) = stored.filter(|stored| stored.status.is_denied()) {
-            if stored.denial_imported {
-                remainder.hint(Excuse::Denied, UNLIFTED_HINT);
-            }
+            remainder.hint(Excuse::Denied, DENIED_HINT);
             return remainder.excuse_status(name, &stored.status);
         }
 
@@ -111,11 +108,4 @@ fn has_other_refs(entry: &Entry, stored: &Entry) -> bool {
 
     (source.head.is_some() && source.head != stored.head)
         || source.refs.iter().any(|(name, object)| stored.refs.get(name) != Some(object))
-}
-
-/// Says how to bring pruned versions back, by repeating `mirror` with these arguments.
-pub(super) fn restore_hint(arguments: &[&str]) -> Hint {
-    let command = arguments.iter().fold(CommandLine::new("mirror"), CommandLine::arg);
-
-    hint!("to undo that, run ").command(command.arg("--restore-pruned"))
 }

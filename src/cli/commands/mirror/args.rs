@@ -8,7 +8,7 @@ use clap::builder::NonEmptyStringValueParser;
 use provender_foundation::address::DirPattern;
 use provender_mirror::providers::PresentCheck;
 use provender_mirror::trust::NewKeyPolicy;
-use provender_mirror::{Destination, Overwrite, PrunedVersions, Targets, UpdateMode};
+use provender_mirror::{Destination, Overwrite, Targets, UpdateMode};
 use provender_packages::context::Recursion;
 use provender_packages::provider::SignaturePolicy;
 
@@ -159,20 +159,5 @@ pub(super) fn update_mode(preview: PreviewArgs) -> UpdateMode {
         UpdateMode::DryRun
     } else {
         UpdateMode::Apply
-    }
-}
-
-#[derive(Debug, Args)]
-pub(super) struct RestoreArg {
-    /// Bring back the versions that the destination has pruned
-    ///
-    /// Otherwise, such a version returns only if the source has a later request for it.
-    #[arg(long, hide_short_help = true)]
-    restore_pruned: bool,
-}
-
-impl RestoreArg {
-    pub(super) fn pruned(&self) -> PrunedVersions {
-        if self.restore_pruned { PrunedVersions::Restore } else { PrunedVersions::Skip }
     }
 }

@@ -7,7 +7,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::{CopyRequest, UpdateReport};
 use provender_packages::context::SourceArg;
 
-use crate::commands::mirror::args::{DestinationArgs, RestoreArg, listed_platforms};
+use crate::commands::mirror::args::{DestinationArgs, listed_platforms};
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
@@ -26,9 +26,6 @@ pub(super) struct CopyArgs {
     /// Do not copy modules
     #[arg(long, hide_short_help = true)]
     providers_only: bool,
-
-    #[command(flatten)]
-    restore: RestoreArg,
 }
 
 impl CopyArgs {
@@ -47,7 +44,6 @@ impl CopyArgs {
             destination: self.destination.destination(),
             all_platforms: listed_platforms(&self.platform).is_none(),
             providers_only: self.providers_only,
-            pruned: self.restore.pruned(),
         };
 
         Box::pin(provender_mirror::copy(session, &request)).await

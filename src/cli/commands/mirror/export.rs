@@ -8,24 +8,20 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::{ExportReport, ExportRequest};
 
 use crate::args::MirrorArg;
-use crate::commands::mirror::args::RestoreArg;
 use crate::session::Session;
 
 #[derive(Debug, Args)]
 pub(super) struct ExportArgs {
-    /// File to write, e.g. `update.tar`; it is not written if nothing is new
+    /// File to write, e.g. `update.tar`
     #[arg(value_name = "FILE")]
     file: PathBuf,
 
-    /// Leave out what the other mirror has, according to `provender mirror receipt`
+    /// Leave out the packages that the other mirror has, according to `provender mirror receipt`
     #[arg(long, value_name = "RECEIPT")]
     since: Option<PathBuf>,
 
     #[command(flatten)]
     location: MirrorArg,
-
-    #[command(flatten)]
-    restore: RestoreArg,
 }
 
 impl ExportArgs {
@@ -34,7 +30,6 @@ impl ExportArgs {
             mirror: self.location.mirror.as_deref(),
             file: &self.file,
             since: self.since.as_deref(),
-            pruned: self.restore.pruned(),
         };
 
         Box::pin(provender_mirror::export(session, &request)).await

@@ -10,7 +10,7 @@ use provender_mirror::trust::NewKeyPolicy;
 use provender_mirror::{DigestCheck, ImportRequest, UpdateReport};
 
 use crate::args::{KeyArgs, MirrorArg, PreviewArgs};
-use crate::commands::mirror::args::{RestoreArg, overwrite, update_mode};
+use crate::commands::mirror::args::{overwrite, update_mode};
 use crate::output::{confirm_digest, is_interactive};
 use crate::session::{CommandOptions, Session};
 
@@ -41,9 +41,6 @@ pub(super) struct ImportArgs {
     accept_new_keys: bool,
 
     #[command(flatten)]
-    restore: RestoreArg,
-
-    #[command(flatten)]
     expiry: KeyArgs,
 
     #[command(flatten)]
@@ -72,7 +69,6 @@ impl ImportArgs {
             } else {
                 NewKeyPolicy::Refuse
             },
-            pruned: self.restore.pruned(),
             overwrite: overwrite(self.replace),
             mode: update_mode(self.preview),
         };

@@ -129,21 +129,17 @@ impl Report for ExportReport {
         let Self { file, contents } = self;
         printer.note_result(remainder_lines(&contents.remainder));
 
-        let Some(digest) = &contents.digest else {
-            return printer.note(&format!("nothing new; `{file}` was not written"));
-        };
-
         let packages = pluralize(contents.provider_packages, "package");
         let modules = pluralize(contents.modules, "module");
         let size = format_bytes(contents.bytes);
         let description = match (contents.provider_packages, contents.modules) {
-            (0, 0) => "catalog changes, such as denials; import it as usual".to_owned(),
+            (0, 0) => "no packages; import it for its denials and dates".to_owned(),
             (_, 0) => format!("{packages} ({size})"),
             (0, _) => format!("{modules} ({size})"),
             (_, _) => format!("{packages} and {modules} ({size})"),
         };
         printer.note_result([format!("wrote `{file}` with {description}")]);
-        printer.output(digest.as_str());
+        printer.output(contents.digest.as_str());
     }
 
     fn errors(&self) -> Vec<Diagnostic> {

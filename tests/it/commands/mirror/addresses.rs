@@ -134,7 +134,7 @@ fn packages_pass_through_every_backend() {
 
     run(&cx, "mirror receipt receipt.json --mirror last").expect_code(0);
     let again = run(&cx, &format!("{export} --since receipt.json")).result();
-    assert!(again["digest"].is_null(), "{again}");
+    assert_eq!(again["packages"], 0, "{again}");
 
     let server = MirrorServer::start(&cx, "last");
     for (id, (path, archive)) in ids.iter().zip(packages) {

@@ -19,11 +19,9 @@ pub(crate) const NET: &str = "registry.example.test/acme/net";
 /// The file that [`export`] writes.
 pub(crate) const UPDATE: &str = "update.tar";
 
-/// Exports the contents of the mirror `from` that the mirror `to` lacks. Returns the digest, or
-/// `None` if nothing is new.
-pub(crate) fn export(fixture: &Fixture, from: &str, to: &str) -> Option<String> {
-    let stdout = try_export(fixture, from, to).expect_code(0).stdout;
-    stdout.strip_suffix('\n').map(str::to_owned)
+/// Exports the contents of the mirror `from` that the mirror `to` lacks. Returns the digest.
+pub(crate) fn export(fixture: &Fixture, from: &str, to: &str) -> String {
+    try_export(fixture, from, to).expect_code(0).stdout.trim().to_owned()
 }
 
 fn try_export(fixture: &Fixture, from: &str, to: &str) -> Outcome {
@@ -38,7 +36,7 @@ pub(crate) fn import(fixture: &Fixture, digest: &str, to: &str) -> Outcome {
 
 /// Exports and imports what is new. Both must succeed.
 pub(crate) fn transfer(fixture: &Fixture, from: &str, to: &str) -> Outcome {
-    let digest = export(fixture, from, to).expect("something is new");
+    let digest = export(fixture, from, to);
     import(fixture, &digest, to).expect_code(0)
 }
 
@@ -83,7 +81,7 @@ fn count_exported_packages(fixture: &Fixture) -> usize {
 }
 
 /// Moves the last request for every version of `acme/net` to the past.
-pub(super) fn expire_requests(fixture: &Fixture, mirror: &str) {
+fn expire_requests(fixture: &Fixture, mirror: &str) {
     let path = fixture.cx.work_dir().join(format!("{mirror}/catalogs/providers/{NET}.json"));
     change(&path, |catalog| {
         for entry in catalog["entries"].as_array_mut().unwrap() {
@@ -164,19 +162,16 @@ fn export_has_only_what_the_receipt_lacks() {
 }
 
 #[test]
-fn export_without_changes_writes_no_file() {
+fn export_without_changes_has_only_catalogs() {
     let fixture = filled();
     transfer(&fixture, "near", "far");
-    fs::remove_file(fixture.cx.work_dir().join(UPDATE)).unwrap();
-    let before = fixture.names("");
 
-    assert_snapshot!(try_export(&fixture, "near", "far"), @"
-    code: 0
-    --- stdout
-    --- stderr
-    nothing new; `update.tar` was not written
-    ");
-    assert_eq!(fixture.names(""), before);
+    let exported = try_export(&fixture, "near", "far").expect_code(0);
+    assert!(exported.stderr.contains("with no packages"), "{exported}");
+    assert_eq!(count_exported_packages(&fixture), 0);
+
+    import(&fixture, exported.stdout.trim(), "far").expect_code(0);
+    assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
 }
 
 #[test]
@@ -186,7 +181,9 @@ fn export_transfers_every_kind_of_module() {
     transfer(&fixture, "near", "far");
     assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
     assert_eq!(installed_vpc(&fixture), "# one\n");
-    assert_eq!(export(&fixture, "near", "far"), None);
+
+    export(&fixture, "near", "far");
+    assert_eq!(count_exported_packages(&fixture), 0);
 }
 
 #[test]
@@ -208,7 +205,7 @@ fn module_version_with_two_numbers_is_one_entry() {
 fn repository_grows_by_one_bundle_and_an_old_export_does_not_reset_it() {
     let fixture = registry_with_modules();
     fill_with_modules(&fixture);
-    let old_digest = export(&fixture, "near", "far").unwrap();
+    let old_digest = export(&fixture, "near", "far");
     let old = fs::read(fixture.cx.work_dir().join(UPDATE)).unwrap();
     import(&fixture, &old_digest, "far").expect_code(0);
 
@@ -235,7 +232,9 @@ fn large_package_is_transferred_between_all_backends() {
     fill(&fixture);
     for pair in ["near", &bucket.url("m"), &oci.url("m"), "far"].windows(2) {
         transfer(&fixture, pair[0], pair[1]);
-        assert_eq!(export(&fixture, pair[0], pair[1]), None, "{pair:?}");
+
+        export(&fixture, pair[0], pair[1]);
+        assert_eq!(count_exported_packages(&fixture), 0, "{pair:?}");
     }
 
     assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
@@ -247,7 +246,7 @@ fn export_whose_base_is_missing_names_its_receipt() {
     fill(&fixture);
     transfer(&fixture, "near", "far");
     fixture.run(["mirror", "--to", "near", "--platform", "darwin_arm64", NET]).expect_code(0);
-    let digest = export(&fixture, "near", "far").unwrap();
+    let digest = export(&fixture, "near", "far");
 
     let outcome = import(&fixture, &digest, "other").expect_code(0);
     assert!(outcome.stderr.contains("because of the receipt of `"), "{outcome}");
@@ -315,79 +314,19 @@ fn damaged_package_is_not_exported() {
 }
 
 #[test]
-fn denial_is_transferred_and_only_a_later_export_lifts_it() {
-    let fixture = filled();
-    let old_digest = export(&fixture, "near", "far").unwrap();
-    let old = fs::read(fixture.cx.work_dir().join(UPDATE)).unwrap();
-    import(&fixture, &old_digest, "far").expect_code(0);
-
-    let rules = format!("deny \"{NET}@1.1.0\" {{ reason = \"CVE-1\" }}\n");
-    let project_file = fixture.cx.write("provender.hcl", rules);
-    fill(&fixture);
-    fs::remove_file(project_file).unwrap();
-
-    let outcome = transfer(&fixture, "near", "far");
-    assert_eq!(outcome.stdout, format!("{NET} 1.1.0 is denied: CVE-1\n"));
-    assert_eq!(fixture.names("far"), fixture.names("near"));
-    assert_eq!(export(&fixture, "near", "far"), None);
-
-    fixture.cx.write(UPDATE, old);
-    import(&fixture, &old_digest, "far").expect_code(0);
-    assert_eq!(listed(&fixture, "far"), ["1.0.0"]);
-    transfer(&fixture, "near", "new").expect_code(0);
-
-    let project_file = fixture.cx.write("provender.hcl", format!("allow \"{NET}@1.1.0\" {{}}\n"));
-    fill(&fixture);
-    fs::remove_file(project_file).unwrap();
-    // `new` has never had the packages of that version.
-    for inside in ["far", "new"] {
-        let outcome = transfer(&fixture, "near", inside);
-        assert!(outcome.stdout.starts_with(&format!("{NET} 1.1.0 is allowed\n")), "{outcome}");
-        assert_eq!(files(&fixture, inside), files(&fixture, "near"));
-        fixture.run(["mirror", "verify", "--mirror", inside]).expect_code(0);
-    }
-}
-
-#[test]
 fn version_that_the_air_gapped_side_denies_is_left_out() {
     let fixture = filled();
-    let digest = export(&fixture, "near", "far").unwrap();
+    let digest = export(&fixture, "near", "far");
     fixture.cx.write("provender.hcl", format!("deny \"{NET}@1.1.0\" {{}}\n"));
 
     import(&fixture, &digest, "far").expect_code(0);
     assert_eq!(listed(&fixture, "far"), ["1.0.0"]);
     assert!(!fixture.names("far").iter().any(|name| name.contains("net_1.1.0")));
 
-    assert_snapshot!(try_export(&fixture, "near", "far"), @"
-    code: 0
-    --- stdout
-    --- stderr
-    registry.example.test/acme/net 1.1.0 is denied
-    nothing new; `update.tar` was not written
-    ");
-
     fixture.cx.write("provender.hcl", format!("allow \"{NET}@1.1.0\" {{}}\n"));
     import(&fixture, &digest, "far").expect_code(0);
     assert_eq!(listed(&fixture, "far"), ["1.0.0", "1.1.0"]);
     fixture.run(["mirror", "verify", "--mirror", "far"]).expect_code(0);
-}
-
-#[test]
-fn pruned_version_comes_back_only_with_a_later_request() {
-    let fixture = filled();
-    expire_requests(&fixture, "near");
-    transfer(&fixture, "near", "far");
-
-    let older = format!("{NET}@1.0.0");
-    fixture.run(["mirror", "--to", "far", "--platform", LINUX, &older]).expect_code(0);
-
-    fixture.run(["mirror", "prune", "--mirror", "far", "--unused-for=90d", "--yes"]).expect_code(0);
-    assert_eq!(listed(&fixture, "far"), ["1.0.0"]);
-    assert_eq!(export(&fixture, "near", "far"), None);
-
-    fill(&fixture);
-    transfer(&fixture, "near", "far");
-    assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
 }
 
 #[test]
@@ -415,7 +354,7 @@ fn replaced_release_needs_replace() {
     fs::remove_dir_all(fixture.cx.cache()).unwrap();
     fill(&fixture);
 
-    let digest = export(&fixture, "near", "far").unwrap();
+    let digest = export(&fixture, "near", "far");
     assert_snapshot!(without_digests(&import(&fixture, &digest, "far")), @"
     code: 10
     --- stdout

@@ -6,8 +6,7 @@ use std::fs;
 use insta::assert_snapshot;
 
 use super::air_gap::{
-    NET, archive, expire_requests, fill, fill_with_modules, filled, installed_vpc, listed,
-    mirror_root, net,
+    NET, archive, files, fill, fill_with_modules, filled, installed_vpc, listed, mirror_root, net,
 };
 use super::modules::{commit, registry_with_modules};
 use crate::commands::fixture::{Fixture, LINUX};
@@ -72,6 +71,14 @@ fn fill_with_rules(fixture: &Fixture, rules: &str) {
     fs::remove_file(project_file).unwrap();
 }
 
+/// Records `rules` in the mirror `location`, and mirrors nothing.
+fn record_rules(fixture: &Fixture, location: &str, rules: &str) {
+    fixture.cx.write("rules/rules.hcl", rules);
+
+    let line = format!("-C rules mirror --config rules.hcl --to ../{location}");
+    fixture.cx.run(line.split(' ')).expect_code(0);
+}
+
 #[test]
 fn import_names_a_lost_delta_until_it_arrives() {
     let fixture = filled();
@@ -118,27 +125,34 @@ fn repository_waits_for_the_bundle_of_a_lost_delta() {
 }
 
 #[test]
-fn later_allow_lifts_a_denial_and_a_backup_does_not() {
+fn transfer_repeats_denials_and_lifts_none() {
+    let allow = format!("allow \"{NET}@1.1.0\" {{}}\n");
+
     for method in [Method::Copy, Method::Export, Method::OneWayDelta] {
         let fixture = filled();
-        let decide = |action: &str| {
-            fill_with_rules(&fixture, &format!("{action} \"{NET}@1.1.0\" {{}}\n"));
-            send(&fixture, method, "near", "").expect_code(0);
-            listed(&fixture, "far")
+        let expect_denial_from = |source: &str| {
+            let outcome = send(&fixture, method, source, "").expect_code(0);
+            assert!(outcome.stdout.contains("1.1.0 is denied: CVE-1"), "{method:?}: {outcome}");
+            assert_eq!(listed(&fixture, "far"), ["1.0.0"], "{method:?}");
         };
+        send(&fixture, method, "near", "").expect_code(0);
 
-        assert_eq!(decide("deny"), ["1.0.0"], "{method:?}");
-        assert_eq!(decide("allow"), ["1.0.0", "1.1.0"], "{method:?}");
+        record_rules(&fixture, "near", &format!("deny \"{NET}@1.1.0\" {{ reason = \"CVE-1\" }}\n"));
         back_up(&fixture);
-        assert_eq!(decide("deny"), ["1.0.0"], "{method:?}");
+        expect_denial_from("near");
 
-        assert_eq!(reasons(send(&fixture, method, "backup", "--json")), ["denied"], "{method:?}");
-        assert_eq!(listed(&fixture, "far"), ["1.0.0"], "{method:?}");
+        record_rules(&fixture, "near", &allow);
+        expect_denial_from("near");
+
+        record_rules(&fixture, "far", &allow);
+        assert_eq!(files(&fixture, "far"), files(&fixture, "near"), "{method:?}");
+
+        expect_denial_from("backup");
     }
 }
 
 #[test]
-fn denials_of_every_kind_of_module_are_transferred_and_lifted() {
+fn denials_of_every_kind_of_module_are_transferred_and_can_be_undone() {
     for method in [Method::Copy, Method::OneWayDelta] {
         let fixture = registry_with_modules();
         fill_with_modules(&fixture);
@@ -156,6 +170,7 @@ fn denials_of_every_kind_of_module_are_transferred_and_lifted() {
             }
 
             fill_with_rules(&fixture, "allow \"**\" {}\n");
+            record_rules(&fixture, "far", "allow \"**\" {}\n");
             assert_eq!(reasons(send(&fixture, method, "near", "--json")), [""; 0], "{method:?}");
             assert_eq!(installed_vpc(&fixture), "# one\n");
         }
@@ -192,29 +207,16 @@ fn backup_does_not_reset_a_branch_that_moved_without_new_commits() {
 }
 
 #[test]
-fn hinted_command_restores_pruned_versions() {
-    for command in ["copy", "import", "export"] {
+fn transfer_adds_what_the_destination_has_pruned() {
+    for method in [Method::Copy, Method::Export, Method::OneWayDelta] {
         let fixture = filled();
-        expire_requests(&fixture, "near");
-        send(&fixture, Method::Export, "near", "").expect_code(0);
-        let prune =
-            || mirror(&fixture, "prune far --unused-for 90d --yes --allow-empty").expect_code(0);
-        prune();
-        mirror(&fixture, "receipt far.json --mirror far").expect_code(0);
+        send(&fixture, method, "near", "").expect_code(0);
+        mirror(&fixture, "prune --mirror far --unused-for 0 --yes --allow-empty").expect_code(0);
 
-        let output = match command {
-            "copy" => send(&fixture, Method::Copy, "near", "").stdout,
-            "import" => import(&fixture, "a.tar", "").stdout,
-            _ => mirror(&fixture, "export a.tar --since far.json --mirror near").stderr,
-        };
-        let line = "1.0.0, 1.1.0 are pruned; to undo that, run provender mirror ";
-        let output = output.replace('`', "");
-        let (_, hint) = output.split_once(line).expect(&output);
+        let outcome = send(&fixture, method, "near", "").expect_code(0);
 
-        mirror(&fixture, hint.lines().next().unwrap()).expect_code(0);
-        import(&fixture, "a.tar", "").expect_code(0);
-        prune();
-        assert_eq!(listed(&fixture, "far"), ["1.0.0", "1.1.0"], "{command}");
+        assert!(outcome.stdout.contains("mirrored 2 packages"), "{method:?}: {outcome}");
+        assert_eq!(files(&fixture, "far"), files(&fixture, "near"), "{method:?}");
     }
 }
 
@@ -248,16 +250,6 @@ fn copy_names_what_its_options_leave_out() {
 }
 
 #[test]
-fn export_of_only_a_denial_asks_to_be_imported() {
-    let fixture = filled();
-    export_delta(&fixture, "near", "first.tar");
-    fill_with_rules(&fixture, &format!("deny \"{NET}@1.1.0\" {{}}\n"));
-
-    let outcome = mirror(&fixture, "export a.tar --mirror near --since near.json").expect_code(0);
-    assert!(outcome.stderr.contains("with catalog changes"), "{outcome}");
-}
-
-#[test]
 fn transfer_names_the_modules_that_it_adds() {
     for method in [Method::Copy, Method::Export] {
         let fixture = registry_with_modules();
@@ -273,20 +265,16 @@ fn transfer_names_the_modules_that_it_adds() {
 }
 
 #[test]
-fn lifted_denial_of_another_source_is_named() {
-    for (method, options) in [(Method::Export, ""), (Method::Copy, "--platform aix_ppc64")] {
-        let fixture = filled();
-        let decide =
-            |action| fill_with_rules(&fixture, &format!("{action} \"{NET}@1.1.0\" {{}}\n"));
-        decide("deny");
-        send(&fixture, method, "near", "").expect_code(0);
+fn transfer_names_a_denial_that_the_project_file_overrides() {
+    let fixture = filled();
+    send(&fixture, Method::Copy, "near", "").expect_code(0);
+    record_rules(&fixture, "near", &format!("deny \"{NET}@1.1.0\" {{}}\n"));
+    fixture.cx.write("provender.hcl", format!("allow \"{NET}@1.1.0\" {{}}\n"));
 
-        fs::remove_dir_all(fixture.cx.work_dir().join("near")).unwrap();
-        decide("deny");
-        decide("allow");
-        let outcome = send(&fixture, method, "near", options);
+    for method in [Method::Copy, Method::Export] {
+        let outcome = send(&fixture, method, "near", "").expect_code(0);
 
-        assert!(outcome.stderr.contains("lifts another mirror's denial"), "{outcome}");
-        assert!(outcome.to_string().contains("1.1.0 is allowed"), "{outcome}");
+        assert!(outcome.stderr.contains("1.1.0, but the project file allows it"), "{outcome}");
+        assert_eq!(listed(&fixture, "far"), ["1.0.0", "1.1.0"]);
     }
 }

@@ -7,7 +7,7 @@ use serde_json::Value;
 use crate::commands::fixture::{Fixture, LINUX};
 use crate::commands::publish_fixture::{expect_error, run};
 use crate::support::serve::MirrorServer;
-use crate::support::{Outcome, TestBucket, archive, tree};
+use crate::support::{Outcome, TestBucket, archive};
 
 const OWN: &str = "tf.example.test/acme/cmdb";
 const NET: &str = "registry.example.test/acme/net";
@@ -39,7 +39,7 @@ fn import(fixture: &Fixture, export: &Outcome) {
 }
 
 #[test]
-fn unpacked_provider_is_seen_by_all_commands_and_transferred_once() {
+fn unpacked_provider_is_seen_by_all_commands_and_transferred() {
     let fixture = Fixture::standard();
     let succeed = |line: &str| run(&fixture.cx, line).expect_code(0);
     let h1 = add_unpacked(&fixture, "tf.example.test/Acme/cmdb", "1.0.0", 13 << 20);
@@ -58,11 +58,6 @@ fn unpacked_provider_is_seen_by_all_commands_and_transferred_once() {
         assert_eq!(listed_h1(&fixture, dir, OWN, "1.0.0"), h1);
     }
     succeed(&format!("{COPY} --check"));
-
-    succeed("mirror receipt receipt.json --mirror inside");
-    add_unpacked(&fixture, OWN, "1.1.0", 7);
-    let delta = succeed(&format!("{EXPORT} --since receipt.json --json")).result();
-    assert_eq!(delta["packages"], 1);
 }
 
 #[test]
@@ -82,12 +77,6 @@ fn bucket_offers_unindexed_archives_and_unpacked_providers() {
     for version in ["1.0.0", "2.0.0"] {
         assert_eq!(listed_h1(&fixture, "inside", OWN, version), archive::h1(&zip).unwrap());
     }
-
-    let succeed =
-        |line| run(&fixture.cx, &format!("{line} --mirror {}", bucket.url("m"))).expect_code(0);
-    succeed("mirror receipt sent.json");
-    let outcome = succeed("mirror export b.tar --since sent.json");
-    assert!(outcome.stderr.contains("count as sent"), "{outcome}");
 }
 
 #[test]
@@ -207,13 +196,13 @@ fn source_that_is_no_mirror_is_an_error() {
 }
 
 #[test]
-fn denial_of_an_unpacked_provider_is_transferred_and_lifted() {
+fn denial_of_an_unpacked_provider_is_transferred_and_not_lifted() {
     let fixture = Fixture::standard();
     let succeed = |line: &str| run(&fixture.cx, line).expect_code(0);
     add_unpacked(&fixture, OWN, "1.0.0", 7);
     import(&fixture, &succeed(EXPORT));
 
-    for (block, is_listed) in [("deny", false), ("allow", true)] {
+    for block in ["deny", "allow"] {
         succeed("mirror receipt receipt.json --mirror inside");
         fixture.cx.write("provender.hcl", format!("{block} \"{OWN}@1.0.0\" {{}}\n"));
         fixture.mirror([NET]).expect_code(0);
@@ -221,7 +210,7 @@ fn denial_of_an_unpacked_provider_is_transferred_and_lifted() {
 
         import(&fixture, &succeed(&format!("{EXPORT} --since receipt.json")));
         let index = fixture.cx.work_dir().join(format!("inside/{OWN}/1.0.0.json"));
-        assert_eq!(index.exists(), is_listed, "{block}");
+        assert!(!index.exists(), "{block}");
     }
 }
 
@@ -257,29 +246,18 @@ fn package_that_no_registry_has_counts_as_present() {
 }
 
 #[test]
-fn unindexed_packages_count_only_in_the_receipt_of_the_source() {
+fn unindexed_packages_are_always_exported() {
     let fixture = Fixture::standard();
     let succeed = |line: &str| run(&fixture.cx, line).expect_code(0);
-    let delta = || succeed(&format!("{EXPORT} --since receipt.json --json")).result();
     add_unpacked(&fixture, OWN, "1.0.0", 7);
+    add_archive(&fixture, &format!("mirror/{OWN}"), "2.0.0");
+    import(&fixture, &succeed(EXPORT));
+
     for dir in ["mirror", "inside"] {
-        add_archive(&fixture, &format!("{dir}/{OWN}"), "2.0.0");
+        succeed(&format!("mirror receipt receipt.json --mirror {dir}"));
+        let delta = succeed(&format!("{EXPORT} --since receipt.json --json")).result();
+        assert_eq!(delta["packages"], 2, "{dir}");
     }
-
-    succeed("mirror receipt receipt.json --mirror inside");
-    assert_eq!(delta()["packages"], 2);
-
-    succeed("mirror receipt receipt.json --mirror ./mirror");
-    assert_eq!(delta()["digest"], Value::Null);
-
-    add_unpacked(&fixture, OWN, "1.0.0", 8);
-    assert_eq!(delta()["packages"], 1);
-
-    // Another mirror with the same path and the same files.
-    let dir = fixture.cx.work_dir();
-    fs::rename(dir.join("mirror"), dir.join("first")).unwrap();
-    tree::copy(&dir.join("first"), &dir.join("mirror"));
-    assert_eq!(delta()["packages"], 2);
 }
 
 #[cfg(unix)]

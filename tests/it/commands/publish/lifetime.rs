@@ -179,7 +179,7 @@ fn copies_refuse_the_numbers_of_deleted_versions() {
 
     run(&cx, "mirror receipt receipt.json --mirror inside").expect_code(0);
     let again = run(&cx, "mirror export x.tar --mirror m --since receipt.json --json").result();
-    assert!(again["digest"].is_null(), "{again}");
+    assert_eq!(again["packages"], 0, "{again}");
 }
 
 #[test]
@@ -187,7 +187,6 @@ fn transfer_names_the_command_instead_of_deleting() {
     let cx = context();
     publish_both(&cx, "m", 10);
     run(&cx, "mirror copy --from m --to copy").expect_code(0);
-    run(&cx, "mirror receipt receipt.json --mirror copy").expect_code(0);
     run(&cx, &format!("mirror delete {VPC}@1.0.0 --mirror m --yes")).expect_code(0);
 
     // A package that no catalog lists may be the only copy, too.
@@ -197,7 +196,6 @@ fn transfer_names_the_command_instead_of_deleting() {
         "mirror copy --from m --to copy",
         "mirror copy --from m --to restored",
         &export(&cx, "m", "copy"),
-        "mirror export y.tar --mirror m --since receipt.json",
     ] {
         let outcome = run(&cx, line).expect_code(0);
         assert!(outcome.stderr.contains(&format!("mirror delete {VPC}@1.0.0")), "{outcome}");

@@ -66,7 +66,7 @@ fn edit_release(members: &mut Members, edit: impl FnOnce(&mut Value)) {
 #[test]
 fn changed_or_truncated_export_changes_nothing() {
     let fixture = filled();
-    let digest = export(&fixture, "near", "far").unwrap();
+    let digest = export(&fixture, "near", "far");
     let original = read_export(&fixture);
 
     let len = original.len();
@@ -96,7 +96,7 @@ fn changed_or_truncated_export_changes_nothing() {
 #[test]
 fn script_must_pass_the_digest() {
     let fixture = filled();
-    export(&fixture, "near", "far").unwrap();
+    export(&fixture, "near", "far");
     assert_snapshot!(fixture.run(["mirror", "import", UPDATE, "--mirror", "far"]), @"
     code: 2
     --- stdout
@@ -114,7 +114,7 @@ fn terminal_shows_the_digest_and_asks() {
     use crate::support::terminal::run_with_input;
 
     let fixture = filled();
-    let digest = export(&fixture, "near", "far").unwrap();
+    let digest = export(&fixture, "near", "far");
     for (answer, code) in [("", 10), ("no", 10), ("yes", 0)] {
         let command = fixture.cx.command(["mirror", "import", UPDATE, "--mirror", "far"]);
         let shown = run_with_input(command, answer).expect_code(code).stderr;

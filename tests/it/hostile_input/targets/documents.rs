@@ -93,7 +93,7 @@ pub(super) mod seeds {
 
     pub(in super::super) fn receipt() -> Vec<Vec<u8>> {
         let seed = format!(
-            r#"{{"format":1,"mirror":"/srv/mirror","created":"2026-12-01T00:00:00Z","catalogs":{{"providers/example.com/acme/net":{{"1.0.0":{{"status":"listed","requested":"2026-12-01","metadata":"{DIGEST}","packages":[["linux_amd64","{DIGEST}"],[null,"{DIGEST}"]]}}}}}}}}"#
+            r#"{{"format":1,"mirror":"/srv/mirror","created":"2026-12-01T00:00:00Z","packages":[{{"path":"modules/example.com/acme/vpc/aws/1.0.0/module.zip","sha256":"{DIGEST}"}}]}}"#
         );
         super::Receipt::parse(seed.as_bytes()).expect("the seed is valid");
         literal(&[&seed])

@@ -67,7 +67,9 @@ impl<'a> Fixture<'a> {
             }
             Step::Allow(release) => {
                 self.project.allow(release);
-                self.apply_rule(release)
+                let mut transcript = self.apply_rule(release);
+                transcript.append(self.storage.allow_at_copies(release));
+                transcript
             }
             Step::Require(name, constraint) => {
                 self.project.require(name, constraint);

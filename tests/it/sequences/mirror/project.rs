@@ -42,7 +42,7 @@ pub(super) struct Project<'a> {
     /// What the project file denies. There is no such file until it has a block.
     pub(super) denied: BTreeSet<Release>,
     /// What it has allowed at any time. A later denial takes precedence.
-    pub(super) allowed: BTreeSet<Release>,
+    allowed: BTreeSet<Release>,
     /// Its `provider` and `module` blocks.
     pub(super) packages: BTreeMap<Name, Constraint>,
     tool: &'a RealTool,

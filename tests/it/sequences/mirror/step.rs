@@ -22,7 +22,7 @@ pub(super) enum Step {
     PassDays(i64),
     /// Adds a `deny` block, and runs `mirror` to apply it. Publishes an own release first.
     Deny(Release),
-    /// Like `Deny`, with an `allow` block in place of the `deny` block.
+    /// Like `Deny`, with an `allow` block in place of the `deny` block. Then allows it at each copy.
     Allow(Release),
     /// Adds a `provider` or `module` block to the project file, or replaces it.
     Require(Name, Constraint),

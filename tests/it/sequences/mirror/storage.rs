@@ -46,6 +46,8 @@ pub(super) struct Delta {
     digest: String,
     /// What the source offered at the time of the export.
     pub(super) offers: BTreeSet<Offer>,
+    /// The versions that the source denied at that time, as `ADDRESS@VERSION`.
+    pub(super) denials: BTreeSet<String>,
 }
 
 /// Which files are published under a version number.
@@ -167,6 +169,22 @@ impl Storage {
         entries.iter().map(release_address).collect()
     }
 
+    /// Allows `release` at each copy that denies it, because no transfer lifts a denial.
+    pub(super) fn allow_at_copies(&self, release: Release) -> Transcript {
+        let address = release.address();
+        self.operator.context.write("rules/allow.hcl", format!("allow \"{address}\" {{}}\n"));
+
+        let mut transcript = Transcript::default();
+        for copy in [&self.destination(Destination::Replica), &self.site] {
+            if self.denials(copy).contains(&address) {
+                let command = format!("mirror --config allow.hcl --to {copy}");
+                transcript.append(self.operator.provender_in("rules", &command));
+            }
+        }
+
+        transcript
+    }
+
     pub(super) fn copy(&mut self, destination: Destination) -> Transcript {
         let target = self.prepare(destination);
 
@@ -247,15 +265,19 @@ impl Storage {
         self.receive(&format!("copy --from {replica} --accept-new-keys"), &self.source)
     }
 
-    /// There is no delta if nothing is new.
+    /// There is no delta if the export fails.
     fn export(&self, file: &str, options: &str) -> (Transcript, Option<Delta>) {
         let source = &self.source;
         let transcript =
             self.run(&format!("mirror export {file} {options} --json --mirror {source}"));
 
         let digest = transcript.last().json()["result"]["digest"].as_str().map(str::to_owned);
-        let delta =
-            digest.map(|digest| Delta { file: file.into(), digest, offers: source.offers() });
+        let delta = digest.map(|digest| Delta {
+            file: file.into(),
+            digest,
+            offers: source.offers(),
+            denials: self.denials(source),
+        });
         (transcript, delta)
     }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::directory::{MirrorDir, Offer};
 use super::fixture::Fixture;
 use super::laws::{current_roots, is_empty, lost_offers, still_installs};
-use super::step::{Destination, Release, Scope, Step};
+use super::step::{Destination, Name, Release, Scope, Step};
 use super::storage::{Content, REFUSED, release_address};
 use crate::sequences::checkout::Transcript;
 use crate::sequences::laws::succeeds;
@@ -29,6 +29,7 @@ pub(super) fn transfer_is_complete(
 
     let lost = lost_offers(fixture, &storage.source, &target);
     is_empty("the destination lacks packages of the source", &lost)?;
+    repeats_denials(fixture, &storage.denials(&storage.source), &target)?;
 
     // Only a new mirror has to be equal, because a transfer removes nothing.
     if destination == Destination::New {
@@ -48,7 +49,7 @@ pub(super) fn delta_hides_no_loss(
     step: Step,
     transcript: &Transcript,
 ) -> Result<(), String> {
-    let Fixture { project, storage, .. } = fixture;
+    let storage = &fixture.storage;
     if storage.is_empty() {
         return Ok(());
     }
@@ -56,14 +57,14 @@ pub(super) fn delta_hides_no_loss(
     succeeds("to transfer a delta", transcript)?;
     let Some(delta) = &storage.arrived else { return Ok(()) };
 
-    // A late delta cannot name what the source has gained since, but must not take that away.
+    // A late delta cannot name what the source has gained since. Only its denials take that away.
     let expected = &delta.offers | &storage.backup().offers();
-    let lost = &lost_offers(fixture, &storage.source, &storage.site) & &expected;
+    let mut lost = &lost_offers(fixture, &storage.source, &storage.site) & &expected;
+    lost.retain(|offer| !delta.denials.contains(&offer_address(offer)));
     are_named(lost, transcript)?;
 
-    let mut lifted = lifted_denials(fixture, &storage.site);
-    lifted.retain(|address| project.allowed.iter().all(|release| release.address() != *address));
-    is_empty("a delta has lifted denials without an `allow`", &lifted)?;
+    repeats_denials(fixture, &delta.denials, &storage.site)?;
+    is_empty("a delta has lifted denials", &lifted_denials(fixture, &storage.site))?;
 
     if step == Step::ImportLateDelta {
         return Ok(());
@@ -95,9 +96,27 @@ pub(super) fn restore_hides_no_loss(
 
 fn are_named(mut lost: BTreeSet<Offer>, transcript: &Transcript) -> Result<(), String> {
     let named = remainders(transcript);
-    lost.retain(|offer| !named.contains(&format!("{}@{}", offer.name.address(), offer.version)));
+    lost.retain(|offer| !named.contains(&offer_address(offer)));
 
     is_empty("the destination lacks packages that the command does not name", &lost)
+}
+
+fn offer_address(offer: &Offer) -> String {
+    format!("{}@{}", offer.name.address(), offer.version)
+}
+
+/// Own releases do not count, because `target` records no denial for one that it has deleted.
+fn repeats_denials(
+    fixture: &Fixture<'_>,
+    denials: &BTreeSet<String>,
+    target: &MirrorDir,
+) -> Result<(), String> {
+    let mut missing = denials - &fixture.storage.denials(target);
+    for name in [Name::OwnProvider, Name::OwnModule] {
+        missing.retain(|address| !address.starts_with(&format!("{}@", name.address())));
+    }
+
+    is_empty("the destination lacks denials of the source", &missing)
 }
 
 /// Also covers the git module, which no index file offers.
