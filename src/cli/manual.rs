@@ -330,7 +330,7 @@ const CONFIGURATION_FILES: &[(&str, &str)] = &[
     ),
     (
         "$XDG_DATA_HOME/provender/signing-keys.txt",
-        "The keys that have signed each provider (`~/.local/share/provender` by default; \
+        "The revoked signing keys that this machine has seen (`~/.local/share/provender` by default; \
          `~/Library/Application Support/provender` on macOS, `%LOCALAPPDATA%\\provender\\data` on Windows). \
          Beside it and beside the file of `--keys` is an empty `signing-keys.lock`, which you can delete.",
     ),

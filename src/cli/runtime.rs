@@ -105,7 +105,7 @@ pub(super) fn with_session<T>(
             result = async {
                 let result = work(&session).await;
                 session.note_undated_releases();
-                session.save_signing_keys().await;
+                session.save_revocations().await;
                 session.cache.trim().await;
                 result
             } => result,

@@ -1,8 +1,8 @@
 //! Which keys may sign a provider in a mirror (promise 3), and the offline check of a catalog's
 //! signatures.
 //!
-//! An attacker who takes over a registry can list a new key and sign with it. So the first key of a
-//! provider is trusted, and any other one needs the user's consent.
+//! An attacker who takes over a registry can list a new key and sign with it. So a mirror pins the
+//! first key of a provider, and any other one needs the user's consent.
 
 use std::collections::BTreeSet;
 use std::time::SystemTime;
@@ -13,8 +13,9 @@ use provender_foundation::hash::Sha256Digest;
 use provender_packages::context::{PackageSources, RunContext};
 use provender_packages::provider::ReleaseChecksums;
 use provender_protocols::signature::{
-    ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, KnownSigners, Shasums, ShasumsError,
-    SignatureError, Signer, SignerFiles, SigningKey, SigningPolicy, Verdict, VerifiedChecksums,
+    ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, KnownSigners, KnownSignersFile, Shasums,
+    ShasumsError, SignatureError, Signer, SignerFiles, SigningKey, SigningPolicy, Verdict,
+    VerifiedChecksums,
 };
 
 use crate::catalog::{Catalog, CatalogId, Checksums, Contents, Entry, ProviderRelease};
@@ -28,17 +29,18 @@ pub enum NewKeyPolicy {
     Accept,
 }
 
-/// The rules for signers. None of them comes from the mirror that is checked.
+/// The rules for signers. Only `pinned` comes from the mirror that is checked.
 #[derive(Debug, Clone, Default)]
 pub struct TrustPolicy {
     /// The accepted names for archives in SHA256SUMS.
     pub names: FilenamePolicy,
-    /// The signers that this machine remembers.
-    pub remembered: KnownSigners,
+    /// The fingerprints of the keys whose revocation this machine has seen.
+    pub revoked: BTreeSet<String>,
+    /// The fingerprints of the keys in one provider's catalog; see [`Self::with_pinned_keys`].
+    pub pinned: BTreeSet<String>,
     /// The user's list (`--keys`). Its providers must be signed, and by no other keys.
     pub named: KnownSigners,
-    /// Whether the providers in `remembered` must be signed as well. Mirrors that the tools made
-    /// have no signatures, so this is for packages from registries.
+    /// Whether every package must be signed; see [`Self::for_adding_to`].
     pub is_strict: bool,
     pub new_keys: NewKeyPolicy,
     pub expired_keys: ExpiredKeyPolicy,
@@ -114,12 +116,12 @@ impl TrustPolicy {
         tool: Tool,
         files: &SignerFiles,
     ) -> Result<Self, Diagnostic> {
-        let (remembered, named) = files.read()?;
+        let named = files.named.as_ref().map(KnownSignersFile::read).transpose()?;
 
         Ok(Self {
             names: context.settings.file_names,
-            remembered,
-            named,
+            revoked: files.read_revoked()?,
+            named: named.unwrap_or_default(),
             expired_keys: context.expired_keys(tool),
             enforcement: context.enforcement(),
             ..Self::default()
@@ -130,7 +132,7 @@ impl TrustPolicy {
     pub(crate) fn for_sources(sources: &PackageSources) -> Self {
         Self {
             names: sources.file_names,
-            remembered: sources.known_signers.clone(),
+            revoked: sources.revocations.fingerprints(),
             expired_keys: sources.expired_keys,
             enforcement: sources.enforcement,
             ..Self::default()
@@ -140,14 +142,13 @@ impl TrustPolicy {
     /// The fingerprints of the keys that may sign a provider; empty if any key may.
     pub(crate) fn allowed_signers(&self, addr: &ProviderAddr) -> BTreeSet<String> {
         let named = self.named.fingerprints(addr);
-        if named.is_empty() { self.remembered.fingerprints(addr) } else { named }
+        if named.is_empty() { self.pinned.clone() } else { named }
     }
 
     /// Whether the provider's packages must be signed.
     pub(crate) fn requires_signature(&self, addr: &ProviderAddr) -> bool {
-        let is_in = |list: &KnownSigners| !list.fingerprints(addr).is_empty();
-        is_in(&self.named)
-            || (self.is_strict && is_in(&self.remembered))
+        self.is_strict
+            || !self.named.fingerprints(addr).is_empty()
             || self.enforcement.applies_to(addr.hostname())
     }
 
@@ -171,12 +172,7 @@ impl TrustPolicy {
 
     /// Decides whether the key with this `fingerprint` may sign a provider, if it has not expired.
     pub fn check_key(&self, addr: &ProviderAddr, fingerprint: &str) -> Result<(), TrustError> {
-        if self
-            .remembered
-            .revoked()
-            .chain(self.named.revoked())
-            .any(|revoked| revoked == fingerprint)
-        {
+        if self.revoked.iter().chain(self.named.revoked()).any(|revoked| revoked == fingerprint) {
             return Err(TrustError::Revoked { fingerprint: fingerprint.to_owned() });
         }
 
@@ -215,31 +211,24 @@ impl TrustPolicy {
         Ok(())
     }
 
-    /// The rules for verifying the contents of a trusted `catalog`: its pinned keys may sign as
-    /// well. The result applies only to the catalog's provider.
+    /// The rules for verifying the contents of a trusted `catalog`: its pinned keys may sign,
+    /// unless `--keys` names others. The result applies only to the catalog's provider.
     #[must_use]
     pub fn with_pinned_keys(&self, catalog: &Catalog) -> Self {
         let CatalogId::Provider(addr) = &catalog.id else { return self.clone() };
 
-        let mut remembered = self.remembered.for_provider(addr);
-        remembered.add(addr, catalog.keys.values().map(|key| key.fingerprint.clone()), "");
-        Self { remembered, named: self.named.for_provider(addr), ..*self }
+        Self {
+            revoked: self.revoked.clone(),
+            pinned: catalog.keys.values().map(|key| key.fingerprint.clone()).collect(),
+            named: self.named.for_provider(addr),
+            ..*self
+        }
     }
 
-    /// The rules for adding to `catalog`. Once it has pinned keys, every new package must be
-    /// signed, and the pinned keys override this machine's remembered keys, since a new machine
-    /// trusts any first key.
+    /// The rules for adding to `catalog`. Once it has pinned keys, every new package must be signed.
     #[must_use]
     pub fn for_adding_to(&self, catalog: &Catalog) -> Self {
-        let mut policy = self.with_pinned_keys(catalog);
-        if let CatalogId::Provider(addr) = &catalog.id
-            && !catalog.keys.is_empty()
-        {
-            policy.remembered.remove(addr);
-            policy = Self { is_strict: true, ..policy.with_pinned_keys(catalog) };
-        }
-
-        policy
+        Self { is_strict: !catalog.keys.is_empty(), ..self.with_pinned_keys(catalog) }
     }
 }
 
@@ -383,21 +372,15 @@ mod tests {
     fn known_keys_decide_what_may_be_added() {
         use NewKeyPolicy::{Accept, Refuse};
 
-        for case @ (remembered, named, pinned, is_strict, new_keys, expected) in [
-            ("", "", "", true, Refuse, "ABC-"),
-            ("A", "", "", true, Refuse, "A"),
-            ("A", "", "", false, Refuse, "A-"),
-            ("", "", "A", false, Refuse, "A"),
-            ("A", "", "B", true, Refuse, "B"),
-            ("", "C", "", false, Refuse, "C"),
-            ("A", "C", "B", true, Refuse, "C"),
-            ("A", "", "B", true, Accept, "ABC"),
-            ("", "C", "", false, Accept, "ABC"),
+        for case @ (named, pinned, new_keys, expected) in [
+            ("", "", Refuse, "ABC-"),
+            ("", "A", Refuse, "A"),
+            ("C", "", Refuse, "C"),
+            ("C", "B", Refuse, "C"),
+            ("", "B", Accept, "ABC"),
+            ("C", "", Accept, "ABC"),
         ] {
-            let remembered = list(remembered);
-            let named = list(named);
-            let policy =
-                TrustPolicy { remembered, named, is_strict, new_keys, ..TrustPolicy::default() };
+            let policy = TrustPolicy { named: list(named), new_keys, ..TrustPolicy::default() };
 
             assert_eq!(accepted(&policy.for_adding_to(&catalog(pinned))), expected, "{case:?}");
         }
@@ -415,7 +398,7 @@ mod tests {
         let base = TrustPolicy { new_keys: NewKeyPolicy::Accept, ..TrustPolicy::default() };
 
         for policy in [
-            TrustPolicy { remembered: revoked.clone(), ..base.clone() },
+            TrustPolicy { revoked: [fingerprint('A')].into(), ..base.clone() },
             TrustPolicy { named: revoked, ..base },
         ] {
             assert_eq!(accepted(&policy.for_adding_to(&catalog("A"))), "BC");

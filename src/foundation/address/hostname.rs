@@ -69,11 +69,11 @@ impl Hostname {
 
     /// Whether it stands for the host of a root module's `cloud` or `remote` backend
     /// (facts/providers 1.17).
-    pub fn is_backend_alias(&self) -> bool {
+    pub(crate) fn is_backend_alias(&self) -> bool {
         BACKEND_ALIASES.contains(&self.for_comparison())
     }
 
-    /// All names for which [`Self::is_backend_alias`] holds.
+    /// All names that stand for the host of a root module's backend.
     pub fn backend_aliases() -> impl Iterator<Item = Self> {
         BACKEND_ALIASES.into_iter().flat_map(str::parse)
     }

@@ -6,11 +6,10 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::Prereleases;
 use provender_packages::context::{Clients, MirrorAccess, Purpose, RunContext};
 use provender_packages::provider::{
-    PlatformChoice, ProviderFetcher, ProviderRequirement, SignaturePolicy, add_for_new_providers,
-    add_signers,
+    PlatformChoice, ProviderFetcher, ProviderRequirement, SignaturePolicy, add_signers,
 };
 use provender_packages::report::Reporter;
-use provender_protocols::signature::{KnownSigners, KnownSignersFile};
+use provender_protocols::signature::KnownSigners;
 
 use crate::add::update::Update;
 use crate::providers::{MirroredProviders, PresentCheck, ProviderMirror, ProviderOptions};
@@ -86,16 +85,14 @@ impl Destination<'_> {
         Some(Update::from_adoption(adoption).into_report(&mirror, self.mode).await)
     }
 
-    fn purpose(&self) -> Purpose<'_> {
-        let keys = self.keys_file;
-
+    fn purpose(&self) -> Purpose<'static> {
         if self.new_keys == NewKeyPolicy::Accept
             || self.overwrite == Overwrite::Replace
             || self.check == PresentCheck::Bytes
         {
-            Purpose::Repair { keys }
+            Purpose::Repair
         } else {
-            Purpose::Publish { keys }
+            Purpose::Publish
         }
     }
 
@@ -103,7 +100,6 @@ impl Destination<'_> {
         let files = context.signer_files(self.keys_file);
 
         Ok(TrustPolicy {
-            is_strict: reads_registries(context),
             new_keys: self.new_keys,
             ..TrustPolicy::load(context, context.tool, &files)?
         })
@@ -157,33 +153,23 @@ impl<'a> ProviderWriter<'a> {
             .await;
 
         if destination.mode == UpdateMode::Apply {
-            mirrored.summary.failures.extend(self.save_signers(&signers).await.err());
+            mirrored.summary.failures.extend(self.save_signers(signers).await.err());
         }
 
         mirrored
     }
 
-    /// Further keys of a provider that a file already has are added only with `--accept-new-keys`.
-    async fn save_signers(&self, signers: &KnownSigners) -> Result<(), Diagnostic> {
-        let save = async |file: &KnownSignersFile| {
-            if self.destination.new_keys == NewKeyPolicy::Accept {
-                add_signers(file, signers).await
-            } else {
-                add_for_new_providers(file, signers.clone()).await
-            }
+    /// Adds `signers` to the file of `--keys`. Further keys of a provider that it already has are
+    /// added only with `--accept-new-keys`.
+    async fn save_signers(&self, mut signers: KnownSigners) -> Result<(), Diagnostic> {
+        let Some(file) = self.context.signer_files(self.destination.keys_file).named else {
+            return Ok(());
         };
 
-        let files = self.context.signer_files(self.destination.keys_file);
-        if let Some(file) = &files.remembered
-            && let Err(error) = save(file).await
-        {
-            tracing::warn!("cannot save the signing keys: {error}");
+        if self.destination.new_keys == NewKeyPolicy::Refuse {
+            signers.remove_providers_in(&file.read()?);
         }
-
-        match &files.named {
-            Some(file) => save(file).await,
-            None => Ok(()),
-        }
+        add_signers(&file, &signers).await
     }
 }
 

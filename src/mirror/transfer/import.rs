@@ -221,7 +221,7 @@ impl Importer<'_> {
         (addition.into_summary(pass, action), remainder)
     }
 
-    /// Names the accepted keys of a provider that the mirror or this machine knew without them
+    /// Names the accepted keys of a provider that the mirror knew without them
     /// (promise 7).
     fn warn_about_new_keys(&self, addition: &Addition) {
         let stored = &addition.snapshot.catalog;

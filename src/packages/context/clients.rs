@@ -25,7 +25,7 @@ use crate::context::run_context::RunContext;
 use crate::module::{ModuleFetcher, ModuleMirror, ModuleResolver, ModuleVersionCache};
 use crate::provider::{
     PackageSizes, PackageSource, PluginCache, PolicySource, ProviderFetcher, ReleasePolicy,
-    SeenSigners, SignaturePolicy, UnlockedEntryPolicy,
+    SignaturePolicy, UnlockedEntryPolicy,
 };
 use crate::report::Reporter;
 
@@ -43,7 +43,6 @@ pub struct Clients {
     package_retry: RetryPolicy,
     pub expired_keys: ExpiredKeyPolicy,
     enforcement: GpgEnforcement,
-    signers: SeenSigners,
 }
 
 impl Clients {
@@ -62,7 +61,6 @@ impl Clients {
             reporter,
             sizes: PackageSizes::default(),
             enforcement: self.enforcement,
-            signers: self.signers.clone(),
         }
     }
 }
@@ -96,7 +94,6 @@ impl RunContext<'_> {
             package_retry: RetryPolicy::for_packages(&self.settings.retry),
             expired_keys: self.expired_keys(sources.tool),
             enforcement: self.enforcement(),
-            signers: self.shared.signers.clone(),
         })
     }
 
@@ -167,7 +164,7 @@ impl RunContext<'_> {
         purpose.source_kind(self.settings.source.as_ref(), configured)
     }
 
-    /// Reads the CLI configuration, credentials and known signers from which sources are built.
+    /// Reads the CLI configuration, credentials and revoked keys from which sources are built.
     /// This is the first step of [`Self::clients`].
     ///
     /// Fails if a mirror that `purpose` needs is malformed or is a missing directory, the HTTP
@@ -211,15 +208,7 @@ impl RunContext<'_> {
         let access = access.with_tokens(with_token.map(|host| host.url("/")));
         let http = self.build_http_client(logins, access)?;
 
-        let keys = if let Purpose::Publish { keys } | Purpose::Repair { keys } = purpose {
-            keys
-        } else {
-            None
-        };
-        let (mut known_signers, named) = self.signer_files(keys).read()?;
-        // The target mirror checks the providers in the `--keys` file, so the sources need not.
-        known_signers.remove_providers_in(&named);
-        self.shared.revocations.extend(known_signers.revoked().cloned());
+        self.shared.revocations.extend(self.signer_files(None).read_revoked()?);
 
         let environment = self.environment;
         let working_dir = &self.settings.working_dir;
@@ -245,7 +234,6 @@ impl RunContext<'_> {
             tool,
             enforcement: self.enforcement(),
             revocations: self.shared.revocations.clone(),
-            known_signers,
             file_names: self.settings.file_names,
             expired_keys: self.expired_keys(tool),
             network_mode: self.settings.network_mode,

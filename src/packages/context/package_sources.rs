@@ -17,7 +17,7 @@ use provender_protocols::registry::{
     ProviderRegistryClient,
 };
 use provender_protocols::signature::{
-    ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, KnownSigners, RevokedKeys,
+    ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, RevokedKeys,
 };
 use provender_settings::{
     Checkout, CliConfig, DirectSources, Environment, InstallationMethod, InstallationMethodKind,
@@ -76,8 +76,6 @@ pub struct PackageSources {
     pub enforcement: GpgEnforcement,
     pub expired_keys: ExpiredKeyPolicy,
     pub file_names: FilenamePolicy,
-    /// The signers that packages from mirrors must have.
-    pub known_signers: KnownSigners,
     pub revocations: RevokedKeys,
     pub network_mode: NetworkMode,
     /// Why the cache cannot replace the network. Only set for `--offline`.

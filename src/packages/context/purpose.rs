@@ -35,10 +35,10 @@ pub enum Purpose<'a> {
     VerifyRegistry,
     /// To compare lock files with this mirror.
     VerifyMirror(&'a MirrorLocation),
-    /// To add them to a mirror. `keys` is the file of `--keys`.
-    Publish { keys: Option<&'a Path> },
+    /// To add them to a mirror.
+    Publish,
     /// Like [`Self::Publish`], to correct the packages or keys that the mirror has.
-    Repair { keys: Option<&'a Path> },
+    Repair,
     /// To add them to a mirror for a third party (promise 6).
     PublishOnRequest,
     /// Like [`Self::PublishOnRequest`], for clients without a token. No host is allowed.
@@ -115,9 +115,7 @@ impl Purpose<'_> {
             Self::VerifyMirror(mirror) => SourceKind::Mirror(mirror.clone(), AcceptedLayouts::Any),
 
             // The configured mirror and the installation methods may lead to the destination.
-            Self::Publish { .. } | Self::Repair { .. } => {
-                named_mirror_or_registries(AcceptedLayouts::Archives)
-            }
+            Self::Publish | Self::Repair => named_mirror_or_registries(AcceptedLayouts::Archives),
         })
     }
 
@@ -145,7 +143,7 @@ impl Purpose<'_> {
     /// Whether to ignore client settings that were downloaded from `provender serve`. They may point
     /// to the server of the destination mirror, which has only the packages that are to be replaced.
     pub(super) fn bypasses_servers(self, kind: &SourceKind) -> bool {
-        matches!(self, Self::Repair { .. } | Self::PublishOnRequest | Self::PublishOpenly)
+        matches!(self, Self::Repair | Self::PublishOnRequest | Self::PublishOpenly)
             && *kind == SourceKind::Registries
     }
 
@@ -162,7 +160,7 @@ impl Purpose<'_> {
     /// Who gets the packages, which decides the hosts that may be asked (promise 6).
     pub(super) fn download_purpose(self) -> DownloadPurpose {
         match self {
-            Self::Publish { .. } | Self::Repair { .. } => DownloadPurpose::Publish,
+            Self::Publish | Self::Repair => DownloadPurpose::Publish,
             Self::PublishOnRequest | Self::PublishOpenly => DownloadPurpose::PublishOnRequest,
             Self::Install
             | Self::InstallInto(_)
@@ -228,7 +226,7 @@ mod tests {
             (Purpose::LockLikeTool, "registry configured error from registry"),
             (Purpose::VerifyRegistry, "registry registry registry from registry"),
             (Purpose::VerifyMirror(&named), "named named named named named"),
-            (Purpose::Publish { keys: None }, "registry registry registry from registry"),
+            (Purpose::Publish, "registry registry registry from registry"),
             (Purpose::PublishOnRequest, "registry registry registry registry registry"),
         ] {
             let row = columns

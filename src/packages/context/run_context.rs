@@ -21,7 +21,7 @@ use crate::context::package_sources::MirrorSourceFactory;
 use crate::context::remote_access::RemoteAccess;
 use crate::context::settings::{NetworkMode, Settings};
 use crate::context::temp_dir::TempLocation;
-use crate::provider::{ReleasePolicy, SeenSigners};
+use crate::provider::ReleasePolicy;
 use crate::report::Reporter;
 
 /// The settings of a run for one directory and tool, and the factory for its clients and caches.
@@ -50,8 +50,6 @@ pub struct SharedState {
     policies: Mutex<Vec<Arc<ReleasePolicy>>>,
     /// The revoked keys that this run knows of.
     pub(super) revocations: RevokedKeys,
-    /// The signers of everything that this run installs or locks.
-    pub(super) signers: SeenSigners,
     pub(super) listed_refs: ListedRefs,
     pub(super) temp: Arc<TempLocation>,
     pub remote: RemoteAccess,
@@ -82,7 +80,6 @@ impl<'e> RunContext<'e> {
         let shared = SharedState {
             policies: Mutex::default(),
             revocations: RevokedKeys::default(),
-            signers: SeenSigners::default(),
             listed_refs: ListedRefs::default(),
             remote: RemoteAccess::new(environment, choice.tool, working_dir, &temp),
             temp,

@@ -1,44 +1,43 @@
-//! The rules for signatures in a run, and the signing keys that are remembered between runs.
+//! The rules for signatures in a run, and the revocations that are remembered between runs.
 
 use std::path::Path;
 
 use provender_foundation::address::Tool;
 use provender_protocols::signature::{
-    ExpiredKeyPolicy, GpgEnforcement, KnownSignersFile, SignerFiles,
+    ExpiredKeyPolicy, GpgEnforcement, KnownSigners, KnownSignersFile, SignerFiles,
 };
 use provender_settings::{environment, user_data_dir};
 
 use crate::cache::PackageCache;
 use crate::context::run_context::RunContext;
+use crate::provider::{add_signers, today};
 
 impl RunContext<'_> {
-    /// The files that list the known signers of providers. `keys_file` is the value of `--keys`.
+    /// The files that list revoked and allowed keys. `keys_file` is the value of `--keys`.
     pub fn signer_files(&self, keys_file: Option<&Path>) -> SignerFiles {
         let dir =
             user_data_dir(self.environment).filter(|dir| !self.settings.checkout.contains(dir));
 
         SignerFiles {
-            remembered: dir.map(|dir| KnownSignersFile::in_dir(&dir)),
+            revoked: dir.map(|dir| KnownSignersFile::in_dir(&dir)),
             named: keys_file.map(|file| KnownSignersFile::new(self.resolve_path(file))),
         }
     }
 
-    /// Remembers the signers and revocations that this run has seen.
-    pub async fn save_signing_keys(&self) {
-        let Some(file) = self.signer_files(None).remembered else {
-            return;
-        };
-
+    /// Remembers the revocations that this run has seen.
+    pub async fn save_revocations(&self) {
         let revoked = self.shared.revocations.fingerprints();
-        let has_revoked = !revoked.is_empty();
-        if let Err(error) = self.shared.signers.save(&file, revoked).await {
-            let text = format!("cannot remember signing keys: {error}");
-            if has_revoked {
-                tracing::warn!("{text}");
-            } else {
-                // The home directory is often read-only in containers.
-                tracing::info!("{text}");
-            }
+        if revoked.is_empty() {
+            return;
+        }
+
+        let mut list = KnownSigners::default();
+        list.revoke(revoked, &today());
+
+        if let Some(file) = self.signer_files(None).revoked
+            && let Err(error) = add_signers(&file, &list).await
+        {
+            tracing::warn!("cannot remember revoked signing keys: {error}");
         }
     }
 

@@ -29,7 +29,7 @@ pub use fetch::fetcher::{
     open_download_file,
 };
 pub use fetch::scheduler::{Prepared, WorkerSlot, run_largest_first};
-pub use fetch::seen_signers::{SeenSigners, add_for_new_providers, add_signers, today};
+pub use fetch::signer_files::{add_signers, today};
 pub use fetch::streaming_unpack::UnpackMode;
 pub use install::hardlink_pool::HardlinkPool;
 pub use install::plugin_cache::{PluginCache, PluginCacheLock, StagedEntry, UnlockedEntryPolicy};

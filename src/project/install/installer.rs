@@ -143,7 +143,7 @@ impl ProviderInstaller<'_> {
             h1
         };
 
-        let published = fetcher.lockable_hashes(package.id(), published);
+        let published = fetcher.lockable_hashes(published);
         Ok(InstalledProvider {
             verdict: package.verdict().clone(),
             size: Some(package.size()),

@@ -154,7 +154,6 @@ impl InstallRun<'_> {
         let fetcher = ProviderFetcher {
             cache: self.cache_for(package.missing.len()).await,
             sizes: self.fetcher.sizes.clone(),
-            signers: self.fetcher.signers.clone(),
             ..*self.fetcher
         };
 

@@ -201,7 +201,7 @@ impl<'a> PackageHasher<'a> {
             size: meta.size,
             h1: h1.clone(),
             archive: vec![PackageHash::zh(registry.announced)],
-            published: fetcher.lockable_hashes(&meta.id, meta.published_hashes()),
+            published: fetcher.lockable_hashes(meta.published_hashes()),
         }))
     }
 
@@ -220,7 +220,7 @@ impl<'a> PackageHasher<'a> {
             size: Some(package.size()),
             h1: contents.h1_directory,
             archive: package.hashes(),
-            published: fetcher.lockable_hashes(package.id(), published),
+            published: fetcher.lockable_hashes(published),
         })
     }
 }

@@ -78,7 +78,6 @@ impl<'s> RootContext<'s> {
             http: self.http,
             expired_keys: self.expired_keys,
             sizes: run.sizes.clone(),
-            signers: run.signers.clone(),
             ..*run
         }
     }

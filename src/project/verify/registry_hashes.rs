@@ -88,7 +88,7 @@ impl<'l> LockedRelease<'l> {
         for meta in &self.requested {
             owners.add_metadata(meta);
 
-            let trusted = fetcher.lockable_hashes(&meta.id, meta.published_hashes()).trusted;
+            let trusted = fetcher.lockable_hashes(meta.published_hashes()).trusted;
             let own = meta.lockable_h1().filter(|hash| trusted.contains(hash)).cloned();
             owners.add_trusted(&meta.id.platform, own, trusted);
         }

@@ -1,8 +1,8 @@
 //! The known signing keys of providers, used to verify a mirror that was carried across an air gap.
 //!
 //! A mirror contains its own list of keys, so anyone who can change the mirror can also change that
-//! list. This one is stored elsewhere: in the user's data directory, or in a file that is
-//! transferred through git or on paper. It has one line for each provider and day:
+//! list. This one is a file that is transferred through git or on paper (`--keys`). The list in the
+//! user's data directory has only revocations. There is one line for each provider and day:
 //!
 //! ```text
 //! registry.terraform.io/hashicorp/aws C874011F0AB405110D02105534365D9472D7468F since 17 Dec 2026

@@ -1,5 +1,6 @@
 //! Reads and extends the file of [`KnownSigners`], to which several processes may write.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
@@ -14,26 +15,23 @@ const MAX_FILE_BYTES: u64 = 16 << 20;
 /// The lock file next to the list, held while a process adds to it.
 const LOCK_FILE_NAME: &str = "signing-keys.lock";
 
-/// The files that list the signers of providers.
+/// The files that list revoked and allowed keys.
 #[derive(Debug, Clone, Default)]
 pub struct SignerFiles {
-    /// This machine's list.
-    pub remembered: Option<KnownSignersFile>,
+    /// This machine's list, of which only the revocations count.
+    pub revoked: Option<KnownSignersFile>,
     /// The user's list (`--keys`).
     pub named: Option<KnownSignersFile>,
 }
 
 impl SignerFiles {
-    /// The signers that this machine remembers, and those in the file that the user named.
+    /// The fingerprints of the keys whose revocation this machine has seen.
     ///
-    /// Fails if a file is unreadable or malformed.
-    pub fn read(&self) -> Result<(KnownSigners, KnownSigners), Diagnostic> {
-        let read = |file: &Option<KnownSignersFile>| match file {
-            Some(file) => file.read(),
-            None => Ok(KnownSigners::default()),
-        };
+    /// Fails if the file is unreadable or malformed.
+    pub fn read_revoked(&self) -> Result<BTreeSet<String>, Diagnostic> {
+        let Some(file) = &self.revoked else { return Ok(BTreeSet::new()) };
 
-        Ok((read(&self.remembered)?, read(&self.named)?))
+        Ok(file.read()?.revoked().cloned().collect())
     }
 }
 
@@ -68,9 +66,8 @@ impl KnownSignersFile {
         known.map_err(|error| {
             let path = self.path.user_display();
             let message = format!("cannot use the list of signing keys `{path}`");
-            let hint = format!(
-                "fix the line; without `{path}`, the first keys that are seen would be trusted"
-            );
+            let hint =
+                format!("fix the line; without `{path}`, keys that it rules out would be trusted");
             ExitCode::Local.error(message).caused_by(&error).hint(hint)
         })
     }

@@ -29,7 +29,7 @@ pub(crate) struct PolicyFiles {
 
 impl PolicyFiles {
     pub(super) fn paths(&self) -> Vec<PathBuf> {
-        let lists = self.signers.remembered.iter().chain(&self.signers.named);
+        let lists = self.signers.revoked.iter().chain(&self.signers.named);
         lists.map(|list| list.path().to_owned()).chain(self.project_files.clone()).collect()
     }
 
@@ -43,13 +43,11 @@ impl PolicyFiles {
         }
         let releases = project.rules(self.min_age, &project);
 
-        let SignerFiles { remembered, named } = &self.signers;
-        let remembered = remembered.as_ref().map(KnownSignersFile::read).transpose()?;
-        let named = named.as_ref().map(KnownSignersFile::read_existing).transpose()?;
+        let named = self.signers.named.as_ref().map(KnownSignersFile::read_existing).transpose()?;
         let trust = TrustPolicy {
-            remembered: remembered.unwrap_or_default(),
+            revoked: self.signers.read_revoked()?,
             named: named.unwrap_or_default(),
-            ..self.trust
+            ..self.trust.clone()
         };
 
         Ok(Rules { releases, trust })

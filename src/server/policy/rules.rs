@@ -67,7 +67,7 @@ impl Rules {
         let checksums = provider_release(entry)?.checksums.as_ref();
         let key = checksums.and_then(|checksums| catalog.keys.get(&checksums.key?));
 
-        let trust = TrustPolicy { is_strict: false, ..self.trust.with_pinned_keys(catalog) };
+        let trust = self.trust.with_pinned_keys(catalog);
         let checked = match key {
             Some(key) => trust.check_key(addr, &key.fingerprint),
             None => trust.check_signer(addr, None),

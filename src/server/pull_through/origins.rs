@@ -6,9 +6,7 @@ use std::sync::Arc;
 
 use provender_foundation::address::Tool;
 use provender_packages::module::ModuleResolver;
-use provender_packages::provider::{
-    PackageSizes, PackageSource, ProviderFetcher, SeenSigners, SignaturePolicy,
-};
+use provender_packages::provider::{PackageSizes, PackageSource, ProviderFetcher, SignaturePolicy};
 use provender_packages::report::Reporter;
 use provender_protocols::http::{Client, RetryPolicy};
 use provender_protocols::registry::DiscoveryClient;
@@ -46,7 +44,6 @@ impl Origins {
             reporter,
             sizes: PackageSizes::default(),
             enforcement: self.enforcement,
-            signers: SeenSigners::default(),
         }
     }
 }

@@ -137,7 +137,7 @@ fn load_policy(context: &RunContext<'_>, keys: Option<&Path>) -> Result<LivePoli
         home: home_dir(context.environment),
         min_age: context.settings.min_age(),
         signers: context.signer_files(keys),
-        trust: TrustPolicy { is_strict: true, ..trust },
+        trust,
     })
 }
 

@@ -11,7 +11,7 @@ use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::module::{ChangedFiles, ModuleResolver};
 use provender_packages::provider::{
-    LockMode, PackageSizes, PackageSource, ProviderFetcher, SeenSigners, SignaturePolicy,
+    LockMode, PackageSizes, PackageSource, ProviderFetcher, SignaturePolicy,
 };
 use provender_packages::report::{SilentReporter, Summary, WriteMode};
 use provender_project::{
@@ -91,7 +91,6 @@ pub(super) fn install(
         reporter: &SilentReporter,
         sizes: PackageSizes::default(),
         enforcement: GpgEnforcement::Lenient,
-        signers: SeenSigners::default(),
     };
     let module = RootModule::new(
         root.path(),

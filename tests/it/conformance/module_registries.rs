@@ -10,9 +10,7 @@ use provender_configuration::{RootModule, ToolChoice};
 use provender_foundation::address::Tool;
 use provender_foundation::archive::ModuleLimits;
 use provender_packages::module::{ModuleFetcher, ModuleResolver};
-use provender_packages::provider::{
-    OfflineSource, PackageSizes, ProviderFetcher, SeenSigners, SignaturePolicy,
-};
+use provender_packages::provider::{OfflineSource, PackageSizes, ProviderFetcher, SignaturePolicy};
 use provender_packages::report::{Action, SilentReporter, Summary};
 use provender_project::DependencyScope;
 use provender_protocols::git::GitClient;
@@ -221,7 +219,6 @@ pub(super) async fn install(
         reporter: &SilentReporter,
         sizes: PackageSizes::default(),
         enforcement: GpgEnforcement::Lenient,
-        signers: SeenSigners::default(),
     };
     let module = RootModule::new(dir, &Environment::default(), ToolChoice::explicit(tool));
     let source = OfflineSource::for_origin(tool, GpgEnforcement::Lenient, None);

@@ -14,7 +14,7 @@ use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::module::ModuleResolver;
 use provender_packages::provider::{
-    OriginPolicy, OriginSource, PackageSizes, ProviderFetcher, SeenSigners, SignaturePolicy,
+    OriginPolicy, OriginSource, PackageSizes, ProviderFetcher, SignaturePolicy,
 };
 use provender_packages::report::{SilentReporter, Summary};
 use provender_project::DependencyScope;
@@ -154,7 +154,6 @@ async fn run(case: &Value, server: &TestServer, dir: &Path) -> Result<Summary, D
         reporter: &SilentReporter,
         sizes: PackageSizes::default(),
         enforcement: GpgEnforcement::Lenient,
-        signers: SeenSigners::default(),
     };
 
     let module =

@@ -71,12 +71,11 @@ impl RootPair {
         }
     }
 
-    /// Empties the package cache and the list of known signers. With a cache hit, `provender` gets
-    /// no further hashes from the registry. With a known signer, it refuses unsigned mirrors.
+    /// Empties the package cache. With a cache hit, `provender` gets no further hashes from the
+    /// registry.
     pub(super) fn clear_cache(&self) {
         let cache = self.fixture.context.cache();
         fs::remove_dir_all(cache.join("v1")).expect("something was cached");
-        _ = fs::remove_dir_all(self.fixture.context.data_dir());
     }
 
     /// Runs both programs. Both must succeed and leave the same lock file, which is returned.

@@ -105,7 +105,7 @@ impl TestContext {
         }
     }
 
-    /// Gives all later programs a new, empty home directory, so that they remember no signing key,
+    /// Gives all later programs a new, empty home directory, so that they remember no revoked key,
     /// login or installation. The working directory and the package cache stay, as if CI had
     /// restored them.
     pub fn another_machine(&mut self) {

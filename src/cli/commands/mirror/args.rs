@@ -91,9 +91,9 @@ pub(super) struct DestinationArgs {
 
     /// Accept packages signed by a key that has not signed the provider before
     ///
-    /// `provender` remembers which keys have signed a provider, and refuses packages signed by any
+    /// A mirror records which keys have signed a provider, and refuses packages signed by any
     /// other key (exit code 10), even if the registry lists that key: an attacker who takes over a
-    /// registry can add keys to it. This option accepts the new key and remembers it. Revoked keys
+    /// registry can add keys to it. This option accepts the new key and records it. Revoked keys
     /// are never accepted.
     #[arg(long, hide_short_help = true)]
     accept_new_keys: bool,
@@ -110,7 +110,7 @@ pub(super) struct DestinationArgs {
     ///
     /// The file has one line per provider: address, fingerprints, date. Packages of a provider in it
     /// must be signed by one of these keys. For other providers, the keys that their registries use
-    /// in this run are added, never those that only a mirror names or this machine remembers. Check a
+    /// in this run are added, never those that only a mirror names. Check a
     /// mirror against it with `provender mirror verify --keys FILE`. With `--from`, the file must exist.
     #[arg(long, value_name = "FILE", hide_short_help = true)]
     keys: Option<PathBuf>,

@@ -178,7 +178,7 @@ impl ProviderAddr {
     }
 
     /// Replaces the host with `backend_host` if it is a [backend
-    /// alias](Hostname::is_backend_alias). Other addresses are unchanged.
+    /// alias](Hostname::backend_aliases). Other addresses are unchanged.
     #[must_use]
     pub fn resolve_alias(&self, backend_host: Option<&Hostname>) -> Self {
         match backend_host {

@@ -225,7 +225,7 @@ impl<'a> MoveRun<'a> {
         former_host: &Hostname,
     ) -> Result<Self, Diagnostic> {
         // The settings of the new server would lead to itself.
-        let clients = context.clients(Purpose::Repair { keys: None })?;
+        let clients = context.clients(Purpose::Repair)?;
         clients.modules.trust_hosts([former_host]);
 
         let location =

@@ -21,7 +21,6 @@ use crate::cache::{CacheError, PackageCache};
 use crate::provider::error::PackageError;
 use crate::provider::fetch::cache_access::{lock_entry, tolerate_cache_error};
 use crate::provider::fetch::scheduler::WorkerSlot;
-use crate::provider::fetch::seen_signers::SeenSigners;
 use crate::provider::fetch::streaming_unpack::{StreamingUnpack, UnpackMode};
 use crate::provider::source::{PackageLocation, PackageMeta, SourceError};
 use crate::provider::verify::{
@@ -68,8 +67,6 @@ pub struct ProviderFetcher<'r> {
     pub sizes: PackageSizes,
     /// Whether only signed and computed hashes may be locked.
     pub enforcement: GpgEnforcement,
-    /// The signers of verified packages.
-    pub signers: SeenSigners,
 }
 
 /// The sizes of packages seen in this run, because packages of one provider have similar sizes.
@@ -302,9 +299,8 @@ impl ProviderFetcher<'_> {
         }))
     }
 
-    /// The published hashes that may be locked with a verified package. Also records the signer.
-    pub fn lockable_hashes(&self, id: &PackageId, published: PublishedHashes) -> PublishedHashes {
-        self.signers.record(&id.addr, &published.trust_source);
+    /// The published hashes that may be locked with a verified package.
+    pub fn lockable_hashes(&self, published: PublishedHashes) -> PublishedHashes {
         match self.enforcement {
             GpgEnforcement::Lenient => published,
             GpgEnforcement::Strict => PublishedHashes { trusted: Vec::new(), ..published },

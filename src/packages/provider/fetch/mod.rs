@@ -7,5 +7,5 @@ pub(super) mod cache_access;
 pub(super) mod cached_fetcher;
 pub(super) mod fetcher;
 pub(super) mod scheduler;
-pub(super) mod seen_signers;
+pub(super) mod signer_files;
 pub(super) mod streaming_unpack;

@@ -29,8 +29,8 @@ pub enum TrustSource {
     Mirror,
     /// The unsigned checksums in a mirror's catalog. They count like [`Self::Mirror`].
     MirrorChecksums,
-    /// The key in a mirror's catalog. Unlike a registry's, it does not become a known signer, and
-    /// only counts for projects that use a mirror.
+    /// The key in a mirror's catalog. Unlike a registry's, it only counts for projects that use a
+    /// mirror.
     MirrorKey(SignerIdentity),
     /// The provider's registry, which lists no signing keys.
     Registry,

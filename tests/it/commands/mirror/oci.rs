@@ -197,22 +197,6 @@ fn module_of_12_mib_is_written_and_read() {
 }
 
 #[test]
-fn key_from_an_oci_mirror_is_not_remembered() {
-    let (mut fixture, oci) = fixture(["1.0.0"]);
-    let url = oci.url("m");
-    mirror(&fixture, &url, &[]).expect_code(0);
-
-    fixture.cx.another_machine();
-    let keys = fixture.cx.data_dir().join("signing-keys.txt");
-    fixture.root([("acme/net", "1.0.0")]);
-
-    for command in ["install", "lock"] {
-        fixture.run([command, "--no-cache", "--mirror", &url, "--platform", LINUX]).expect_code(0);
-        assert!(!keys.exists(), "{command}");
-    }
-}
-
-#[test]
 fn run_with_nothing_new_changes_nothing() {
     let (fixture, oci) = fixture(["1.0.0", "1.1.0", "1.2.0"]);
     let url = oci.url("m");

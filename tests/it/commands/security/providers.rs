@@ -25,19 +25,19 @@ const OLD: &str = "registry.example.test/acme/net@1.0.0";
 const NEW: &str = "registry.example.test/acme/net@2.0.0";
 
 #[test]
-fn keys_file_allows_a_new_key_on_a_machine_that_remembers_the_old_key() {
+fn key_that_a_mirror_has_accepted_works_on_a_machine_that_used_the_old_key() {
     let mut fixture = Fixture::with_providers([with_compromised_registry(false)]);
-    let fill = ["--keys", "keys.txt", "--accept-new-keys", OLD, NEW];
-    fixture.mirror(fill).expect_code(0);
+    fixture.mirror([OLD]).expect_code(0);
+    fixture.mirror(["--accept-new-keys", NEW]).expect_code(0);
 
     fixture.cx.another_machine();
     fixture.root([("acme/net", "1.0.0")]);
     fixture.install([]).expect_code(0);
 
-    let copy = ["--offline", "mirror", "copy", "--from", "mirror", "--to", "far"];
-    fixture.run(copy).expect_code(10);
-    fixture.cx.run(copy.iter().chain(&["--keys", "keys.txt"])).expect_code(0);
-    assert!(fixture.cx.read(&format!("far/{HOST}/acme/net/index.json")).contains("2.0.0"));
+    fixture.root([("acme/net", "2.0.0")]);
+    fixture.install(["--upgrade", "--mirror", "mirror"]).expect_code(0);
+    fixture.run(["mirror", "copy", "--from", "mirror", "--to", "far"]).expect_code(0);
+    assert!(!fixture.cx.data_dir().join("signing-keys.txt").exists());
 }
 
 #[test]
@@ -91,7 +91,6 @@ fn key_that_a_mirror_has_pinned_holds_on_a_new_machine() {
     }
 
     fixture.run(["mirror", "--to", "other", "--platform", LINUX, NEW]).expect_code(0);
-    // This machine now knows only the untrusted key.
     let copy = ["mirror", "copy", "--from", "other", "--to", "mirror"];
     for outcome in [fixture.mirror([NEW]), fixture.run(copy)] {
         let outcome = outcome.expect_code(10);
@@ -251,26 +250,6 @@ fn signature_can_be_required() {
 }
 
 #[test]
-fn installing_or_locking_makes_the_first_signer_known() {
-    for verb in ["install", "lock"] {
-        let fixture = Fixture::with_providers([with_compromised_registry(false)]);
-        let run = |version: &str| {
-            fixture.root([("acme/net", version)]);
-            fixture.run([verb, "--upgrade", "--platform", "linux_amd64"])
-        };
-
-        run("1.0.0").expect_code(0);
-        // Like the tools, we accept any key that the registry lists. That does not make it a known
-        // key.
-        run("2.0.0").expect_code(0);
-
-        fixture.mirror([OLD]).expect_code(0);
-        let refused = fixture.mirror([NEW]).expect_code(10);
-        assert!(refused.stderr.contains("is known to use `"), "{refused}");
-    }
-}
-
-#[test]
 fn earlier_keys_of_a_publisher_stay_trusted_on_a_new_machine() {
     let mut fixture = Fixture::with_providers([with_compromised_registry(false)]);
     fixture.mirror([OLD, NEW]).expect_code(0);
@@ -287,22 +266,15 @@ fn earlier_keys_of_a_publisher_stay_trusted_on_a_new_machine() {
 
 #[test]
 fn cached_package_is_refused_if_its_signer_is_untrusted() {
-    let mut fixture = Fixture::with_providers([with_compromised_registry(false)]);
-    fixture.run(["mirror", "--to", "foreign", "--platform", LINUX, NEW]).expect_code(0);
-    fixture.cx.another_machine();
+    let fixture = Fixture::with_providers([with_compromised_registry(false)]);
     fixture.mirror([OLD]).expect_code(0);
 
     // The tools take any key that the registry lists.
     fixture.root([("acme/net", "2.0.0")]);
     fixture.install([]).expect_code(0);
-    fs::remove_file(fixture.cx.work_dir().join(LOCK)).unwrap();
 
-    for outcome in
-        [fixture.mirror([NEW]), fixture.run(["lock", "--platform", LINUX, "--mirror", "foreign"])]
-    {
-        let outcome = outcome.expect_code(10);
-        assert!(outcome.stderr.contains("is known to use `"), "{outcome}");
-    }
+    let outcome = fixture.mirror([NEW]).expect_code(10);
+    assert!(outcome.stderr.contains("is known to use `"), "{outcome}");
 }
 
 #[test]
@@ -376,14 +348,12 @@ fn registry_that_lists_no_key_any_more_is_refused() {
 
     let keyless = ProviderSpec::new("acme/net").version("1.1.0");
     fixture.registry.publish(&keyless.signing(Signing::NoKeys));
-    // This machine remembers the signer, and does not need the first mirror for that.
-    for to in ["mirror", "other"] {
-        let outcome = mirror(&fixture, to, &[]).expect_code(10);
+    for (to, more) in [("mirror", &[][..]), ("other", &["--keys", "keys.txt"])] {
+        let outcome = mirror(&fixture, to, more).expect_code(10);
         assert!(outcome.stderr.contains("must be signed"), "{outcome}");
     }
 
-    fixture.cx.another_machine();
-    mirror(&fixture, "other", &["--keys", "keys.txt"]).expect_code(10);
+    // Without `--keys`, a new mirror knows no key.
     mirror(&fixture, "other", &[]).expect_code(0);
 }
 

@@ -145,7 +145,6 @@ fn platform_that_was_never_locked_is_distinguished_from_a_changed_package() {
 #[test]
 fn locked_package_in_the_place_of_another_platform_hides_no_change() {
     let mut fixture = locked_and_mirrored(net());
-    // Without a known signing key for the provider, only the lock file is checked.
     fixture.cx.another_machine();
 
     let other = archive::zip(&archive::release_entries("net", "1.0.0", "5", 77));
@@ -207,7 +206,6 @@ fn both_forms_of_h1_are_distinguished() {
 #[test]
 fn packed_and_unpacked_mirrors_are_read_as_the_tools_read_them() {
     let mut fixture = locked_and_mirrored(net());
-    // Without a known signing key for the provider, only the lock file is checked.
     fixture.cx.another_machine();
     fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).unwrap();
 
