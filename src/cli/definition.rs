@@ -150,6 +150,10 @@ pub(crate) enum Command {
     /// can combine them. Without any of these, mirrors what the project file describes, and what
     /// all root modules in `--chdir` and below require. Without a project file, mirrors the root
     /// module in `--chdir`.
+    ///
+    /// The mirror records `deny`, `allow` and `deprecate` blocks for all its clients only if
+    /// `--config` or `PROVENDER_CONFIG` names the project file. That file may have nothing but rules.
+    /// The rules of other project files only select what this run adds.
     #[command(args = shared_options(Group::DOWNLOAD))]
     #[command(short_help_adds = &["check", "chdir", "tool"])]
     #[command(example = "mirror hashicorp/aws --to DIR")]

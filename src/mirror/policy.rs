@@ -1,7 +1,8 @@
 //! What the rules of a project file do to a mirror, for providers and modules alike.
 //!
 //! The result is a [`Status`] in the catalog, so runs without the project file publish the same
-//! index files. A denied version stays denied until a rule allows it.
+//! index files. A denied version stays denied until a rule allows it. `mirror` records only the
+//! blocks of a file that the user has named; transfers record those of any project file.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -84,7 +85,7 @@ impl PolicyRun {
     /// Returns `false`, and changes nothing, if clients would lose every provider and module.
     async fn apply_rules(&mut self, mut is_any_left: bool) -> Result<bool, Diagnostic> {
         let policy = Arc::clone(&self.policy);
-        if policy.rules.blocks().next().is_none() {
+        if !policy.rules.can_change_mirror() {
             return Ok(true);
         }
 
@@ -156,7 +157,7 @@ impl PolicyRun {
                     release.name,
                     entry.status
                 );
-            } else {
+            } else if !release.is_denied() || self.policy.rules.can_change_mirror() {
                 skipped.entry(id).or_default().push(entry);
             }
         }

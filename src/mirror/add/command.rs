@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::slice;
 
 use provender_configuration::has_configuration;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::version::Prereleases;
 use provender_packages::context::RunContext;
 use provender_packages::provider::{Necessity, VersionLimit};
@@ -15,6 +15,7 @@ use provender_settings::{
 };
 
 use crate::add::destination::{PackageSelection, ProviderWriter, reads_registries};
+use crate::add::unrecorded::{record_rules_hint, warn_about_unrecorded_rules};
 use crate::add::update::Update;
 use crate::modules::{ModuleOptions, ModuleRun, OfferedVersions};
 use crate::policy::PolicyRun;
@@ -61,15 +62,43 @@ pub async fn add(
     targets.note_omitted_modules(context, "mirrors");
 
     let mirror = request.destination.open(context).await?;
-    match Box::pin(targets.groups(context)).await {
+    match Box::pin(find_groups(context, targets, &mirror)).await {
         Ok(groups) => Box::pin(request.add_groups(context, &mirror, &groups)).await,
         Err(error) => {
             // A denial must not wait until the targets are repaired.
             let mode = request.destination.mode.write_mode();
-            Box::pin(PolicyRun::start(&mirror, context.policy(), mode)).await?;
+            let policy = context.for_mirroring().policy();
+            Box::pin(PolicyRun::start(&mirror, policy, mode)).await?;
+            Box::pin(warn_about_unrecorded_rules(context, &[], &mirror)).await?;
             Err(error)
         }
     }
+}
+
+/// The groups of `targets`. They may be empty only if there are rules to record in an existing mirror.
+async fn find_groups<'a>(
+    context: &RunContext<'a>,
+    targets: Targets<'a>,
+    mirror: &Mirror,
+) -> Result<TargetGroups<'a>, Diagnostic> {
+    let all = targets.groups(context).await?;
+    if !targets.is_empty() || !all.groups.iter().all(TargetGroup::is_empty) {
+        return Ok(all);
+    }
+
+    if context.settings.project_files.is_in_checkout()
+        && let Some(path) = context.project.path()
+    {
+        let file = path.user_display();
+        return Err(ExitCode::Usage
+            .error(format!(
+                "there is nothing to mirror, and the rules of `{file}` only select versions"
+            ))
+            .hint(record_rules_hint(path, mirror)));
+    }
+
+    Box::pin(mirror.existing_inventory()).await?;
+    Ok(all)
 }
 
 fn no_targets_error(context: &RunContext<'_>) -> Diagnostic {
@@ -94,7 +123,8 @@ impl AddRequest<'_> {
         if self.targets.uses_mirrored_platforms(all) {
             mirrored.extend(mirrored_platforms(mirror).await?);
         }
-        let policy = PolicyRun::start(mirror, context.policy(), mode.write_mode()).await?;
+        let policy = context.for_mirroring().policy();
+        let policy = PolicyRun::start(mirror, policy, mode.write_mode()).await?;
 
         let mut update = Update::from_adoption(adoption);
         update.summary.failures.extend(all.gaps.iter().cloned());
@@ -114,6 +144,9 @@ impl AddRequest<'_> {
 
         update.changes_status = policy.changes_status();
         policy.finish(&mut update.summary).await;
+
+        let warned = Box::pin(warn_about_unrecorded_rules(context, &all.groups, mirror)).await;
+        update.summary.failures.extend(warned.err());
 
         Box::pin(update.subtract(mirror, mode.write_mode())).await;
         update.check_patterns();

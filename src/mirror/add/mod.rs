@@ -6,4 +6,5 @@
 pub(super) mod command;
 pub(super) mod destination;
 mod subtraction;
+mod unrecorded;
 pub(super) mod update;

@@ -191,7 +191,7 @@ impl CatalogBatch {
 
             record_requests(catalog, requests);
             // Requested versions were checked against the rules, but stray archives were not.
-            if !unrequested.is_empty() {
+            if !unrequested.is_empty() && source.policy().rules.can_change_mirror() {
                 apply_rules(catalog, &source.policy().rules);
             }
             for id in adopted {

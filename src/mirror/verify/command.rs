@@ -246,7 +246,7 @@ impl<'a> Verifier<'a> {
         repairs: Repairs,
         reporter: &dyn Reporter,
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
-        let clients = self.context.clients(Purpose::PublishOnRequest)?;
+        let clients = self.context.for_mirroring().clients(Purpose::PublishOnRequest)?;
         let cache = self.context.existing_cache();
         let fetcher = &clients.fetcher(reporter, cache.as_ref());
         let trust = &self.trust;

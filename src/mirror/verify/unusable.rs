@@ -168,7 +168,7 @@ fn is_denied(catalog: &Catalog, id: &EntryId, rules: &ReleaseRules) -> bool {
         (CatalogId::Module(addr), EntryId::Module(version)) => {
             rules.check_module(addr, version).is_err()
         }
-        (_, _) => false,
+        (_, _) => catalog.get(id).is_some() && rules.check_source(&catalog.name()).is_err(),
     };
     let by_mirror = match find_rule(catalog, id, rules) {
         Some(rule) => rule.action == RuleAction::Deny,

@@ -61,11 +61,13 @@ impl<'a> Targets<'a> {
 
     /// The targets to store or require.
     ///
-    /// Fails if a search finds no root module, unless the project file names packages.
+    /// Fails if a search finds no root module, unless the project file names packages. If the
+    /// command names no target, rules are enough, and all groups may be empty.
     pub(crate) async fn groups(
         self,
         context: &RunContext<'a>,
     ) -> Result<TargetGroups<'a>, Diagnostic> {
+        let context = &context.for_mirroring();
         let mut all = TargetGroups::default();
         all.update(context, |group| group.addresses = self.addresses);
 
@@ -77,7 +79,9 @@ impl<'a> Targets<'a> {
 
             let own = context.with_tool(context.settings.tool_for(&context.dir)?);
             all.add_projects(&own, context.project.files().last());
-            all.require_any(found.not_found)?;
+            if self.is_recursive || context.policy().rules.blocks().next().is_none() {
+                all.require_any(found.not_found)?;
+            }
         }
 
         let roots = add_root_dirs(context, found.roots, self.roots)?;

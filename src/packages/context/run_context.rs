@@ -36,6 +36,8 @@ pub struct RunContext<'e> {
     pub tool: Tool,
     chosen_by: ChosenBy,
     pub project: ProjectSettings,
+    /// The project files whose rules decide the status of versions in a mirror.
+    mirror_rule_files: ProjectSettings,
     /// What `localterraform.com` stands for in the addresses of providers.
     pub(super) backend_host: Option<Hostname>,
 
@@ -92,6 +94,7 @@ impl<'e> RunContext<'e> {
             tool: choice.tool,
             chosen_by: choice.chosen_by,
             project: settings.project_files.for_run().clone(),
+            mirror_rule_files: settings.project_files.for_run().clone(),
             backend_host: None,
             cache: RunCache::new(options, environment, &dir, working_dir, &settings.checkout)?,
             cache_dirs: OnceLock::new(),
@@ -145,6 +148,17 @@ impl<'e> RunContext<'e> {
     pub fn for_root(&self, dir: &Path, tool: ToolChoice) -> Result<Self, Diagnostic> {
         let project = self.settings.project_files.for_dir(dir)?;
         Ok(Self { project, ..self.with_tool(tool) })
+    }
+
+    /// A copy of the context for `mirror` and `mirror verify`. Teams share a mirror, so the rules of
+    /// a project file only select versions, unless the user has named that file.
+    #[must_use]
+    pub fn for_mirroring(&self) -> Self {
+        let mut context = self.clone();
+        if self.settings.project_files.is_in_checkout() {
+            context.mirror_rule_files = ProjectSettings::default();
+        }
+        context
     }
 
     /// A copy of the context whose relative paths start from `dir`.
@@ -235,8 +249,7 @@ impl<'e> RunContext<'e> {
 
     /// The rules that deny or hold back releases. Equal rules have one instance in a run.
     pub fn policy(&self) -> Arc<ReleasePolicy> {
-        let settings = &self.settings;
-        let rules = self.project.rules(settings.min_age(), settings.project_files.for_run());
+        let rules = self.project.rules(self.settings.min_age(), &self.mirror_rule_files);
         let rules = rules.with_backend_host(self.backend_host.clone());
 
         let mut policies = self.shared.policies.lock();

@@ -80,8 +80,8 @@ impl ProjectSettings {
     /// Combines the rules of all files. A release is allowed only if every file allows it. If
     /// `min_age` is given, it replaces the top-level `min_age` of the files.
     ///
-    /// `run` has the files of the directory in which the command runs. Files below that directory
-    /// apply to only some root modules, so they do not hide versions in a mirror.
+    /// Only the files in `run` decide the status of versions in a mirror. The others only select
+    /// versions.
     pub fn rules(&self, min_age: Option<Duration>, run: &Self) -> ReleaseRules {
         let mut combined = ReleaseRules::none();
 

@@ -105,6 +105,11 @@ impl ReleaseRules {
         self.files().flat_map(|file| &file.rules)
     }
 
+    /// Whether any file has a block that a mirror records.
+    pub fn can_change_mirror(&self) -> bool {
+        self.files().any(|file| !file.is_selection_only && !file.rules.is_empty())
+    }
+
     /// Whether any release could be denied or too new.
     pub fn can_block(&self) -> bool {
         let overrides = self.age.min_age_overrides.iter().map(|block| &block.min_age);

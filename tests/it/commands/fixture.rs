@@ -17,6 +17,9 @@ pub(super) const HOST: &str = "registry.example.test";
 /// The default platform of tests, so that results do not depend on the machine.
 pub(super) const LINUX: &str = "linux_amd64";
 
+/// Names the project file, so that `mirror` records its rules.
+pub(super) const CONFIG: &str = "--config=provender.hcl";
+
 /// A platform that runs no tests. A line of changes names a platform only if it is not the current one.
 pub(super) const FOREIGN: &str = "aix_ppc64";
 

@@ -1,6 +1,6 @@
 //! `deny` and `allow` blocks for hosts and paths.
 
-use super::fixture::{HOST, LINUX, module};
+use super::fixture::{CONFIG, HOST, LINUX, module};
 use super::install::modules::{far, registry_with_modules};
 use super::module_fixture::ModuleFixture;
 
@@ -72,7 +72,7 @@ fn mirror_withholds_a_repository_that_it_has_stored() {
     fixture.mirror(["--root", "app"]).expect_code(0);
 
     fixture.cx.write("provender.hcl", DENY_ALL);
-    fixture.mirror(["--root", "app"]).expect_code(12);
+    fixture.mirror(["--root", "app", CONFIG]).expect_code(12);
 
     fixture.cx.write("provender.hcl", "");
     let outcome = modules.install("app", ["--mirror", "../mirror", "--no-cache"]).expect_code(12);

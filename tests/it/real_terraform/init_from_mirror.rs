@@ -175,7 +175,7 @@ fn init_prints_what_is_held_back_and_denied() {
             "min_age = \"7d\"\ndeny \"{source}@1.1.0\" {{ reason = \"deletes buckets\" }}\n"
         );
         fixture.context.write("provender.hcl", file);
-        fixture.provender(&["mirror", "--to", "mirror", &source]);
+        fixture.provender(&["mirror", "--config=provender.hcl", "--to", "mirror", &source]);
 
         let server = TestServer::serve_directory(&fixture.context.work_dir().join("mirror"));
         let url = server.url(&format!("/{HOST}/"));

@@ -34,6 +34,7 @@ fn filled_mirror() -> Option<Fixture> {
         denied.map(|name| format!("deny \"{HOST}/acme/{name}\" {{ reason = \"leaks\" }}\n"));
     fixture.context.write("provender.hcl", rules.concat());
     ["app/any", "deep/any", "net"].into_iter().for_each(mirror);
+    fixture.provender(&["mirror", "--config=provender.hcl", "--to", "mirror"]);
     Some(fixture)
 }
 

@@ -119,7 +119,7 @@ fn record_project(cx: &TestContext) {
 }
 
 fn record_mirror(cx: &TestContext) {
-    record(cx, "mirror", "mirror --recursive acme/dns", 0);
+    record(cx, "mirror", "mirror --recursive acme/dns --config provender.hcl", 0);
     record(cx, "mirror-prune", "mirror prune --unused-for 0d --yes", 0);
 
     let own = "tf.example.test/acme/own/any";

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::buckets::LARGE;
 use super::modules::{app, commit, locate, publish, registry_with_modules, repository};
-use crate::commands::fixture::{Fixture, HOST, LINUX, change, without_digests};
+use crate::commands::fixture::{CONFIG, Fixture, HOST, LINUX, change, without_digests};
 use crate::commands::module_fixture::file;
 use crate::support::archive::zip;
 use crate::support::module::call;
@@ -40,10 +40,11 @@ pub(crate) fn transfer(fixture: &Fixture, from: &str, to: &str) -> Outcome {
     import(fixture, &digest, to).expect_code(0)
 }
 
-/// Mirrors all versions of `acme/net` to `near`.
+/// Mirrors all versions into `near`, which records the rules of the project file if there is one.
 pub(crate) fn fill(fixture: &Fixture) {
     let arguments = ["mirror", "--to", "near", "--all-versions", "--platform", LINUX, NET];
-    fixture.run(arguments).expect_code(0);
+    let config = fixture.cx.work_dir().join("provender.hcl").exists().then_some(CONFIG);
+    fixture.cx.run(arguments.into_iter().chain(config)).expect_code(0);
 }
 
 /// The files of a mirror with their digests.

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::commands::fixture::{Fixture, HOST, LINUX, with_compromised_registry};
+use crate::commands::fixture::{CONFIG, Fixture, HOST, LINUX, with_compromised_registry};
 use crate::support::external_store::ExternalStore;
 use crate::support::registry::paths;
 use crate::support::{Fault, Outcome, ProviderSpec, Reply, TestBucket};
@@ -357,7 +357,7 @@ fn minio_enforces_the_policy_of_the_guide() {
     // The operator can still read and move the hidden files.
     store.put("?policy", policy.replace("203.0.113.0/24", "127.0.0.0/8").as_bytes());
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@2.0.0\" {{}}\n"));
-    mirror(&fixture, LOCATION, &[]).expect_code(0);
+    mirror(&fixture, LOCATION, &[CONFIG]).expect_code(0);
     fixture.run(["mirror", "verify", "--mirror", LOCATION]).expect_code(0);
 
     let archive = |version| paths::filename("acme/net", version, LINUX);

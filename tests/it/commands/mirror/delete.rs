@@ -2,7 +2,7 @@
 
 use super::buckets::LARGE;
 use super::modules::{app, registry_with_modules, repository};
-use crate::commands::fixture::{Fixture, LINUX};
+use crate::commands::fixture::{CONFIG, Fixture, LINUX};
 use crate::commands::module_fixture::file;
 use crate::support::archive::zip;
 use crate::support::module::call;
@@ -50,7 +50,7 @@ fn denied_provider_loses_its_files_and_stays_denied_in_every_backend() {
         assert_eq!(list()["entries"][0]["status"]["reason"], "malware");
 
         fixture.cx.write("provender.hcl", format!("allow \"{NET}\" {{}}\n"));
-        run(&fixture, &add).expect_code(0);
+        run(&fixture, &format!("{add} {CONFIG}")).expect_code(0);
         run(&fixture, &format!("mirror verify --mirror {mirror} --root . --platform {LINUX}"))
             .expect_code(0);
     }
@@ -60,8 +60,7 @@ fn denied_provider_loses_its_files_and_stays_denied_in_every_backend() {
 fn short_address_deletes_a_public_provider_and_keeps_its_digests() {
     let mut fixture = Fixture::standard();
     fixture.cx.config(&fixture.registry.host_block("registry.opentofu.org"));
-    let add = || fixture.mirror(["acme/net@1.0.0", "--tool", "tofu"]);
-    add().expect_code(0);
+    fixture.mirror(["acme/net@1.0.0", "--tool", "tofu"]).expect_code(0);
 
     let stray = "registry.opentofu.org/acme/net/terraform-provider-net_1.0.0_darwin_arm64.zip";
     let archive = fixture.registry.archive_bytes("acme/net", "1.0.0", "darwin_arm64");
@@ -73,7 +72,7 @@ fn short_address_deletes_a_public_provider_and_keeps_its_digests() {
 
     fixture.cx.write("provender.hcl", "allow \"acme/net\" {}\n");
     fixture.registry.publish(&ProviderSpec::new("acme/net").payload_size(77).version("1.0.0"));
-    add().expect_code(10);
+    fixture.mirror(["acme/net@1.0.0", "--tool", "tofu", CONFIG]).expect_code(10);
 }
 
 #[test]
@@ -101,7 +100,7 @@ fn every_kind_of_module_is_deleted_and_returns_once_it_is_allowed() {
     run(&fixture, "mirror verify --mirror mirror").expect_code(0);
 
     fixture.cx.write("provender.hcl", format!("allow \"**\" {{}}\nallow \"{NET}\" {{}}\n"));
-    fixture.mirror(["--root", "."]).expect_code(0);
+    fixture.mirror(["--root", ".", CONFIG]).expect_code(0);
     assert_eq!(package_files(&fixture).len(), count);
     run(&fixture, "mirror verify --mirror mirror").expect_code(0);
 }

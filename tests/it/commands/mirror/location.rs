@@ -1,7 +1,7 @@
 //! How commands find their mirror, and which locations they accept.
 
 use super::buckets::{fixture, mirror};
-use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::commands::fixture::{CONFIG, Fixture, HOST, LINUX};
 use crate::support::Outcome;
 
 /// Runs `mirror` in `repo/env`, without `--to`.
@@ -71,7 +71,7 @@ fn version_with_capital_letters_is_unpacked_only_while_it_is_listed() {
     assert_eq!(std::fs::read(&license).unwrap(), original);
 
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.1.0-Beta1\" {{}}\n"));
-    mirror(&fixture, "mirror", &[]).expect_code(0);
+    mirror(&fixture, "mirror", &[CONFIG]).expect_code(0);
     assert!(!dir.exists());
     fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }

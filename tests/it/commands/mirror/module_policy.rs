@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::modules::{self as mirror_modules, app, repository};
 use super::prune::{expire_requests, prune};
-use crate::commands::fixture::Fixture;
+use crate::commands::fixture::{CONFIG, Fixture};
 use crate::commands::module_fixture::file;
 use crate::support::archive::zip;
 use crate::support::module::{call, versioned_call};
@@ -57,7 +57,7 @@ fn denied_version_disappears_until_it_is_allowed() {
     fixture.cx.write("provender.hcl", DENY);
 
     // The rule applies even though the run mirrors something else.
-    let outcome = fixture.mirror([NET]).expect_code(0);
+    let outcome = fixture.mirror([NET, CONFIG]).expect_code(0);
     assert!(outcome.stdout.contains(DENIED_MESSAGE), "{outcome}");
     assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0"]);
     verify(&fixture, "mirror").expect_code(0);
@@ -71,7 +71,7 @@ fn denied_version_disappears_until_it_is_allowed() {
 
     allow(&fixture);
     fixture.registry.clear_requests();
-    fixture.mirror([NET]).expect_code(0);
+    fixture.mirror([NET, CONFIG]).expect_code(0);
     assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0", "1.0.0"]);
     assert!(!fixture.registry.request_lines().iter().any(|line| line.contains("module.zip")));
     verify(&fixture, "mirror").expect_code(0);
@@ -81,7 +81,7 @@ fn denied_version_disappears_until_it_is_allowed() {
 fn denied_version_is_remembered_before_it_is_mirrored() {
     let fixture = mirror_modules::registry_with_modules();
     fixture.cx.write("provender.hcl", DENY);
-    fixture.mirror([&app()]).expect_code(0);
+    fixture.mirror([&app(), CONFIG]).expect_code(0);
 
     fs::remove_file(fixture.cx.work_dir().join("provender.hcl")).unwrap();
     fixture.mirror([&app()]).expect_code(0);
@@ -95,7 +95,7 @@ fn copy_of_a_mirror_gets_its_denials() {
     assert_eq!(visible_versions(&fixture, "far"), ["0.9.0", "1.0.0"]);
 
     fixture.cx.write("provender.hcl", DENY);
-    fixture.mirror([NET]).expect_code(0);
+    fixture.mirror([NET, CONFIG]).expect_code(0);
     fs::remove_file(fixture.cx.work_dir().join("provender.hcl")).unwrap();
 
     let outcome = fixture.run(["mirror", "copy", "--from", "mirror", "--to", "far"]).expect_code(0);
@@ -112,7 +112,7 @@ fn mirror_of_modules_is_not_emptied_by_a_project_file() {
     fixture.cx.write("provender.hcl", "deny \"registry.example.test/*/*/*\" {}\n");
     fixture.cx.write("main.tf", "terraform {}\n");
 
-    let outcome = fixture.mirror(["--root", "."]).expect_code(1);
+    let outcome = fixture.mirror(["--root", ".", CONFIG]).expect_code(1);
     assert!(outcome.stderr.contains("correct the `deny` blocks"), "{outcome}");
     assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0", "1.0.0"]);
 }

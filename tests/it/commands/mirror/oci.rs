@@ -6,7 +6,7 @@ use std::fs;
 use serde_json::{Value, json};
 
 use super::buckets::is_read_like_a_directory;
-use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::commands::fixture::{CONFIG, Fixture, HOST, LINUX};
 use crate::commands::module_fixture::file;
 use crate::support::archive::{release_entries, zip};
 use crate::support::external_store::ExternalStore;
@@ -66,7 +66,7 @@ fn platforms(oci: &TestOciRegistry, version: &str) -> Vec<String> {
 fn denial_that_the_registry_remembers_is_named_and_fails_nothing() {
     let (fixture, oci) = fixture(["1.0.0", "1.1.0"]);
     let file = fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.1.0\" {{}}\n"));
-    mirror(&fixture, &oci.url("m"), &[]).expect_code(0);
+    mirror(&fixture, &oci.url("m"), &[CONFIG]).expect_code(0);
     fs::remove_file(file).unwrap();
 
     for options in [&[][..], &["--check"]] {
@@ -132,7 +132,7 @@ fn tofu_installs_the_allowed_version_from_docker_registry() {
     let url = format!("oci://{}/m", registry.address);
     mirror(&fixture, &url, &["--platform", &platform]).expect_code(0);
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.1.0\" {{}}\n"));
-    mirror(&fixture, &url, &["--platform", &platform]).expect_code(0);
+    mirror(&fixture, &url, &["--platform", &platform, CONFIG]).expect_code(0);
 
     let template = format!("{}/m/${{hostname}}/${{namespace}}/${{type}}", registry.address);
     fixture.cx.config(&format!(
@@ -222,11 +222,11 @@ fn denied_version_loses_its_tag_and_comes_back() {
     };
 
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.1.0\" {{}}\n"));
-    mirror(&fixture, &url, &[]);
+    mirror(&fixture, &url, &[CONFIG]);
     assert_eq!(versions(), ["1.0.0"]);
 
     fixture.cx.write("provender.hcl", format!("allow \"{HOST}/acme/net@1.1.0\" {{}}\n"));
-    mirror(&fixture, &url, &[]).expect_code(0);
+    mirror(&fixture, &url, &[CONFIG]).expect_code(0);
     assert_eq!(versions(), ["1.0.0", "1.1.0"]);
     fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
 }
@@ -448,13 +448,13 @@ fn version_is_hidden_even_if_the_registry_forbids_deleting() {
     oci.forbid_deleting();
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.1.0\" {{}}\n"));
     for _ in 0..2 {
-        mirror(&fixture, &url, &[]);
+        mirror(&fixture, &url, &[CONFIG]);
         assert_eq!(platforms(&oci, "1.1.0"), [""; 0]);
         fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
     }
 
     fixture.cx.write("provender.hcl", format!("allow \"{HOST}/acme/net@1.1.0\" {{}}\n"));
-    mirror(&fixture, &url, &[]).expect_code(0);
+    mirror(&fixture, &url, &[CONFIG]).expect_code(0);
     assert_eq!(platforms(&oci, "1.1.0"), [LINUX]);
 }
 
@@ -511,7 +511,7 @@ fn version_that_the_mirror_denies_is_not_taken_from_the_package_cache() {
     fixture.install(["--mirror", &url]).expect_code(0);
 
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.1.0\" {{}}\n"));
-    mirror(&fixture, &url, &[]);
+    mirror(&fixture, &url, &[CONFIG]);
     fs::remove_file(fixture.cx.work_dir().join("provender.hcl")).unwrap();
     fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();
 
@@ -585,11 +585,11 @@ fn latest_tag_follows_the_newest_listed_module_version() {
 
     oci.forbid_deleting();
     fixture.cx.write("provender.hcl", format!("deny \"{address}@1.1.0\" {{}}\n"));
-    fixture.cx.run(run);
+    fixture.cx.run(run.iter().chain(&[CONFIG]));
     assert_latest_is("1.0.0");
 
     fixture.cx.write("provender.hcl", format!("deny \"{address}\" {{}}\n"));
-    fixture.cx.run(run);
+    fixture.cx.run(run.iter().chain(&[CONFIG]));
     assert_eq!(oci.manifest(&repository, "latest")["layers"], json!([]));
 }
 
@@ -609,7 +609,7 @@ fn denying_a_module_version_keeps_identical_versions() {
     fixture.cx.run(run).expect_code(0);
 
     fixture.cx.write("provender.hcl", format!("deny \"{address}@1.1.0\" {{}}\n"));
-    fixture.cx.run(run);
+    fixture.cx.run(run.iter().chain(&[CONFIG]));
 
     let tags = oci.tags(&format!("m/modules/{address}"));
     assert!(tags.contains(&"1.0.0".into()) && !tags.contains(&"1.1.0".into()), "{tags:?}");

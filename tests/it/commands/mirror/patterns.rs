@@ -4,7 +4,7 @@ use std::fs;
 
 use super::modules::publish;
 use super::prune::{expire_requests, prune};
-use crate::commands::fixture::{Fixture, HOST, LINUX, module};
+use crate::commands::fixture::{CONFIG, Fixture, HOST, LINUX, module};
 use crate::commands::module_fixture::file;
 use crate::support::listing::list;
 use crate::support::{Outcome, ProviderSpec, Reply, TestServer};
@@ -236,7 +236,7 @@ fn newly_denied_matches_count_as_skipped_in_every_mode() {
     write_project(&fixture, &[r#"deny "HOST/acme/dns" {}"#, r#"deny "HOST/acme/vpc/aws" {}"#]);
 
     for (option, code) in [("--check", 11), ("--dry-run", 0), ("-j4", 0)] {
-        let outcome = run(&fixture, &format!("mirror HOST/** --to mirror {option}"));
+        let outcome = run(&fixture, &format!("mirror HOST/** --to mirror {option} {CONFIG}"));
         assert_says(&outcome.expect_code(code), "skipped 2 of 6 matches");
     }
 }

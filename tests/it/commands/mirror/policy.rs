@@ -6,7 +6,7 @@ use std::time::Duration;
 use insta::assert_snapshot;
 use serde_json::{Value, json};
 
-use crate::commands::fixture::{Fixture, LINUX};
+use crate::commands::fixture::{CONFIG, Fixture, LINUX};
 use crate::support::ProviderSpec;
 
 pub(super) const NET: &str = "registry.example.test/acme/net";
@@ -70,7 +70,7 @@ fn denied_version_disappears_for_everybody_until_it_is_allowed() {
     deny(&fixture, "1.1.0");
 
     // The rule applies even though the run mirrors another provider.
-    let outcome = fixture.mirror([DNS]).expect_code(0);
+    let outcome = fixture.mirror([DNS, CONFIG]).expect_code(0);
     assert!(outcome.stdout.starts_with(DENIED) && !outcome.stderr.contains("denied"), "{outcome}");
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);
     assert_eq!(warnings(&fixture), json!(["1.1.0 is denied: deletes buckets"]));
@@ -87,7 +87,7 @@ fn denied_version_disappears_for_everybody_until_it_is_allowed() {
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);
 
     fixture.cx.write("provender.hcl", format!("allow \"{NET}@1.1.0\" {{}}\n"));
-    let outcome = fixture.mirror([DNS]).expect_code(0);
+    let outcome = fixture.mirror([DNS, CONFIG]).expect_code(0);
     assert!(outcome.stdout.starts_with(&format!("{NET} 1.1.0 is allowed\n")), "{outcome}");
     assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
     assert_eq!(fixture.downloads("acme/net", "1.1.0"), 1);
@@ -99,7 +99,7 @@ fn denied_version_disappears_for_everybody_until_it_is_allowed() {
 fn dry_run_reports_versions_that_would_be_denied() {
     let fixture = mirrored();
     deny(&fixture, "1.1.0");
-    let document = fixture.mirror(["--dry-run", "--json", DNS]).expect_code(0).result();
+    let document = fixture.mirror(["--dry-run", "--json", DNS, CONFIG]).expect_code(0).result();
 
     let message = "denied: deletes buckets";
     let row =
@@ -121,7 +121,7 @@ fn denied_version_is_reported_once_with_all_that_need_it() {
 
     // The project file denies the version in the first run, and the mirror's catalog in the second.
     for _ in 0..2 {
-        let arguments = ["--platform", "darwin_arm64", "--root", "envs/a", "envs/b"];
+        let arguments = [CONFIG, "--platform", "darwin_arm64", "--root", "envs/a", "envs/b"];
         let outcome = fixture.mirror(arguments).expect_code(12);
         assert_eq!(outcome.stderr.matches("is denied").count(), 1, "{outcome}");
         assert!(outcome.stderr.contains("needed by `place/envs/a`, `place/envs/b`"), "{outcome}");
@@ -133,7 +133,7 @@ fn denied_version_is_reported_once_with_all_that_need_it() {
 fn lock_and_mirror_skip_versions_that_the_source_mirror_denies() {
     let fixture = mirrored();
     deny(&fixture, "1.2.0");
-    fixture.mirror([NET]).expect_code(0);
+    fixture.mirror([NET, CONFIG]).expect_code(0);
     remove_project_file(&fixture);
 
     fixture.root([("acme/net", ">= 1.0.0")]);
@@ -206,7 +206,7 @@ fn next_run_completes_an_interrupted_denial() {
     fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(10);
 
     deny(&fixture, "1.1.0");
-    fixture.mirror([DNS]).expect_code(0);
+    fixture.mirror([DNS, CONFIG]).expect_code(0);
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);
     assert_verifies(&fixture);
 }
@@ -215,7 +215,7 @@ fn next_run_completes_an_interrupted_denial() {
 fn denied_version_is_remembered_before_it_is_mirrored() {
     let fixture = Fixture::with_providers([net()]);
     deny(&fixture, "1.1.0");
-    fixture.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
+    fixture.mirror([&format!("{NET}@1.0.0"), CONFIG]).expect_code(0);
 
     remove_project_file(&fixture);
     fixture.mirror(["--all-versions", NET]).expect_code(0);
@@ -228,7 +228,7 @@ fn mirror_is_not_emptied_by_a_project_file() {
     fixture.cx.write("provender.hcl", "deny \"registry.example.test/*/*\" {}\n");
     fixture.cx.write("main.tf", "terraform {}\n");
 
-    assert_snapshot!(fixture.mirror(["--root", "."]), @"
+    assert_snapshot!(fixture.mirror(["--root", ".", CONFIG]), @"
     code: 1
     --- stdout
     1 failure
@@ -246,6 +246,43 @@ fn only_version_of_a_mirror_is_denied_once_there_is_another() {
     fixture.mirror([&format!("{NET}@1.1.0")]).expect_code(0);
 
     deny(&fixture, "1.1.0");
-    fixture.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
+    fixture.mirror([&format!("{NET}@1.0.0"), CONFIG]).expect_code(0);
     assert_visible(&fixture, &["1.0.0"]);
+}
+
+#[test]
+fn unnamed_project_file_only_selects() {
+    let fixture = Fixture::with_providers([net()]);
+    fixture.mirror([&format!("{NET}@1.1.0")]).expect_code(0);
+    let rules = format!("deny \"{NET}@>= 1.1\" {{}}\ndeprecate \"{NET}\" {{ reason = \"old\" }}\n");
+    fixture.cx.write("provender.hcl", rules);
+
+    let outcome = fixture.mirror([NET]).expect_code(0);
+
+    assert!(outcome.stderr.contains(&format!("still served: `{NET} 1.1.0`;")), "{outcome}");
+    assert_visible(&fixture, &["1.0.0", "1.1.0"]);
+    assert_eq!(warnings(&fixture), Value::Null);
+}
+
+#[test]
+fn file_with_only_rules_changes_the_mirror_once_it_is_named() {
+    let fixture = mirrored();
+    let command = "mirror --config provender.hcl --to mirror";
+    let all = &["1.0.0", "1.1.0", "1.2.0"][..];
+    let others = &["1.0.0", "1.2.0"][..];
+
+    for (action, before, after) in [("deny", all, others), ("allow", others, all)] {
+        fixture.cx.write("provender.hcl", format!("{action} \"{NET}@1.1.0\" {{}}\n"));
+
+        for outcome in [
+            fixture.mirror([]).expect_code(2),
+            fixture.mirror([NET, "--all-versions"]).expect_code(0),
+        ] {
+            assert!(outcome.stderr.contains(command), "{outcome}");
+        }
+        assert_visible(&fixture, before);
+
+        fixture.cx.run(command.split(' ').chain(["--offline"])).expect_code(0);
+        assert_visible(&fixture, after);
+    }
 }

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::policy::{
     NET, assert_verifies, assert_visible, deny, mirrored, remove_project_file, warnings,
 };
-use crate::commands::fixture::{Fixture, LINUX, change};
+use crate::commands::fixture::{CONFIG, Fixture, LINUX, change};
 use crate::support::Outcome;
 use crate::support::archive::{release_entries, zip};
 
@@ -165,7 +165,7 @@ fn root_module_keeps_the_newest_version_that_is_not_denied() {
         let fixture = mirrored();
         deny(&fixture, "1.2.0");
         if is_denied_in_mirror {
-            fixture.mirror([NET]).expect_code(0);
+            fixture.mirror([NET, CONFIG]).expect_code(0);
             remove_project_file(&fixture);
         }
         expire_requests(&fixture);

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::modules::{app, registry_with_modules};
 use super::policy::{NET, deny, mirrored, remove_project_file};
-use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::commands::fixture::{CONFIG, Fixture, HOST, LINUX};
 use crate::commands::module_fixture::file;
 use crate::support::archive::zip;
 use crate::support::module::call;
@@ -27,7 +27,7 @@ fn reasons(outcome: Outcome) -> Value {
 fn selection_passes_over_a_version_that_only_the_mirror_denies() {
     let fixture = mirrored();
     deny(&fixture, "1.2.0");
-    fixture.mirror([DNS]).expect_code(0);
+    fixture.mirror([DNS, CONFIG]).expect_code(0);
     remove_project_file(&fixture);
     fixture.root([("acme/net", ">= 1.0.0")]);
 

@@ -2,7 +2,7 @@
 
 use super::policy::{NET, deny, mirrored};
 use super::prune::{expire_requests, prune};
-use crate::commands::fixture::{Fixture, module};
+use crate::commands::fixture::{CONFIG, Fixture, module};
 use crate::support::{Outcome, tree};
 
 fn run(fixture: &Fixture, line: &str) -> Outcome {
@@ -63,7 +63,7 @@ fn check_fails_if_only_a_status_would_change() {
     assert_check_fails_until_applied(&fixture, &line);
 
     deny(&fixture, "1.2.0");
-    assert_check_fails_until_applied(&fixture, &line);
+    assert_check_fails_until_applied(&fixture, &format!("{line} {CONFIG}"));
 }
 
 #[test]

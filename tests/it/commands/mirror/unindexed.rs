@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::Value;
 
-use crate::commands::fixture::{Fixture, LINUX};
+use crate::commands::fixture::{CONFIG, Fixture, LINUX};
 use crate::commands::publish_fixture::{expect_error, run};
 use crate::support::serve::MirrorServer;
 use crate::support::{Outcome, TestBucket, archive};
@@ -205,7 +205,7 @@ fn denial_of_an_unpacked_provider_is_transferred_and_not_lifted() {
     for block in ["deny", "allow"] {
         succeed("mirror receipt receipt.json --mirror inside");
         fixture.cx.write("provender.hcl", format!("{block} \"{OWN}@1.0.0\" {{}}\n"));
-        fixture.mirror([NET]).expect_code(0);
+        fixture.mirror([NET, CONFIG]).expect_code(0);
         fixture.cx.write("provender.hcl", "");
 
         import(&fixture, &succeed(&format!("{EXPORT} --since receipt.json")));

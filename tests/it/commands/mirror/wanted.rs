@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::modules::{app, registry_with_modules};
 use super::prune::{expire_requests, prune};
-use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::commands::fixture::{CONFIG, Fixture, HOST, LINUX};
 use crate::commands::verify::mirror::problems;
 use crate::support::module::call;
 use crate::support::{Outcome, ProviderSpec, TestRegistry, TestServer, symlink};
@@ -229,7 +229,7 @@ fn hints_for_a_denied_locked_version_name_what_repairs_it() {
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@2.0.0\" {{}}\n"));
 
     let upgrade = format!("lock --root prod --upgrade {HOST}/acme/net");
-    let outcome = fixture.mirror(["-r"]).expect_code(12);
+    let outcome = fixture.mirror(["-r", CONFIG]).expect_code(12);
     assert!(outcome.stderr.contains(&upgrade), "{outcome}");
 
     let outcome = run(&fixture, "mirror verify mirror -r").expect_code(11);
@@ -246,7 +246,7 @@ fn verify_does_not_advise_fix_for_a_denied_module() {
     run(&fixture, &format!("lock -r --platform {LINUX}")).expect_code(0);
     fixture.mirror(["-r"]).expect_code(0);
     fixture.cx.write("provender.hcl", format!("deny \"{}\" {{}}\n", app()));
-    fixture.mirror(["-r"]).expect_code(12);
+    fixture.mirror(["-r", CONFIG]).expect_code(12);
 
     let outcome = run(&fixture, "mirror verify mirror -r").expect_code(11);
     assert!(!outcome.stderr.contains("--fix"), "{outcome}");
@@ -309,7 +309,7 @@ fn verify_does_not_advise_fix_if_all_matches_are_denied() {
             assert!(!outcome.stderr.contains("--fix"), "{outcome}");
             assert!(outcome.stderr.contains("`allow` block"), "{outcome}");
 
-            fixture.mirror(["-r"]).expect_code(12);
+            fixture.mirror(["-r", CONFIG]).expect_code(12);
         }
     }
 }
@@ -323,7 +323,7 @@ fn fix_adds_another_match_if_the_stored_one_is_denied() {
 
     run(&fixture, "mirror verify mirror --root prod --fix").expect_code(0);
 
-    assert_eq!(listed_versions(&fixture), ["2.0.0"]);
+    assert_eq!(listed_versions(&fixture), ["1.0.0", "2.0.0"]);
 }
 
 fn base() -> String {

@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::{Value, json};
 
-use crate::commands::fixture::{Fixture, LINUX};
+use crate::commands::fixture::{CONFIG, Fixture, LINUX};
 use crate::support::serve::MirrorServer;
 use crate::support::{Outcome, ProviderSpec, TestBucket, archive, tree};
 
@@ -67,7 +67,7 @@ fn denied_version_can_come_back() {
         [("deny", json!({ "1.0.0": {} })), ("allow", json!({ "1.0.0": {}, "1.1.0": {} }))]
     {
         fixture.cx.write("provender.hcl", format!("{permission} \"{NET}@1.1.0\" {{}}\n"));
-        fixture.mirror(["--offline", "--lock", "lock.hcl"]).expect_code(0);
+        fixture.mirror(["--offline", "--lock", "lock.hcl", CONFIG]).expect_code(0);
         assert_eq!(fixture.mirror_json("index.json")["versions"], versions);
     }
 

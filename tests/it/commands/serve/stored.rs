@@ -10,7 +10,7 @@ use serde_json::Value;
 use url::Url;
 
 use super::{NET, archive_path, large_fixture, mirror_module, mirror_to};
-use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::commands::fixture::{CONFIG, Fixture, HOST, LINUX};
 use crate::commands::module_fixture::{ModuleFixture, file};
 use crate::support::archive::zip;
 use crate::support::oci::{OciAuth, TestOciRegistry};
@@ -140,7 +140,7 @@ fn denied_versions_are_refused_with_the_reason() {
     let rules =
         rules.map(|release| format!("deny \"{release}\" {{ reason = \"deletes buckets\" }}\n"));
     fixture.cx.write("provender.hcl", rules.concat());
-    mirror_to(&fixture, "mirror", NET);
+    fixture.mirror([NET, CONFIG]).expect_code(0);
 
     let server = MirrorServer::start(&fixture.cx, "mirror");
     let module = format!("modules/{HOST}/acme/vpc/aws");
@@ -163,7 +163,7 @@ fn denied_versions_are_refused_with_the_reason() {
 
     assert_eq!(server.get(&format!("{NET}/versions")).status(), 200);
     fixture.cx.write("provender.hcl", format!("deny \"{NET}\" {{ reason = \"abandoned\" }}\n"));
-    fixture.run(["mirror", "--to", "mirror"]);
+    fixture.mirror([CONFIG]).expect_code(0);
     let head = server.get(&format!("{NET}/versions")).head;
     assert!(head.contains(" 410 2.0.0, 1.0.0 are denied: abandoned"), "{head}");
 }

@@ -204,9 +204,14 @@ impl<'a> Fixture<'a> {
         self.storage.publish(release)
     }
 
-    /// Runs `provender` at the top of the repository.
+    /// Runs `provender` at the top of the repository. Names the project file if there is one, so
+    /// that the mirror records its rules.
     fn run(&self, arguments: &str) -> Transcript {
-        self.project.checkout.provender_in(".", arguments)
+        let checkout = &self.project.checkout;
+        let has_project_file = checkout.context.work_dir().join("provender.hcl").exists();
+        let config = if has_project_file { "--config provender.hcl" } else { "" };
+
+        checkout.provender_in(".", &format!("{arguments} {config}"))
     }
 }
 

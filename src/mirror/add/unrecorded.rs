@@ -1,0 +1,111 @@
+//! Finds the `deny` and `allow` blocks that a mirror contradicts, because `mirror` records only the
+//! rules of a project file that the user has named.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use futures_util::TryStreamExt;
+
+use provender_foundation::diagnostic::{Diagnostic, Hint, UserDisplay, hint};
+use provender_packages::context::RunContext;
+use provender_packages::report::format_names;
+use provender_settings::{ReleaseRules, RuleAction};
+
+use crate::policy::find_rule;
+use crate::wanted::TargetGroup;
+use crate::{Catalog, CatalogId, CatalogSnapshot, EntryId, Mirror};
+
+/// The rules of one project file, and the names of the versions for which the mirror differs.
+struct Comparison<'a> {
+    rules: &'a ReleaseRules,
+    still_served: BTreeSet<String>,
+    still_denied: BTreeSet<String>,
+}
+
+/// Warns about the blocks in the project files of the run and its `groups` that `mirror` does not
+/// follow, and gives the command that records them.
+///
+/// Fails if the mirror cannot be read.
+pub(super) async fn warn_about_unrecorded_rules(
+    context: &RunContext<'_>,
+    groups: &[TargetGroup<'_>],
+    mirror: &Mirror,
+) -> Result<(), Diagnostic> {
+    let nested = groups.iter().flat_map(|group| group.context.project.files());
+    let mut files: BTreeMap<_, _> = nested
+        .chain(context.project.files())
+        .filter(|loaded| loaded.file.rules.blocks().next().is_some())
+        .map(|loaded| (&loaded.path, Comparison::new(&loaded.file.rules)))
+        .collect();
+    if files.is_empty() || !context.settings.project_files.is_in_checkout() {
+        return Ok(());
+    }
+
+    let mut unindexed = Box::pin(mirror.unindexed_packages()).await;
+    let mut catalogs = mirror.read_all().await?;
+    while let Some(CatalogSnapshot { catalog, .. }) = catalogs.try_next().await? {
+        for comparison in files.values_mut() {
+            comparison.add_catalog(&catalog);
+        }
+
+        // The catalog's status also counts for the unindexed packages of a version.
+        if let CatalogId::Provider(addr) = &catalog.id {
+            unindexed.retain(|package| {
+                package.id.addr != *addr
+                    || catalog.get(&EntryId::Provider(package.id.version.clone())).is_none()
+            });
+        }
+    }
+
+    for (path, mut comparison) in files {
+        for id in unindexed.iter().map(|package| &package.id) {
+            if comparison.rules.check_provider(&id.addr, &id.version).is_err() {
+                comparison.still_served.insert(format!("{} {}", id.addr, id.version));
+            }
+        }
+
+        comparison.warn(path, mirror);
+    }
+
+    Ok(())
+}
+
+/// The command that records the rules of the project file at `path`.
+pub(super) fn record_rules_hint(path: &Path, mirror: &Mirror) -> Hint {
+    hint!(
+        "to apply the file's rules to all clients of the mirror, run ",
+        ["mirror", "--config", path.user_display(), "--to", mirror.backend().location()]
+    )
+}
+
+impl<'a> Comparison<'a> {
+    fn new(rules: &'a ReleaseRules) -> Self {
+        Self { rules, still_served: BTreeSet::new(), still_denied: BTreeSet::new() }
+    }
+
+    fn add_catalog(&mut self, catalog: &Catalog) {
+        for entry in catalog.entries() {
+            let Some(rule) = find_rule(catalog, &entry.id(), self.rules) else { continue };
+
+            if rule.action == RuleAction::Deny && entry.status.is_listed() {
+                self.still_served.insert(catalog.entry_name(entry));
+            } else if rule.action == RuleAction::Allow && entry.status.is_denied() {
+                self.still_denied.insert(catalog.entry_name(entry));
+            }
+        }
+    }
+
+    fn warn(&self, path: &Path, mirror: &Mirror) {
+        let file = path.user_display();
+        let hint = record_rules_hint(path, mirror);
+
+        if !self.still_served.is_empty() {
+            let names = format_names(&self.still_served);
+            tracing::warn!("denied by `{file}`, but still served: {names}; {hint}");
+        }
+        if !self.still_denied.is_empty() {
+            let names = format_names(&self.still_denied);
+            tracing::warn!("allowed by `{file}`, but still denied by the mirror: {names}; {hint}");
+        }
+    }
+}
