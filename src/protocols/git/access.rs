@@ -205,18 +205,8 @@ impl GitClient {
         Ok(pin_addresses_config(url, &addresses))
     }
 
-    /// Fails if git cannot run, or is too old to mirror what third parties name.
-    pub async fn check_version(&self) -> Result<(), GitError> {
-        let version = self.version().await?;
-        if supports_address_pinning(&version) {
-            return Ok(());
-        }
-
-        Err(ExitCode::Local.error(format!("git 2.37 or newer is needed, found {version}")).into())
-    }
-
-    /// For example `git version 2.39.5`.
-    async fn version(&self) -> Result<String, GitError> {
+    /// For example `git version 2.39.5`. Fails if git cannot run.
+    pub async fn version(&self) -> Result<String, GitError> {
         let workspace = self.create_empty_workspace().await?;
         let version = workspace.git(CommandKind::Local, &["version"], GitInput::Nothing).await?;
 

@@ -17,7 +17,9 @@ use crate::http::access::{AccessLevel, AccessRules, SpecifiedBy, host_and_port};
 use crate::http::error::HttpError;
 use crate::http::options::{BasicCredentials, ClientOptions};
 use crate::http::origin;
-use crate::http::private_network::{PublicResolver, is_private_ip, resolve_host};
+use crate::http::private_network::{
+    PublicResolver, is_private_ip, is_public_download_url, resolve_host,
+};
 use crate::http::proxy::ProxyUrl;
 use crate::http::retry::rate_limiter::{HostRateLimiters, RateLimiter};
 use crate::http::tls::config::{LazyTlsConfigs, TlsConfigs};
@@ -227,6 +229,11 @@ impl Client {
         };
         if access != AccessLevel::PublicNetwork {
             return Ok((access, Vec::new()));
+        }
+
+        // A company's name server may not know these hosts, or may point them at its gateway.
+        if is_public_download_url(url) {
+            return Ok((AccessLevel::PrivateNetwork, Vec::new()));
         }
 
         let ips = resolve_host(url).await;

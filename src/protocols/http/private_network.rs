@@ -8,6 +8,23 @@ use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use tokio::net::lookup_host;
 use url::{Host, Url};
 
+/// The hosts on which the public registries keep their packages.
+const PUBLIC_DOWNLOAD_HOSTS: [&str; 5] = [
+    "codeload.github.com",
+    "github.com",
+    "objects.githubusercontent.com",
+    "release-assets.githubusercontent.com",
+    "releases.hashicorp.com",
+];
+
+/// Whether `url` is public at whatever address its host has here. No package author controls these
+/// names, and TLS verifies the server (promise 6).
+pub(crate) fn is_public_download_url(url: &Url) -> bool {
+    url.scheme() == "https"
+        && url.port().is_none()
+        && url.domain().is_some_and(|host| PUBLIC_DOWNLOAD_HOSTS.contains(&host))
+}
+
 /// The addresses of the host of `url`. Empty if it cannot be resolved.
 pub async fn resolve_host(url: &Url) -> Vec<IpAddr> {
     match url.host() {
@@ -184,6 +201,24 @@ mod tests {
         ] {
             let resolved = resolve_host(&url.parse().unwrap()).await;
             assert_eq!(resolved.iter().any(is_private_ip), expected, "{url}");
+        }
+    }
+
+    #[test]
+    fn public_download_urls_have_an_exact_host_https_and_its_port() {
+        for (url, expected) in [
+            ("https://releases.hashicorp.com/a.zip", true),
+            ("https://GitHub.com:443/acme/net", true),
+            ("https://github.com:8443/", false),
+            ("http://github.com/", false),
+            ("http://github.com:443/", false),
+            ("ssh://git@github.com/acme/net", false),
+            ("https://github.com./", false),
+            ("https://api.github.com/", false),
+            ("https://github.com.example.test/", false),
+            ("https://github.com@example.test/", false),
+        ] {
+            assert_eq!(is_public_download_url(&url.parse().unwrap()), expected, "{url}");
         }
     }
 

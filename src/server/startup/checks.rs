@@ -36,14 +36,14 @@ pub(super) fn warn_about_unused_options(context: &RunContext<'_>, pull: &PullThr
     }
 }
 
-/// Warns if a server that pulls through cannot write its mirror, or lacks a recent `git`.
+/// Warns if a server that pulls through cannot write its mirror, or cannot run `git`.
 pub(super) async fn check_pulling(mirror: &Mirror, git: &GitClient) {
     if let Err(error) = mirror.check_writable().await {
         let cause = with_causes(&error);
         tracing::warn!("pulls will fail until this user can write to the mirror: {cause}");
     }
 
-    if let Err(error) = git.check_version().await {
+    if let Err(error) = git.version().await {
         tracing::warn!("modules from git cannot be pulled: {}", with_causes(&error));
     }
 }

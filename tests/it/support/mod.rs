@@ -11,6 +11,7 @@
 //! | `server`, `state`, `connection` | the HTTP/1.1 server: routes, request log, faults on the wire |
 //! | `request`, `reply`, `fault`, `script` | requests, responses, injected faults, bytes to send |
 //! | `directory` | a directory served as a plain web server would |
+//! | `proxy` | a proxy whose tunnels all lead to one server |
 //! | `archive`, `signing` | provider zips with their hashes; throw-away OpenPGP keys |
 //! | `provider`, `release`, `registry` | provider specs, their signed files, the registry |
 //! | `listing` | the paged listing of a registry |
@@ -54,6 +55,7 @@ pub mod oidc;
 pub mod process;
 pub mod programs;
 pub mod provider;
+pub mod proxy;
 pub mod registry;
 pub mod release;
 pub mod reply;

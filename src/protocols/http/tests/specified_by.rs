@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::http::access::{AccessRules, DownloadPurpose, SpecifiedBy};
+use crate::http::access::{AccessLevel, AccessRules, DownloadPurpose, SpecifiedBy};
 use crate::http::client::Client;
 use crate::http::error::HttpError;
 use crate::http::get::DocumentRequest;
@@ -33,4 +33,13 @@ async fn third_party_urls_reach_private_servers_only_if_the_user_specified_them(
 
     client.access_rules().add_user_origin(&server.url("/x"));
     third_party.get(&request).await.unwrap();
+}
+
+#[tokio::test]
+async fn public_download_host_is_not_looked_up_and_gets_no_credentials() {
+    let url = "https://codeload.github.com/acme/net".parse().unwrap();
+
+    let access = client().check_access(&url, SpecifiedBy::ThirdParty).await.unwrap();
+
+    assert_eq!(access, (AccessLevel::PrivateNetwork, Vec::new()));
 }

@@ -1,14 +1,11 @@
 //! Patterns in OpenTofu's public registry, whose index is on another host.
 
-use std::io::{self, BufRead, BufReader, Write};
-use std::net::{Shutdown, TcpListener, TcpStream};
-use std::thread;
-
 use serde_json::{Value, json};
 
 use super::listings::{assert_reports, is_stored, unlisted_registry};
 use crate::commands::fixture::{Fixture, LINUX};
 use crate::support::listing::list;
+use crate::support::proxy::start_proxy;
 use crate::support::registry::paths;
 use crate::support::{Outcome, Reply, TestServer};
 
@@ -31,36 +28,6 @@ fn public_hosts() -> (Fixture, TestServer) {
     fixture.cx.env("NO_PROXY", "localhost");
     fixture.cx.env("TF_TOKEN_registry_opentofu_org", "secret-token");
     (fixture, public)
-}
-
-/// Starts a proxy whose tunnels all lead to `port`. Returns its URL.
-fn start_proxy(port: u16) -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let url = format!("http://{}", listener.local_addr().unwrap());
-
-    thread::spawn(move || {
-        for client in listener.incoming().flatten() {
-            thread::spawn(move || tunnel(client, port));
-        }
-    });
-    url
-}
-
-fn tunnel(mut client: TcpStream, port: u16) -> io::Result<()> {
-    let lines = BufReader::new(&client).lines().map_while(Result::ok);
-    lines.take_while(|line| !line.is_empty()).for_each(drop);
-
-    let server = TcpStream::connect(("127.0.0.1", port))?;
-    client.write_all(b"HTTP/1.1 200 OK\r\n\r\n")?;
-
-    let forward = |mut from: &TcpStream, mut to: &TcpStream| {
-        io::copy(&mut from, &mut to)?;
-        to.shutdown(Shutdown::Write)
-    };
-    thread::scope(|scope| {
-        scope.spawn(|| forward(&client, &server));
-        forward(&server, &client)
-    })
 }
 
 fn entry(name: &str) -> Value {

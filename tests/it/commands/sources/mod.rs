@@ -16,3 +16,5 @@ mod methods;
 mod minimum_age;
 #[cfg(unix)]
 mod modules;
+#[cfg(unix)]
+mod public_hosts;
