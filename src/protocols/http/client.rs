@@ -214,7 +214,8 @@ impl Client {
 
     /// The access level of a request for `url` if `specified_by` chose the URL. If that is only the
     /// public network, also returns the addresses of the host, as far as this machine can resolve
-    /// them. Fails if one of them is private, or if there is neither an address nor a proxy.
+    /// them. Fails if one of them is private, if the lookup times out, or if there is neither an
+    /// address nor a proxy.
     pub(crate) async fn check_access(
         &self,
         url: &Url,
@@ -236,7 +237,7 @@ impl Client {
             return Ok((AccessLevel::PrivateNetwork, Vec::new()));
         }
 
-        let ips = resolve_host(url).await;
+        let ips = self.resolve_with_timeout(url).await?;
         if ips.is_empty() && self.inner.options.proxies.for_url(url).is_none() {
             return Err(HttpError::Transport {
                 url: RedactedUrl::new(url),
@@ -252,6 +253,17 @@ impl Client {
         }
 
         Ok((access, ips))
+    }
+
+    /// Looks up the host of `url`. The lookup gets less time than its request, whose own timeout
+    /// would blame the server.
+    async fn resolve_with_timeout(&self, url: &Url) -> Result<Vec<IpAddr>, HttpError> {
+        let options = &self.inner.options;
+        let timeout = options.request_timeout.unwrap_or(options.connect_timeout) / 4 * 3;
+
+        let lookup = tokio::time::timeout(timeout, resolve_host(url)).await;
+        lookup
+            .map_err(|_| HttpError::LookupTimeout { host: host_and_port(url).unwrap_or_default() })
     }
 
     /// The client for a request to `url`, which `specified_by` chose. Every request gets its client

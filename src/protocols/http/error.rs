@@ -81,6 +81,12 @@ pub enum HttpError {
         /// The host, with the port if it is not the default.
         host: String,
     },
+    /// The name server did not say in time whether a third party's host is public.
+    #[error("the DNS lookup of `{host}` timed out")]
+    LookupTimeout {
+        /// The host, with the port if it is not the default.
+        host: String,
+    },
     /// A setting such as `AWS_ENDPOINT_URL` has an http URL.
     #[error("`{url}` is a bucket's address without TLS")]
     InsecureBucketUrl { url: RedactedUrl },
@@ -178,6 +184,10 @@ impl Classify for HttpError {
             Self::BucketRedirect { .. } => ExitCode::Remote.into(),
             Self::NoBucketCredentials => ExitCode::Authentication.into(),
             Self::PrivateNetwork { host, .. } => ExitCode::Remote.hint(allow_host_hint(host)),
+            Self::LookupTimeout { host } => ExitCode::Remote.hints([
+                "check the DNS settings; the lookup shows whether the host is public, so it is needed behind a proxy, too".to_owned(),
+                allow_host_hint(host),
+            ]),
             Self::Offline { .. } => ExitCode::NotFound.into(),
             Self::NoCertificate { .. } | Self::BadCertificate { .. } => ExitCode::Local
                 .hint("`--ca-file` and `--client-cert` need certificates in PEM format"),

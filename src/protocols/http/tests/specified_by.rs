@@ -1,6 +1,7 @@
 //! Access rules for URLs that third parties chose, when the files are published.
 
-use std::sync::Arc;
+use std::sync::{Arc, mpsc};
+use std::time::Duration;
 
 use crate::http::access::{AccessLevel, AccessRules, DownloadPurpose, SpecifiedBy};
 use crate::http::client::Client;
@@ -9,13 +10,16 @@ use crate::http::get::DocumentRequest;
 use crate::http::options::ClientOptions;
 use crate::http::tests::server::{ScriptedResponse, Server};
 
-fn client() -> Client {
+fn options() -> ClientOptions {
     let access = Arc::new(AccessRules::new(
         DownloadPurpose::Publish,
         crate::http::access::AllowedHosts::default(),
     ));
-    let options = ClientOptions { access, ..ClientOptions::default() };
-    Client::new(options).unwrap()
+    ClientOptions { access, ..ClientOptions::default() }
+}
+
+fn client() -> Client {
+    Client::new(options()).unwrap()
 }
 
 #[tokio::test]
@@ -42,4 +46,22 @@ async fn public_download_host_is_not_looked_up_and_gets_no_credentials() {
     let access = client().check_access(&url, SpecifiedBy::ThirdParty).await.unwrap();
 
     assert_eq!(access, (AccessLevel::PrivateNetwork, Vec::new()));
+}
+
+#[test]
+fn lookup_that_times_out_names_dns() {
+    let request_timeout = Some(Duration::from_millis(4));
+    let client = Client::new(ClientOptions { request_timeout, ..options() }).unwrap();
+    // The system's resolver reads this name without a query.
+    let url = "ssh://0x7f.1/".parse().unwrap();
+
+    // The lookup waits for the only blocking thread, which is busy until the test ends.
+    let mut builder = tokio::runtime::Builder::new_current_thread();
+    let runtime = builder.enable_all().max_blocking_threads(1).build().unwrap();
+    let (_sender, receiver) = mpsc::channel::<()>();
+    let _busy = runtime.spawn_blocking(move || receiver.recv());
+
+    let error = runtime.block_on(client.check_access(&url, SpecifiedBy::ThirdParty)).unwrap_err();
+
+    assert_eq!(error.to_string(), "the DNS lookup of `0x7f.1` timed out");
 }
