@@ -238,7 +238,7 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     ),
     (
         "TF_PROVIDER_DOWNLOAD_RETRY",
-        "How often to retry the download of a package. Default 3. Must be a whole number above 0.",
+        "How often to retry the download of a package, or a git fetch. Default 3. Must be a whole number above 0.",
     ),
     (
         "PROVENDER_RETRY_DELAY",

@@ -121,6 +121,7 @@ impl RunContext<'_> {
                 Some("1" | "true") => LfsPointers::Warn,
                 _ => LfsPointers::Refuse,
             },
+            retry: RetryPolicy::for_packages(&self.settings.retry),
             url_rewrites: sources.url_rewrites,
             listed_refs: self.shared.listed_refs.clone(),
             ..self.local_git()

@@ -11,6 +11,7 @@ use url::Url;
 use provender_foundation::diagnostic::ExitCode;
 use provender_foundation::process::is_terminal_shared;
 use provender_foundation::secret::{RedactedUrl, Secret};
+use provender_foundation::task::Waiting;
 
 use crate::git::client::{GitClient, UrlRewrites};
 use crate::git::command::{CommandKind, GitInput};
@@ -26,11 +27,13 @@ const MAX_REDIRECTS: usize = 5;
 /// The path that git requests to list the branches and tags of a repository.
 const INFO_REFS_PATH: &str = "/info/refs";
 
-/// The attempts to reach a repository. Another one follows a redirect, or lets git prompt.
+/// The attempts to reach a repository. Another one follows a redirect, lets git prompt, or retries
+/// after a transient failure.
 pub(crate) struct FetchAttempts<'g> {
     git: &'g GitClient,
     remote: GitRemote,
     redirects: usize,
+    retries: u32,
 }
 
 impl FetchAttempts<'_> {
@@ -39,10 +42,18 @@ impl FetchAttempts<'_> {
         &self.remote
     }
 
+    /// Whether the next attempt is the last of the retries after transient failures.
+    pub(crate) fn is_last_retry(&self) -> bool {
+        self.retries > 0 && self.retries == self.git.retry.retries
+    }
+
     /// Prepares the next attempt after `error`, or returns the error if none would help.
-    pub(crate) async fn retry(&mut self, error: GitError) -> Result<(), GitError> {
+    pub(crate) async fn retry(&mut self, mut error: GitError) -> Result<(), GitError> {
         if error.is_redirect() && self.git.publishing_client().is_some() {
-            return self.follow_redirect(error).await;
+            match self.follow_redirect(error).await {
+                Ok(()) => return Ok(()),
+                Err(failure) => error = failure,
+            }
         }
 
         match self.remote.credentials {
@@ -50,6 +61,12 @@ impl FetchAttempts<'_> {
             GitCredentials::User if error.may_need_prompt() && is_terminal_shared() => {
                 self.remote.credentials = GitCredentials::Interactive;
                 Ok(())
+            }
+            // A retry with the terminal would ask the user again.
+            GitCredentials::User | GitCredentials::Anonymous
+                if error.is_transient() && self.retries < self.git.retry.retries =>
+            {
+                self.back_off(error).await
             }
             GitCredentials::Anonymous if error.is_auth_error() => {
                 let url = self.remote.source.fetch_url();
@@ -59,6 +76,20 @@ impl FetchAttempts<'_> {
                 Err(error)
             }
         }
+    }
+
+    /// Counts a retry after the transient `error`, and waits until it is due.
+    async fn back_off(&mut self, error: GitError) -> Result<(), GitError> {
+        let Some(url) = self.remote.source.fetch_url() else { return Err(error) };
+        let policy = &self.git.retry;
+        self.retries += 1;
+
+        let host = host_and_port(&url).unwrap_or_default();
+        let _waiting =
+            Waiting::for_retry(format!("retrying {host} ({} of {})", self.retries, policy.retries));
+        let delay = policy.next_delay(&url, self.retries, &error.to_string(), None);
+        tokio::time::sleep(delay).await;
+        Ok(())
     }
 
     async fn follow_redirect(&mut self, error: GitError) -> Result<(), GitError> {
@@ -79,7 +110,8 @@ impl GitClient {
         &self,
         source: &GitSource,
     ) -> Result<FetchAttempts<'_>, GitError> {
-        Ok(FetchAttempts { git: self, remote: self.prepare_remote(source).await?, redirects: 0 })
+        let remote = self.prepare_remote(source).await?;
+        Ok(FetchAttempts { git: self, remote, redirects: 0, retries: 0 })
     }
 
     /// The HTTP client with the access rules, if the files will be published.

@@ -22,7 +22,7 @@ use crate::git::remote::{GitCredentials, GitRemote};
 use crate::git::user_config::{
     ConfigEntry, GitUserConfig, keep_url_config, parse_config_list, secrets_in_address,
 };
-use crate::http::Client;
+use crate::http::{Client, RetryPolicy};
 
 const LIST_ARGUMENTS: [&str; 3] = ["config", "--null", "--list"];
 
@@ -64,6 +64,8 @@ pub struct GitClient {
     pub temp_dir: PathBuf,
     /// How long a server may send nothing.
     pub stall_timeout: Duration,
+    /// How often to retry a fetch after a transient failure.
+    pub retry: RetryPolicy,
     /// The maximum size of a repository with its history, in bytes.
     pub max_repository_size: u64,
     pub url_rewrites: UrlRewrites,
@@ -83,6 +85,7 @@ impl Default for GitClient {
             listed_refs: ListedRefs::default(),
             temp_dir: std::env::temp_dir(),
             stall_timeout: Duration::from_secs(30),
+            retry: RetryPolicy::none(),
             // GitHub strongly recommends staying below this size.
             max_repository_size: 5 << 30,
             url_rewrites: UrlRewrites::All,

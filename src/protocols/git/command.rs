@@ -248,6 +248,9 @@ impl GitWorkspace {
 
         let listing = self.capture_output(&mut command, CommandKind::Remote, GitInput::Nothing);
         if let Err(error) = listing.await {
+            if error.is_transient() {
+                return Err(error);
+            }
             tracing::debug!("{error}");
         }
         Ok(self.trace().last_exchange().location)

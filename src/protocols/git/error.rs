@@ -14,9 +14,31 @@ use provender_foundation::diagnostic::{
 use provender_foundation::fs::DiskError;
 
 use crate::git::source_errors;
-use crate::http::host_and_port;
+use crate::http::{host_and_port, is_transient_status};
 
 const PROMPTS_DISABLED: &str = "terminal prompts disabled";
+
+/// How ssh, curl and its TLS libraries report a connection that was reset or closed early.
+const BROKEN_CONNECTION: [&str; 12] = [
+    "Connection reset",
+    "Connection was reset",
+    "Broken pipe",
+    "Empty reply from server",
+    "transfer closed with",
+    "end of response with",
+    "was not closed cleanly",
+    "Error in the pull function",
+    "Error in the push function",
+    "non-properly terminated",
+    "SSL_ERROR_SYSCALL",
+    "unexpected eof while reading",
+];
+
+/// The status of a failed request in a message of git.
+static HTTP_STATUS: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new("(?:returned error:|RPC failed; HTTP) ([3-5][0-9]{2})")
+        .expect("the pattern is valid")
+});
 
 /// Why a repository cannot be fetched, read or checked out.
 #[derive(Debug, thiserror::Error)]
@@ -139,6 +161,7 @@ impl GitError {
             && !UNREACHABLE.iter().any(|pattern| stderr.contains(pattern))
             && !self.may_need_prompt()
             && !self.is_redirect()
+            && !self.is_transient()
     }
 
     /// Whether git or ssh may succeed if they can ask the user.
@@ -155,7 +178,26 @@ impl GitError {
 
     /// Whether a git server sent a redirect that was not followed.
     pub(crate) fn is_redirect(&self) -> bool {
-        matches!(self, Self::Failed { stderr, .. } if stderr.contains("returned error: 30"))
+        matches!(self.http_status(), Some(300..400))
+    }
+
+    /// Whether a retry may succeed: after a rate limit, a server error or a broken connection.
+    pub(crate) fn is_transient(&self) -> bool {
+        let Self::Failed { stderr, .. } = self else { return false };
+        if GitErrorKind::from_stderr(stderr) != GitErrorKind::Server || self.may_need_prompt() {
+            return false;
+        }
+
+        match self.http_status() {
+            Some(status) => is_transient_status(status),
+            None => BROKEN_CONNECTION.iter().any(|pattern| stderr.contains(pattern)),
+        }
+    }
+
+    /// The status with which a web server has made git fail.
+    fn http_status(&self) -> Option<u16> {
+        let Self::Failed { stderr, .. } = self else { return None };
+        HTTP_STATUS.captures(stderr)?[1].parse().ok()
     }
 
     /// Whether a git server requires credentials.
@@ -272,6 +314,26 @@ impl GitErrorKind {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn failed(stderr: &str) -> GitError {
+        GitError::from_failure("clone".to_owned(), stderr.to_owned(), None, Path::new("."))
+    }
+
+    #[test]
+    fn rate_limits_server_errors_and_resets_are_transient() {
+        for (stderr, expected) in [
+            ("The requested URL returned error: 429", true),
+            ("error: RPC failed; HTTP 502 curl 22", true),
+            ("error: RPC failed; curl 56 Recv failure: Connection reset by peer", true),
+            ("gnutls_handshake() failed: Error in the pull function.", true),
+            ("error: RPC failed; curl 28 Operation too slow; fatal: early EOF", false),
+            ("The requested URL returned error: 403; fatal: write error: Broken pipe", false),
+            ("git@h: Permission denied (password).; Connection reset by peer", false),
+            ("fatal: Authentication failed for 'https://h/a'", false),
+        ] {
+            assert_eq!(failed(stderr).is_transient(), expected, "{stderr}");
+        }
+    }
 
     #[test]
     fn git_stderr_is_classified() {

@@ -55,6 +55,8 @@ impl GitRepository {
             let options: &[&str] = if is_shallow { &["--depth=1"] } else { &[] };
             match self.fetch(options, &[locked.id.to_string()]).await {
                 Ok(()) => return self.has_locked(locked, tip).await,
+                // A complete clone has no other way to the commit, so the caller must retry.
+                Err(error) if error.is_transient() && !is_shallow => return Err(error),
                 // A server may refuse any commit that is not the tip of a ref.
                 Err(error @ GitError::Failed { .. }) => {
                     tracing::info!("cannot fetch the locked commit by its id: {error}");

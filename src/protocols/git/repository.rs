@@ -5,6 +5,7 @@ use provender_foundation::fs;
 use provender_foundation::hash::CommitId;
 use provender_foundation::task::run_blocking;
 
+use crate::git::access::FetchAttempts;
 use crate::git::checkout_job::CheckoutJob;
 use crate::git::client::GitClient;
 use crate::git::command::{CommandKind, GitInput, GitWorkspace};
@@ -47,7 +48,7 @@ impl GitClient {
         let mut attempts = self.start_attempts(&job.source).await?;
         loop {
             let cloned = async {
-                let (mut repository, commit) = self.clone_commit(attempts.remote(), job).await?;
+                let (mut repository, commit) = self.clone_commit(&attempts, job).await?;
                 self.enable_lfs(&mut repository.workspace, &commit).await?;
                 Ok((repository, commit))
             };
@@ -60,10 +61,15 @@ impl GitClient {
 
     async fn clone_commit(
         &self,
-        remote: &GitRemote,
+        attempts: &FetchAttempts<'_>,
         job: &CheckoutJob,
     ) -> Result<(GitRepository, CommitId), GitError> {
-        if let Some(cloned) = self.clone_one_commit(remote, job).await? {
+        let remote = attempts.remote();
+
+        // A server that cannot send a shallow clone may respond with a server error each time.
+        if !attempts.is_last_retry()
+            && let Some(cloned) = self.clone_one_commit(remote, job).await?
+        {
             return Ok(cloned);
         }
 

@@ -83,7 +83,7 @@ pub use proxy::{Proxies, ProxyUrl};
 pub use request_body::RequestBody;
 pub use response::Response;
 pub use retry::policy::RetryPolicy;
-pub(crate) use retry::policy::is_permanent_status;
+pub(crate) use retry::policy::{is_permanent_status, is_transient_status};
 pub use tls::algorithms::crypto_provider;
 pub use tls::config::{read_certificates, read_private_key};
 pub use tls::trust_store::TrustStore;

@@ -8,7 +8,7 @@ use crate::commands::git_fixture::{add_submodule, mirror};
 use crate::commands::module_fixture::{ModuleFixture, file};
 use crate::support::archive::{zh, zip};
 use crate::support::repository::git;
-use crate::support::{Reply, Request, TestServer, tree};
+use crate::support::{Fault, Reply, Request, TestServer, When, tree};
 
 #[test]
 fn archive_with_another_checksum_is_not_installed() {
@@ -260,6 +260,28 @@ fn missing_ref_repository_or_archive_is_not_found() {
         let outcome = fixture.install("a", []).expect_code(12);
         assert!(outcome.stderr.contains(message), "{source}: {outcome}");
     }
+}
+
+#[test]
+fn git_fetch_is_retried_after_transient_failures_only() {
+    const REFS: &str = "/net.git/info/refs";
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
+    repository.commit([("main.tf", "")], "v1");
+    fixture.root("a", [("x", &repository.source("?ref=v1"))]);
+
+    let [refused, limited] = [403, 429].map(|status| {
+        fixture.server.fault(REFS, Fault::status(status));
+        let outcome = fixture.install("a", []).expect_code(13);
+        assert!(outcome.stderr.contains(&format!("error: {status}")), "{outcome}");
+
+        fixture.server.clear_faults();
+        fixture.requests().len()
+    });
+    assert_eq!(limited, refused + 1, "the fixture allows one retry");
+
+    fixture.server.fault_when(REFS, When::First(refused), Fault::HangUp);
+    fixture.install("a", []).expect_code(0);
 }
 
 #[test]
