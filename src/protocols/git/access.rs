@@ -68,13 +68,11 @@ impl FetchAttempts<'_> {
             {
                 self.back_off(error).await
             }
-            GitCredentials::Anonymous if error.is_auth_error() => {
-                let url = self.remote.source.fetch_url();
-                Err(url.map_or(error, |url| GitError::credentials_not_allowed(&url)))
-            }
-            GitCredentials::User | GitCredentials::Interactive | GitCredentials::Anonymous => {
-                Err(error)
-            }
+            GitCredentials::Anonymous => match self.remote.source.fetch_url() {
+                Some(url) => Err(error.for_anonymous_fetch(&url)),
+                None => Err(error),
+            },
+            GitCredentials::User | GitCredentials::Interactive => Err(error),
         }
     }
 

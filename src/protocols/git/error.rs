@@ -143,8 +143,29 @@ impl GitError {
 
     /// The error for a repository that `mirror` cannot fetch without credentials (promise 6).
     pub(crate) fn credentials_not_allowed(url: &Url) -> Self {
-        let server = host_and_port(url).unwrap_or_default() + &Organisation::url_path(url);
-        source_errors::host_not_allowed(&server).into()
+        source_errors::host_not_allowed(&host_and_organisation(url)).into()
+    }
+
+    /// This error for an anonymous fetch from `url`. If the server has refused the fetch, the hint
+    /// says how to allow the user's login.
+    pub(super) fn for_anonymous_fetch(mut self, url: &Url) -> Self {
+        // A redirect that leads to no repository usually leads to a sign-in page.
+        let has_refusing_status = matches!(self.http_status(), Some(300..=406 | 429));
+        let Self::Failed { stderr, login_hint, .. } = &mut self else { return self };
+
+        let kind = GitErrorKind::from_stderr(stderr);
+        if kind == GitErrorKind::Credentials {
+            return Self::credentials_not_allowed(url);
+        }
+
+        let hint = source_errors::login_not_sent_hint(&host_and_organisation(url));
+        let is_refused = has_refusing_status || stderr.contains("remote error: ");
+        if kind == GitErrorKind::NoRepository {
+            *login_hint = Some(format!("check the URL; {hint}"));
+        } else if kind == GitErrorKind::Server && is_refused {
+            *login_hint = Some(hint);
+        }
+        self
     }
 
     /// Whether git did not find a branch, tag or commit.
@@ -199,11 +220,11 @@ impl GitError {
         let Self::Failed { stderr, .. } = self else { return None };
         HTTP_STATUS.captures(stderr)?[1].parse().ok()
     }
+}
 
-    /// Whether a git server requires credentials.
-    pub(crate) fn is_auth_error(&self) -> bool {
-        matches!(self, Self::Failed { stderr, .. } if GitErrorKind::from_stderr(stderr) == GitErrorKind::Credentials)
-    }
+/// The value of `--allow-host` for the repository at `url`, such as `github.com/acme`.
+fn host_and_organisation(url: &Url) -> String {
+    host_and_port(url).unwrap_or_default() + &Organisation::url_path(url)
 }
 
 /// The cause of a git failure, as far as git's messages reveal it. Git always runs in English.
@@ -332,6 +353,27 @@ mod tests {
             ("fatal: Authentication failed for 'https://h/a'", false),
         ] {
             assert_eq!(failed(stderr).is_transient(), expected, "{stderr}");
+        }
+    }
+
+    #[test]
+    fn refused_anonymous_fetch_says_how_to_allow_the_login() {
+        let url = "https://h/acme/net.git".parse().unwrap();
+
+        for (stderr, expected) in [
+            ("fatal: remote error: too many anonymous downloads", true),
+            ("fatal: could not read Username for 'https://h'", true),
+            ("fatal: repository 'https://h/acme/net.git/' not found", true),
+            ("The requested URL returned error: 403", true),
+            ("error: RPC failed; HTTP 429 curl 22", true),
+            ("The requested URL returned error: 502", false),
+            ("CONNECT tunnel failed, response 403", false),
+            ("fatal: remote error: upload-pack: not our ref", false),
+        ] {
+            let hint = failed(stderr).for_anonymous_fetch(&url).classify().hints[0].to_string();
+            for part in ["login was not sent", "`--allow-host h/acme`"] {
+                assert_eq!(hint.contains(part), expected, "{stderr}: {hint}");
+            }
         }
     }
 

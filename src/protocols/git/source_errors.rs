@@ -57,5 +57,10 @@ pub fn host_not_allowed(server: &str) -> Diagnostic {
     let error = format!(
         "`{server}` requires credentials, but only a registry, server or downloaded module names it"
     );
-    ExitCode::Authentication.error(error).hint(allow_host_hint(server))
+    ExitCode::Authentication.error(error).hint(login_not_sent_hint(server))
+}
+
+/// The hint for a `server` that has refused a request without the user's credentials.
+pub(super) fn login_not_sent_hint(server: &str) -> String {
+    format!("your login was not sent to this server; {}", allow_host_hint(server))
 }
