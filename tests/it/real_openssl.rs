@@ -10,9 +10,6 @@ use tempfile::TempDir;
 
 use crate::support::programs;
 
-/// The options with which `openssl req` signs by RSA-PSS.
-const PSS_OPTIONS: &str = "-sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:digest";
-
 /// An authority, and a certificate that it has issued for 127.0.0.1.
 struct Fixture {
     program: PathBuf,
@@ -111,15 +108,16 @@ impl Drop for Server {
 
 #[tokio::test]
 async fn ecdsa_accepts_only_valid_signatures() {
-    for (curve, hash) in [
-        ("P-256", "SHA512"),
-        ("P-384", "SHA512"),
-        ("P-521", "SHA256"),
-        ("P-521", "SHA384"),
-        ("P-521", "SHA512"),
+    // With TLS 1.2, OpenSSL uses a P-521 key only if the client offers that curve for key exchange.
+    for (curve, hash, options) in [
+        ("P-256", "SHA512", "-tls1_2 -sigalgs ECDSA+SHA512"),
+        ("P-384", "SHA512", "-tls1_2 -sigalgs ECDSA+SHA512"),
+        ("P-521", "SHA256", "-tls1_3"),
+        ("P-521", "SHA384", "-tls1_3"),
+        ("P-521", "SHA512", "-tls1_3"),
     ] {
         let Some(fixture) = Fixture::ecdsa(curve, hash) else { return };
-        fixture.assert_accepted(&format!("-tls1_2 -sigalgs ECDSA+{hash}")).await;
+        fixture.assert_accepted(options).await;
 
         fixture.corrupt_signature();
         fixture.assert_bad_signature().await;
@@ -127,38 +125,7 @@ async fn ecdsa_accepts_only_valid_signatures() {
 }
 
 #[tokio::test]
-async fn rsa_accepts_only_valid_signatures() {
-    for (bits, scheme, hash) in [
-        (1024, "RSA", "SHA256"),
-        (1024, "RSA", "SHA384"),
-        (1024, "RSA", "SHA512"),
-        (1024, "RSA-PSS", "SHA256"),
-        (1024, "RSA-PSS", "SHA384"),
-        // This hash and its salt do not fit in 1024 bits.
-        (1536, "RSA-PSS", "SHA512"),
-        // The adapter passes these on to `ring`.
-        (2048, "RSA", "SHA256"),
-        (2048, "RSA-PSS", "SHA256"),
-    ] {
-        let padding = if scheme == "RSA-PSS" { PSS_OPTIONS } else { "" };
-        let signature = format!("-{hash} {padding}");
-        let Some(fixture) = Fixture::new(&format!("rsa:{bits}"), &signature) else { return };
-        fixture.assert_accepted(&format!("-tls1_2 -sigalgs {scheme}+{hash}")).await;
-
-        fixture.corrupt_signature();
-        fixture.assert_bad_signature().await;
-    }
-}
-
-#[tokio::test]
-async fn rsa_key_below_1024_bits_is_refused() {
-    let Some(fixture) = Fixture::new("rsa:1016", "-SHA256") else { return };
+async fn rsa_key_below_2048_bits_is_refused() {
+    let Some(fixture) = Fixture::new("rsa:1024", "-SHA256") else { return };
     fixture.assert_bad_signature().await;
-}
-
-#[tokio::test]
-async fn p521_key_exchange_works_with_both_tls_versions() {
-    let Some(fixture) = Fixture::ecdsa("P-521", "SHA512") else { return };
-    fixture.assert_accepted("-tls1_2 -groups P-521").await;
-    fixture.assert_accepted("-tls1_3 -groups P-521").await;
 }

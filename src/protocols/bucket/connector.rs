@@ -289,6 +289,8 @@ fn store_error_kind(error: &HttpError) -> HttpErrorKind {
         ) => HttpErrorKind::Request,
         Some(
             TransportErrorKind::UnknownIssuer
+            | TransportErrorKind::CaUsedAsServer
+            | TransportErrorKind::BadSignature
             | TransportErrorKind::Certificate
             | TransportErrorKind::UnsupportedCertificate
             | TransportErrorKind::ClientCertificateRequired,

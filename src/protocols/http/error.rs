@@ -236,6 +236,12 @@ fn direct_hint(kind: TransportErrorKind) -> Option<&'static str> {
         TransportErrorKind::UnknownIssuer => Some(
             "to trust a self-signed certificate or a private authority, set `SSL_CERT_FILE` as for the tools, or pass `--ca-file PEM`",
         ),
+        TransportErrorKind::CaUsedAsServer => Some(
+            "trust the server's certificate itself with `SSL_CERT_FILE` or `--ca-file PEM`, or have it issued with `CA:FALSE`",
+        ),
+        TransportErrorKind::BadSignature => Some(
+            "RSA keys need at least 2048 bits; if a private authority has a new key, trust its new certificate with `SSL_CERT_FILE` or `--ca-file PEM`",
+        ),
         TransportErrorKind::TimedOut => {
             Some("to allow more time, set `TF_REGISTRY_CLIENT_TIMEOUT=SECONDS`")
         }

@@ -21,6 +21,10 @@ pub(crate) enum TransportErrorKind {
     ProxyRefused(u16),
     /// The server's certificate was not issued by a trusted authority.
     UnknownIssuer,
+    /// The server's certificate has `CA:TRUE`, and is not trusted itself.
+    CaUsedAsServer,
+    /// The signature of a certificate or of the handshake is wrong, or its RSA key is too short.
+    BadSignature,
     /// The server's certificate has another problem: expired, wrong host name, ...
     Certificate,
     /// The server's certificate has an unsupported form, such as X.509 version 1.
@@ -48,6 +52,8 @@ impl TransportErrorKind {
             self,
             Self::ProxyRefused(400..=407)
                 | Self::UnknownIssuer
+                | Self::CaUsedAsServer
+                | Self::BadSignature
                 | Self::Certificate
                 | Self::UnsupportedCertificate
                 | Self::ClientCertificateRequired
@@ -64,7 +70,10 @@ impl TransportErrorKind {
             Self::UnknownIssuer => {
                 "the server's certificate was issued by an authority that is not trusted"
             }
-            Self::Certificate => "the server's certificate is not valid",
+            Self::CaUsedAsServer => {
+                "the server's certificate has `CA:TRUE`, and is not trusted itself"
+            }
+            Self::Certificate | Self::BadSignature => "the server's certificate is not valid",
             Self::UnsupportedCertificate => "the server's certificate has an unsupported form",
             Self::ClientCertificateRequired => "the server requires a client certificate",
             Self::Tls => "the TLS handshake failed",
@@ -262,16 +271,17 @@ fn classify_tls(error: &rustls::Error) -> TransportErrorKind {
         return TransportErrorKind::Tls;
     };
     // The verifier uses `Other` for errors that have no name in the protocol.
-    if matches!(reason, rustls::CertificateError::Other(_)) {
-        return TransportErrorKind::UnsupportedCertificate;
+    if let rustls::CertificateError::Other(other) = reason {
+        return match other.0.downcast_ref::<webpki::Error>() {
+            Some(webpki::Error::CaUsedAsEndEntity) => TransportErrorKind::CaUsedAsServer,
+            Some(_) | None => TransportErrorKind::UnsupportedCertificate,
+        };
     }
 
-    // If a private authority was replaced by one with the same name, the signature is invalid.
-    if matches!(
-        reason,
-        rustls::CertificateError::UnknownIssuer | rustls::CertificateError::BadSignature
-    ) {
+    if *reason == rustls::CertificateError::UnknownIssuer {
         TransportErrorKind::UnknownIssuer
+    } else if *reason == rustls::CertificateError::BadSignature {
+        TransportErrorKind::BadSignature
     } else {
         TransportErrorKind::Certificate
     }
@@ -323,14 +333,16 @@ mod tests {
     fn tls_errors_are_classified() {
         use rustls::{CertificateError, Error, OtherError};
 
-        let webpki_error = || io::Error::other("UnsupportedCertVersion");
+        let other =
+            |error: webpki::Error| CertificateError::Other(OtherError(std::sync::Arc::new(error)));
 
         for (error, kind) in [
             (CertificateError::UnknownIssuer, TransportErrorKind::UnknownIssuer),
             (CertificateError::Expired, TransportErrorKind::Certificate),
             (CertificateError::NotValidForName, TransportErrorKind::Certificate),
+            (other(webpki::Error::CaUsedAsEndEntity), TransportErrorKind::CaUsedAsServer),
             (
-                CertificateError::Other(OtherError(std::sync::Arc::new(webpki_error()))),
+                other(webpki::Error::UnsupportedCertVersion),
                 TransportErrorKind::UnsupportedCertificate,
             ),
         ] {

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use rustls::server::WebPkiClientVerifier;
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{RootCertStore, ServerConfig};
 use rustls_pki_types::PrivateKeyDer;
 use tempfile::TempDir;
@@ -149,24 +150,27 @@ async fn client_certificate_is_sent_only_to_user_specified_servers() {
 }
 
 #[tokio::test]
-async fn server_that_only_offers_p521_for_the_key_exchange_is_reached() {
-    let generated = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
-    let key = PrivateKeyDer::try_from(generated.signing_key.serialize_der()).unwrap();
-    let mut provider = crate::http::tls::algorithms::crypto_provider();
-    provider.kx_groups.retain(|group| group.name() == rustls::NamedGroup::secp521r1);
-    let config = ServerConfig::builder_with_provider(Arc::new(provider))
-        .with_safe_default_protocol_versions()
-        .unwrap()
-        .with_no_client_auth()
-        .with_single_cert(vec![generated.cert.der().clone()], key)
-        .unwrap();
-    let acceptor = TlsAcceptor::from(Arc::new(config));
-
-    let server =
-        Server::start_tls(acceptor, |_, _| ScriptedResponse::complete(200, &[], "ok")).await;
+async fn trusted_certificate_without_its_key_is_refused() {
+    let trusted = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap().cert;
     let ca = tempfile::NamedTempFile::new().unwrap();
-    std::fs::write(&ca, generated.cert.pem()).unwrap();
+    std::fs::write(&ca, trusted.pem()).unwrap();
 
-    let request = DocumentRequest::new(server.url("/"), 10);
-    assert_eq!(client_trusting(ca.path().to_owned()).get(&request).await.unwrap().body, b"ok");
+    for version in rustls::ALL_VERSIONS {
+        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let key = PrivateKeyDer::try_from(rcgen::KeyPair::generate().unwrap().serialize_der());
+        let key = provider.key_provider.load_private_key(key.unwrap()).unwrap();
+        let impostor = CertifiedKey::new(vec![trusted.der().clone()], key);
+        let config = ServerConfig::builder_with_provider(provider)
+            .with_protocol_versions(&[*version])
+            .unwrap()
+            .with_no_client_auth()
+            .with_cert_resolver(Arc::new(SingleCertAndKey::from(impostor)));
+        let acceptor = TlsAcceptor::from(Arc::new(config));
+        let server =
+            Server::start_tls(acceptor, |_, _| ScriptedResponse::complete(200, &[], "ok")).await;
+
+        let request = DocumentRequest::new(server.url("/"), 10);
+        let error = client_trusting(ca.path().to_owned()).get(&request).await.unwrap_err();
+        assert_eq!(error.transport_kind(), Some(TransportErrorKind::BadSignature));
+    }
 }

@@ -1,35 +1,23 @@
-//! The TLS algorithms: everything in `ring`, plus the keys that Go accepts and `ring` does not.
+//! The TLS algorithms: everything in `ring`, plus the ECDSA signatures that it cannot verify.
 //!
-//! These are P-521, SHA-512 with the other curves, and RSA keys below 2048 bits.
+//! These are P-521, which proxies that inspect TLS use, and SHA-512 with the other curves.
 
 use p521::ecdsa::signature::hazmat::PrehashVerifier;
-use p521::elliptic_curve::sec1::ToEncodedPoint;
-use rsa::pkcs1::der::Decode;
-use rsa::pkcs8::AssociatedOid;
-use rsa::traits::PublicKeyParts;
-use rsa::{BigUint, Pkcs1v15Sign, Pss, RsaPublicKey};
-use rustls::crypto::{
-    ActiveKeyExchange, CryptoProvider, SharedSecret, SupportedKxGroup, WebPkiSupportedAlgorithms,
-};
-use rustls::{NamedGroup, PeerMisbehaved, SignatureScheme};
+use rustls::SignatureScheme;
+use rustls::crypto::{CryptoProvider, WebPkiSupportedAlgorithms};
 use rustls_pki_types::{
     AlgorithmIdentifier, InvalidSignature, SignatureVerificationAlgorithm, alg_id,
 };
-use sha2_0_10::digest::DynDigest;
-use sha2_0_10::{Digest, Sha256, Sha384, Sha512};
+use sha2::{Digest, Sha256, Sha384, Sha512};
 use webpki::ring;
 
 /// The length of a number on P-521, in bytes.
 const P521_LEN: usize = 66;
 
-/// The lengths in bits of the RSA keys that only Go accepts.
-const SHORT_RSA: std::ops::Range<usize> = 1024..2048;
-
-/// The algorithms of `ring`, plus those that the tools also accept, such as P-521.
+/// The algorithms of `ring`, plus the verification of more ECDSA signatures.
 pub fn crypto_provider() -> CryptoProvider {
     let mut provider = rustls::crypto::ring::default_provider();
     provider.signature_verification_algorithms = ALGORITHMS;
-    provider.kx_groups.push(&P521Group);
     provider
 }
 
@@ -45,12 +33,12 @@ static ALGORITHMS: WebPkiSupportedAlgorithms = WebPkiSupportedAlgorithms {
         &P521_SHA384,
         &P521_SHA512,
         ring::ED25519,
-        &PSS_SHA256,
-        &PSS_SHA384,
-        &PSS_SHA512,
-        &PKCS1_SHA256,
-        &PKCS1_SHA384,
-        &PKCS1_SHA512,
+        ring::RSA_PSS_2048_8192_SHA256_LEGACY_KEY,
+        ring::RSA_PSS_2048_8192_SHA384_LEGACY_KEY,
+        ring::RSA_PSS_2048_8192_SHA512_LEGACY_KEY,
+        ring::RSA_PKCS1_2048_8192_SHA256,
+        ring::RSA_PKCS1_2048_8192_SHA384,
+        ring::RSA_PKCS1_2048_8192_SHA512,
         ring::RSA_PKCS1_2048_8192_SHA256_ABSENT_PARAMS,
         ring::RSA_PKCS1_2048_8192_SHA384_ABSENT_PARAMS,
         ring::RSA_PKCS1_2048_8192_SHA512_ABSENT_PARAMS,
@@ -67,12 +55,12 @@ static ALGORITHMS: WebPkiSupportedAlgorithms = WebPkiSupportedAlgorithms {
         ),
         (SignatureScheme::ECDSA_NISTP521_SHA512, &[&P521_SHA512, &P384_SHA512, &P256_SHA512]),
         (SignatureScheme::ED25519, &[ring::ED25519]),
-        (SignatureScheme::RSA_PSS_SHA256, &[&PSS_SHA256]),
-        (SignatureScheme::RSA_PSS_SHA384, &[&PSS_SHA384]),
-        (SignatureScheme::RSA_PSS_SHA512, &[&PSS_SHA512]),
-        (SignatureScheme::RSA_PKCS1_SHA256, &[&PKCS1_SHA256]),
-        (SignatureScheme::RSA_PKCS1_SHA384, &[&PKCS1_SHA384]),
-        (SignatureScheme::RSA_PKCS1_SHA512, &[&PKCS1_SHA512]),
+        (SignatureScheme::RSA_PSS_SHA256, &[ring::RSA_PSS_2048_8192_SHA256_LEGACY_KEY]),
+        (SignatureScheme::RSA_PSS_SHA384, &[ring::RSA_PSS_2048_8192_SHA384_LEGACY_KEY]),
+        (SignatureScheme::RSA_PSS_SHA512, &[ring::RSA_PSS_2048_8192_SHA512_LEGACY_KEY]),
+        (SignatureScheme::RSA_PKCS1_SHA256, &[ring::RSA_PKCS1_2048_8192_SHA256]),
+        (SignatureScheme::RSA_PKCS1_SHA384, &[ring::RSA_PKCS1_2048_8192_SHA384]),
+        (SignatureScheme::RSA_PKCS1_SHA512, &[ring::RSA_PKCS1_2048_8192_SHA512]),
     ],
 };
 
@@ -87,28 +75,15 @@ static P521_SHA384: Ecdsa =
 static P521_SHA512: Ecdsa =
     Ecdsa { curve: alg_id::ECDSA_P521, hash: alg_id::ECDSA_SHA512, verify: p521_with::<Sha512> };
 
-static PSS_SHA256: Rsa =
-    Rsa { ring: ring::RSA_PSS_2048_8192_SHA256_LEGACY_KEY, verify_short: pss::<Sha256> };
-static PSS_SHA384: Rsa =
-    Rsa { ring: ring::RSA_PSS_2048_8192_SHA384_LEGACY_KEY, verify_short: pss::<Sha384> };
-static PSS_SHA512: Rsa =
-    Rsa { ring: ring::RSA_PSS_2048_8192_SHA512_LEGACY_KEY, verify_short: pss::<Sha512> };
-static PKCS1_SHA256: Rsa =
-    Rsa { ring: ring::RSA_PKCS1_2048_8192_SHA256, verify_short: pkcs1::<Sha256> };
-static PKCS1_SHA384: Rsa =
-    Rsa { ring: ring::RSA_PKCS1_2048_8192_SHA384, verify_short: pkcs1::<Sha384> };
-static PKCS1_SHA512: Rsa =
-    Rsa { ring: ring::RSA_PKCS1_2048_8192_SHA512, verify_short: pkcs1::<Sha512> };
-
 /// Verifies a signature, given the key, the message and the signature.
-type Verify<Key, Error> = fn(&Key, &[u8], &[u8]) -> Result<(), Error>;
+type Verify = fn(&[u8], &[u8], &[u8]) -> Result<(), p521::ecdsa::Error>;
 
 /// ECDSA with a combination of curve and hash that `ring` lacks.
 #[derive(Debug)]
 struct Ecdsa {
     curve: AlgorithmIdentifier,
     hash: AlgorithmIdentifier,
-    verify: Verify<[u8], p521::ecdsa::Error>,
+    verify: Verify,
 }
 
 impl SignatureVerificationAlgorithm for Ecdsa {
@@ -156,110 +131,11 @@ fn p521_with<D: Digest>(
     p521::ecdsa::VerifyingKey::from_sec1_bytes(key)?.verify_prehash(&padded, &signature)
 }
 
-/// An RSA algorithm of `ring`, extended to short keys.
-#[derive(Debug)]
-struct Rsa {
-    ring: &'static dyn SignatureVerificationAlgorithm,
-    /// Used instead of `ring` for keys with a length in [`SHORT_RSA`].
-    verify_short: Verify<RsaPublicKey, rsa::Error>,
-}
-
-impl SignatureVerificationAlgorithm for Rsa {
-    fn verify_signature(
-        &self,
-        key: &[u8],
-        message: &[u8],
-        signature: &[u8],
-    ) -> Result<(), InvalidSignature> {
-        match short_rsa_key(key) {
-            Some(key) => {
-                (self.verify_short)(&key, message, signature).map_err(|_| InvalidSignature)
-            }
-            None => self.ring.verify_signature(key, message, signature),
-        }
-    }
-
-    fn public_key_alg_id(&self) -> AlgorithmIdentifier {
-        self.ring.public_key_alg_id()
-    }
-
-    fn signature_alg_id(&self) -> AlgorithmIdentifier {
-        self.ring.signature_alg_id()
-    }
-}
-
-fn short_rsa_key(der: &[u8]) -> Option<RsaPublicKey> {
-    let key = rsa::pkcs1::RsaPublicKey::from_der(der).ok()?;
-    let modulus = BigUint::from_bytes_be(key.modulus.as_bytes());
-    let exponent = BigUint::from_bytes_be(key.public_exponent.as_bytes());
-
-    RsaPublicKey::new(modulus, exponent).ok().filter(|key| SHORT_RSA.contains(&key.n().bits()))
-}
-
-fn pss<D: Digest + DynDigest + Send + Sync + 'static>(
-    key: &RsaPublicKey,
-    message: &[u8],
-    signature: &[u8],
-) -> rsa::Result<()> {
-    key.verify(Pss::new::<D>(), &D::digest(message), signature)
-}
-
-fn pkcs1<D: Digest + AssociatedOid>(
-    key: &RsaPublicKey,
-    message: &[u8],
-    signature: &[u8],
-) -> rsa::Result<()> {
-    key.verify(Pkcs1v15Sign::new::<D>(), &D::digest(message), signature)
-}
-
-/// Key exchange on P-521. With TLS 1.2, a server may only use a certificate on a curve that the
-/// client offers here.
-#[derive(Debug)]
-struct P521Group;
-
-struct P521Exchange {
-    secret: p521::SecretKey,
-    public: p521::EncodedPoint,
-}
-
-impl SupportedKxGroup for P521Group {
-    fn start(&self) -> Result<Box<dyn ActiveKeyExchange>, rustls::Error> {
-        let mut bytes = [0; P521_LEN];
-        rustls::crypto::ring::default_provider().secure_random.fill(&mut bytes)?;
-        // Leaves 521 bits. The chance that they are not a valid key is below 2^-260.
-        bytes[0] &= 1;
-
-        let secret = p521::SecretKey::from_slice(&bytes);
-        let secret = secret.map_err(|_| rustls::Error::FailedToGetRandomBytes)?;
-        let public = secret.public_key().to_encoded_point(false);
-        Ok(Box::new(P521Exchange { secret, public }))
-    }
-
-    fn name(&self) -> NamedGroup {
-        NamedGroup::secp521r1
-    }
-}
-
-impl ActiveKeyExchange for P521Exchange {
-    fn complete(self: Box<Self>, peer: &[u8]) -> Result<SharedSecret, rustls::Error> {
-        let peer = p521::PublicKey::from_sec1_bytes(peer);
-        let peer = peer.map_err(|_| PeerMisbehaved::InvalidKeyShare)?;
-        let shared = p521::ecdh::diffie_hellman(self.secret.to_nonzero_scalar(), peer.as_affine());
-        Ok(SharedSecret::from(&shared.raw_secret_bytes()[..]))
-    }
-
-    fn pub_key(&self) -> &[u8] {
-        self.public.as_bytes()
-    }
-
-    fn group(&self) -> NamedGroup {
-        NamedGroup::secp521r1
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use super::{ALGORITHMS, P521Group, PeerMisbehaved, SupportedKxGroup, ToEncodedPoint};
+    use p521::elliptic_curve::sec1::ToEncodedPoint;
+
+    use super::ALGORITHMS;
 
     #[test]
     fn malformed_keys_and_signatures_are_refused() {
@@ -268,9 +144,7 @@ mod tests {
             p384::AffinePoint::GENERATOR.to_encoded_point(false).as_bytes().to_vec(),
             p521::AffinePoint::GENERATOR.to_encoded_point(false).as_bytes().to_vec(),
         ];
-        // A modulus of 1024 bits and the exponent 3, in DER.
-        let rsa_key = [vec![0x30, 0x81, 135, 2, 0x81, 129, 0], vec![0xff; 128], vec![2, 1, 3]];
-        let other_keys = [rsa_key.concat(), vec![], vec![0], vec![4; 133]];
+        let other_keys = [vec![], vec![0], vec![4; 133]];
 
         // The last two are the ECDSA signatures (0, 0) and (1, 1).
         let signatures: [&[u8]; 5] = [
@@ -288,20 +162,6 @@ mod tests {
                     assert!(result.is_err(), "{algorithm:?} {key:?} {signature:?}");
                 }
             }
-        }
-    }
-
-    #[test]
-    fn invalid_key_shares_are_refused() {
-        let valid = p521::AffinePoint::GENERATOR.to_encoded_point(false).as_bytes().to_vec();
-        let truncated = valid[..100].to_vec();
-        let infinity = vec![0];
-        let mut off_curve = valid;
-        off_curve[100] ^= 1;
-
-        for share in [vec![], truncated, infinity, off_curve] {
-            let error = P521Group.start().unwrap().complete(&share).err();
-            assert_eq!(error, Some(PeerMisbehaved::InvalidKeyShare.into()));
         }
     }
 }

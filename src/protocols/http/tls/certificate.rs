@@ -1,9 +1,10 @@
-//! The parts of a certificate that say whether it may issue others (RFC 5280, 4.1 and 4.2.1).
+//! Reads the dates of a trusted certificate, and whether it may issue others (RFC 5280, 4.1, 4.2.1).
 //!
-//! `webpki` parses them too, but does not expose them, and ignores them in a root.
+//! `webpki` parses these fields too, but does not expose them, and ignores them in a root.
 
-use der::asn1::{AnyRef, BitStringRef, ObjectIdentifier};
+use der::asn1::{AnyRef, BitStringRef, GeneralizedTime, ObjectIdentifier, UtcTime};
 use der::{Decode, Reader, SliceReader, Tag, TagNumber, Tagged};
+use rustls_pki_types::UnixTime;
 
 const VERSION: Tag = Tag::ContextSpecific { constructed: true, number: TagNumber::N0 };
 const EXTENSIONS: Tag = Tag::ContextSpecific { constructed: true, number: TagNumber::N3 };
@@ -16,10 +17,10 @@ const KEY_CERT_SIGN: usize = 5;
 
 /// A certificate in DER.
 pub(crate) struct Certificate<'a> {
-    der: &'a [u8],
+    validity: AnyRef<'a>,
     is_version_1: bool,
-    /// The index in `der` of the byte that says `CA:TRUE`.
-    ca_flag: Option<usize>,
+    /// Whether the basic constraints say `CA:TRUE`.
+    has_ca_flag: bool,
     /// Whether the key usage includes `keyCertSign`. True if the extension is absent.
     has_signing_usage: bool,
 }
@@ -35,7 +36,13 @@ impl<'a> Certificate<'a> {
         };
 
         let is_version_1 = fields.iter().all(|field| field.tag() != VERSION);
-        let mut certificate = Self { der, is_version_1, ca_flag: None, has_signing_usage: true };
+        let [_serial, _algorithm, _issuer, validity, ..] = fields[usize::from(!is_version_1)..]
+        else {
+            return Err(Tag::Sequence.length_error());
+        };
+
+        let mut certificate =
+            Self { validity, is_version_1, has_ca_flag: false, has_signing_usage: true };
         for extension in extensions {
             let [id, .., value] = extension[..] else {
                 return Err(Tag::Sequence.length_error());
@@ -46,13 +53,12 @@ impl<'a> Certificate<'a> {
         Ok(certificate)
     }
 
-    fn read_extension(&mut self, id: &[u8], value: &'a [u8]) -> der::Result<()> {
+    fn read_extension(&mut self, id: &[u8], value: &[u8]) -> der::Result<()> {
         if id == BASIC_CONSTRAINTS.as_bytes() {
             if let Some(flag) = Vec::<AnyRef<'_>>::from_der(value)?.first()
                 && flag.tag() == Tag::Boolean
-                && flag.decode_as::<bool>()?
             {
-                self.ca_flag = Some(flag.value().as_ptr().addr() - self.der.as_ptr().addr());
+                self.has_ca_flag = flag.decode_as::<bool>()?;
             }
         } else if id == KEY_USAGE.as_bytes() {
             let mut usages = BitStringRef::from_der(value)?.bits();
@@ -65,15 +71,23 @@ impl<'a> Certificate<'a> {
     /// Whether this certificate may issue others. As in Go, a version 1 certificate may, because
     /// that version has no extensions.
     pub(crate) fn is_ca(&self) -> bool {
-        (self.is_version_1 || self.ca_flag.is_some()) && self.has_signing_usage
+        (self.is_version_1 || self.has_ca_flag) && self.has_signing_usage
     }
 
-    /// A copy with `CA:FALSE` instead of `CA:TRUE`. `webpki` has no option to ignore this flag.
-    pub(crate) fn without_ca_flag(&self) -> Vec<u8> {
-        let mut edited = self.der.to_vec();
-        if let Some(flag) = self.ca_flag {
-            edited[flag] = 0;
-        }
-        edited
+    /// The times `notBefore` and `notAfter`. The certificate is valid at both.
+    pub(crate) fn validity(&self) -> der::Result<(UnixTime, UnixTime)> {
+        let mut reader = SliceReader::new(self.validity.value())?;
+        let not_before = parse_time(reader.decode()?)?;
+        let not_after = parse_time(reader.decode()?)?;
+        Ok((not_before, not_after))
     }
+}
+
+fn parse_time(time: AnyRef<'_>) -> der::Result<UnixTime> {
+    let since_epoch = if time.tag() == Tag::UtcTime {
+        time.decode_as::<UtcTime>()?.to_unix_duration()
+    } else {
+        time.decode_as::<GeneralizedTime>()?.to_unix_duration()
+    };
+    Ok(UnixTime::since_unix_epoch(since_epoch))
 }

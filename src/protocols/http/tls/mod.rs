@@ -1,4 +1,4 @@
-//! TLS that accepts the same servers as the tools do.
+//! TLS by `rustls`, with the two additions that `SECURITY.md` names.
 //!
 //! `config` combines the `algorithms`, the `trust_store` and the `verifier` for a client.
 

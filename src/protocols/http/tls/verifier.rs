@@ -1,8 +1,8 @@
-//! Verifies the certificate of a server as Go does.
+//! Verifies the certificate of a server with `rustls`.
 //!
-//! Go accepts two things that `webpki` refuses: a server certificate with `CA:TRUE`, which is what
-//! `openssl req -x509` makes, and one that is in the trust store itself, without its issuer. Name,
-//! validity and key usage are checked in both cases.
+//! There is one addition: a certificate that is byte for byte a trusted one needs no issuer, and is
+//! accepted for its names and dates. That covers `openssl req -x509`, whose `CA:TRUE` is otherwise
+//! refused. The signature of the handshake is always verified, so the server needs the private key.
 //!
 //! On macOS and Windows, these rules apply to the certificates that the user has added. The system
 //! verifies all others.
@@ -15,10 +15,7 @@ use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_na
 use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
 use rustls::server::ParsedCertificate;
 use rustls::{CertificateError, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
-use rustls_pki_types::{
-    AlgorithmIdentifier, CertificateDer, InvalidSignature, ServerName,
-    SignatureVerificationAlgorithm, UnixTime,
-};
+use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 
 use crate::http::tls::certificate::Certificate;
 
@@ -64,30 +61,8 @@ impl CertificateVerifier {
         self.trusted.len()
     }
 
-    fn verify_chain(
-        &self,
-        leaf: &[u8],
-        intermediates: &[CertificateDer<'_>],
-        now: UnixTime,
-    ) -> Result<(), Error> {
-        let parsed = Certificate::parse(leaf).map_err(|_| CertificateError::BadEncoding)?;
-        let edited = CertificateDer::from(parsed.without_ca_flag());
-
-        let adapt = |&inner| OriginalBytesVerifier { inner, edited: &edited, original: leaf };
-        let adapted: Vec<_> = self.algorithms.all.iter().map(adapt).collect();
-        let algorithms: Vec<&dyn SignatureVerificationAlgorithm> =
-            adapted.iter().map(|algorithm| algorithm as _).collect();
-
-        let leaf = ParsedCertificate::try_from(&edited)?;
-        verify_server_cert_signed_by_trust_anchor(
-            &leaf,
-            &self.roots,
-            intermediates,
-            now,
-            &algorithms,
-        )
-    }
-
+    /// Calls the two steps of rustls' `WebPkiServerVerifier`. That type cannot be built without
+    /// roots, and on macOS and Windows there usually are none.
     fn verify_with_trusted(
         &self,
         leaf: &CertificateDer<'_>,
@@ -95,15 +70,20 @@ impl CertificateVerifier {
         name: &ServerName<'_>,
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        // A trusted certificate needs no issuer. `webpki` looks for one only after all checks of
-        // the certificate itself have passed.
-        let is_trusted = self.trusted.contains(leaf);
-        match self.verify_chain(leaf, if is_trusted { &[] } else { intermediates }, now) {
-            Err(Error::InvalidCertificate(reason)) if is_trusted && is_issuer_error(&reason) => {}
-            verified => verified?,
+        let parsed = ParsedCertificate::try_from(leaf)?;
+        if self.trusted.contains(leaf) {
+            verify_dates(leaf, now)?;
+        } else {
+            verify_server_cert_signed_by_trust_anchor(
+                &parsed,
+                &self.roots,
+                intermediates,
+                now,
+                self.algorithms.all,
+            )?;
         }
 
-        verify_server_name(&ParsedCertificate::try_from(leaf)?, name)?;
+        verify_server_name(&parsed, name)?;
         Ok(ServerCertVerified::assertion())
     }
 }
@@ -157,56 +137,27 @@ impl ServerCertVerifier for CertificateVerifier {
     }
 }
 
-fn is_issuer_error(reason: &CertificateError) -> bool {
-    matches!(
-        reason,
-        CertificateError::UnknownIssuer
-            | CertificateError::BadSignature
-            | CertificateError::UnsupportedSignatureAlgorithmContext { .. }
-            | CertificateError::UnsupportedSignatureAlgorithmForPublicKeyContext { .. }
-    )
+fn verify_dates(certificate: &[u8], time: UnixTime) -> Result<(), CertificateError> {
+    let (not_before, not_after) = Certificate::parse(certificate)
+        .and_then(|certificate| certificate.validity())
+        .map_err(|_| CertificateError::BadEncoding)?;
+
+    if time < not_before {
+        return Err(CertificateError::NotValidYetContext { time, not_before });
+    }
+    if time > not_after {
+        return Err(CertificateError::ExpiredContext { time, not_after });
+    }
+    Ok(())
 }
 
 fn is_ca(certificate: &[u8]) -> bool {
     Certificate::parse(certificate).is_ok_and(|certificate| certificate.is_ca())
 }
 
-/// Verifies the signature of an edited certificate over the bytes that its issuer has signed.
-#[derive(Debug)]
-struct OriginalBytesVerifier<'a> {
-    inner: &'a dyn SignatureVerificationAlgorithm,
-    edited: &'a [u8],
-    original: &'a [u8],
-}
-
-impl SignatureVerificationAlgorithm for OriginalBytesVerifier<'_> {
-    fn verify_signature(
-        &self,
-        key: &[u8],
-        message: &[u8],
-        signature: &[u8],
-    ) -> Result<(), InvalidSignature> {
-        // The signed part follows the tag and the length of the certificate.
-        let mut ranges = (2..=5).map(|start| start..start + message.len());
-        let range = ranges.find(|range| self.edited.get(range.clone()) == Some(message));
-        let message = range.map_or(message, |range| &self.original[range]);
-        self.inner.verify_signature(key, message, signature)
-    }
-
-    fn public_key_alg_id(&self) -> AlgorithmIdentifier {
-        self.inner.public_key_alg_id()
-    }
-
-    fn signature_alg_id(&self) -> AlgorithmIdentifier {
-        self.inner.signature_alg_id()
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use rcgen::{
-        BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
-    };
+    use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
     use rustls_pki_types::pem::PemObject;
 
     use super::*;
@@ -220,13 +171,21 @@ mod tests {
     }
 
     fn accepts(trusted: &CertificateDer<'static>, leaf: &CertificateDer<'_>, name: &str) -> bool {
-        verifies(&trusting(trusted), leaf, name)
+        verify(&trusting(trusted), leaf, name).is_ok()
     }
 
-    fn verifies(verifier: &CertificateVerifier, leaf: &CertificateDer<'_>, name: &str) -> bool {
+    fn refusal(trusted: &CertificateDer<'static>, leaf: &CertificateDer<'_>, name: &str) -> String {
+        format!("{:?}", verify(&trusting(trusted), leaf, name).unwrap_err())
+    }
+
+    fn verify(
+        verifier: &CertificateVerifier,
+        leaf: &CertificateDer<'_>,
+        name: &str,
+    ) -> Result<(), Error> {
         let name = name.try_into().unwrap();
         let in_2033 = UnixTime::since_unix_epoch(std::time::Duration::from_secs(2_000_000_000));
-        verifier.verify_server_cert(leaf, &[], &name, &[], in_2033).is_ok()
+        verifier.verify_server_cert(leaf, &[], &name, &[], in_2033).map(drop)
     }
 
     fn params(name: &str, is_ca: IsCa) -> CertificateParams {
@@ -237,32 +196,44 @@ mod tests {
     }
 
     #[test]
-    fn certificate_is_accepted_if_it_or_its_issuer_is_trusted_whatever_its_ca_flag() {
-        let ca = IsCa::Ca(BasicConstraints::Unconstrained);
-        let [key, ca_key, other_key] = [(); 3].map(|()| KeyPair::generate().unwrap());
-        let root = params("ca.test", ca).self_signed(&ca_key).unwrap();
-        let impostor = params("ca.test", ca).self_signed(&other_key).unwrap();
-        let issuer = Issuer::new(params("ca.test", ca), ca_key);
-
-        for is_ca in [ca, IsCa::Ca(BasicConstraints::Constrained(0)), IsCa::ExplicitNoCa] {
+    fn trusted_certificate_is_accepted_for_its_names_and_dates() {
+        let key = KeyPair::generate().unwrap();
+        for is_ca in [IsCa::Ca(BasicConstraints::Unconstrained), IsCa::ExplicitNoCa] {
             let valid = params("a.test", is_ca);
+            let leaf = valid.self_signed(&key).unwrap();
+            assert!(accepts(leaf.der(), leaf.der(), "a.test"));
+
             let mut expired = valid.clone();
             expired.not_after = rcgen::date_time_ymd(2001, 1, 1);
-            let mut for_clients = valid.clone();
-            for_clients.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
+            let mut future = valid;
+            future.not_before = rcgen::date_time_ymd(2060, 1, 1);
 
-            for (params, is_valid) in [(valid, true), (expired, false), (for_clients, false)] {
-                let self_signed = params.self_signed(&key).unwrap();
-                let from_ca = params.signed_by(&key, &issuer).unwrap();
-                for (trusted, leaf) in
-                    [(&self_signed, &self_signed), (&from_ca, &from_ca), (&root, &from_ca)]
-                {
-                    assert_eq!(accepts(trusted.der(), leaf.der(), "a.test"), is_valid);
-                    assert!(!accepts(trusted.der(), leaf.der(), "b.test"));
-                    assert!(!accepts(impostor.der(), leaf.der(), "a.test"));
-                }
+            for (invalid, reason) in [
+                (expired, "Expired"),
+                (future, "NotValidYet"),
+                (params("b.test", is_ca), "NotValidForName"),
+            ] {
+                let leaf = invalid.self_signed(&key).unwrap();
+                let error = refusal(leaf.der(), leaf.der(), "a.test");
+                assert!(error.contains(reason), "{error}");
             }
         }
+    }
+
+    #[test]
+    fn issued_certificate_with_the_ca_flag_must_be_trusted_itself() {
+        let ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        let [key, ca_key] = [(); 2].map(|()| KeyPair::generate().unwrap());
+        let root = params("ca.test", ca).self_signed(&ca_key).unwrap();
+        let issuer = Issuer::new(params("ca.test", ca), ca_key);
+
+        let plain = params("a.test", IsCa::NoCa).signed_by(&key, &issuer).unwrap();
+        assert!(accepts(root.der(), plain.der(), "a.test"));
+        assert!(refusal(root.der(), plain.der(), "b.test").contains("NotValidForName"));
+
+        let flagged = params("a.test", ca).signed_by(&key, &issuer).unwrap();
+        assert!(refusal(root.der(), flagged.der(), "a.test").contains("CaUsedAsEndEntity"));
+        assert!(accepts(flagged.der(), flagged.der(), "a.test"));
     }
 
     #[test]
@@ -298,15 +269,15 @@ mod tests {
         });
         let verifier = trusting(added.der()).with_platform(Arc::new(trusting(public.der())));
 
-        assert!(verifies(&verifier, added.der(), "a.test"));
-        assert!(verifies(&verifier, public.der(), "a.test"));
-        assert!(!verifies(&verifier, public.der(), "b.test"));
-        assert!(!verifies(&verifier, unknown.der(), "a.test"));
+        assert!(verify(&verifier, added.der(), "a.test").is_ok());
+        assert!(verify(&verifier, public.der(), "a.test").is_ok());
+        assert!(verify(&verifier, public.der(), "b.test").is_err());
+        assert!(verify(&verifier, unknown.der(), "a.test").is_err());
     }
 
     /// Each file has a CA, named after its key and hash, and a certificate that it has issued.
     #[test]
-    fn signatures_that_go_accepts_are_verified() {
+    fn signatures_of_supported_algorithms_are_verified() {
         let dir = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/vectors/certificates");
         for file in std::fs::read_dir(dir).unwrap() {
             let path = file.unwrap().path();
