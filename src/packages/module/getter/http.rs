@@ -8,6 +8,7 @@ use std::fs::File;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
+use html5gum::{Token, Tokenizer};
 use url::Url;
 
 use provender_foundation::address::{RemoteModule, Tool, encode_pairs, query_pairs};
@@ -29,7 +30,6 @@ use provender_protocols::registry::{DirectArchive, SpecifiedModule};
 
 use crate::module::getter::bucket::BucketGetter;
 use crate::module::getter::error::ModuleFetchError;
-use crate::module::getter::html_meta::find_meta_location;
 
 /// The maximum size of an archive.
 const MAX_ARCHIVE_SIZE: u64 = 2 << 30;
@@ -427,4 +427,60 @@ fn detect_format(path: &Path) -> Result<ModuleFormat, ModuleFetchError> {
 
 fn redact_and_truncate(text: &str) -> String {
     excerpt(&redact_url(text).to_string(), 200)
+}
+
+/// The `content` of the first `<meta name="terraform-get">` before `<body>` or `</head>`
+/// (facts/modules 2.5).
+fn find_meta_location(page: &[u8]) -> Option<String> {
+    for Ok(token) in Tokenizer::new(page) {
+        if matches!(&token, Token::EndTag(tag) if tag.name.as_slice() == b"head") {
+            break;
+        }
+
+        let Token::StartTag(tag) = token else { continue };
+        let attribute = |name: &str| {
+            let value = tag.attributes.get(name.as_bytes())?;
+            Some(String::from_utf8_lossy(value).into_owned())
+        };
+        match tag.name.as_slice() {
+            b"body" => break,
+            b"meta" if attribute("name").as_deref() == Some("terraform-get") => {
+                return attribute("content").filter(|location| !location.is_empty());
+            }
+            _ => {}
+        }
+    }
+
+    None
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_html_head_is_searched() {
+        for (page, expected) in [
+            (
+                "<html><head><META Name='terraform-get' CONTENT=\"http://h/a.zip?x=1&amp;y\"></head>",
+                Some("http://h/a.zip?x=1&y"),
+            ),
+            (
+                "<meta name=terraform-get content='a&#46;zip?b&#x3d;&amp;lt;&c;'>",
+                Some("a.zip?b=&lt;&c;"),
+            ),
+            ("<meta name=terraform-get content=http://h/a >", Some("http://h/a")),
+            ("<meta charset=\"utf-8\"/><meta content='x' name='terraform-get'/>", Some("x")),
+            ("<head></head><meta name=\"terraform-get\" content=\"x\">", None),
+            ("<body><meta name=\"terraform-get\" content=\"x\">", None),
+            ("<!-- <meta name=\"terraform-get\" content=\"x\"> --><head>", None),
+            ("<meta name=\"terraform-get\">", None),
+            ("PK\u{3}\u{4}", None),
+            ("<meta name=\"terraform-get\" content=\"x", None),
+            ("<meta name=terraform-get content='a?b&copy=1'>", Some("a?b&copy=1")),
+            ("<meta = = >", None),
+        ] {
+            assert_eq!(find_meta_location(page.as_bytes()).as_deref(), expected, "{page}");
+        }
+    }
 }

@@ -9,7 +9,6 @@ mod error;
 mod fetcher;
 mod file;
 mod glob;
-mod html_meta;
 mod http;
 mod oci;
 mod subdir;
