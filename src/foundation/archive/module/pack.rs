@@ -19,7 +19,7 @@ use zip::{CompressionMethod, DateTime, System, ZIP64_BYTES_THR, ZipWriter};
 use crate::address::contains_git_dir;
 use crate::archive::module::limits::ModuleLimits;
 use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::fs::{DiskError, SafePath, open_file};
+use crate::fs::{DiskError, RootedPath, SafePath, open_file};
 
 /// Starts the file that replaces a link. It is part of locked hashes, and keeps a link from having
 /// the hash of an ordinary file whose text is the link's target (promise 4).
@@ -65,6 +65,28 @@ impl PackedFiles {
         Ok(Self(collector.files))
     }
 
+    /// The files below `dir`, a directory in `package`. Links may lead to the rest of the package.
+    /// Blocks.
+    ///
+    /// Fails if `dir` is outside the package, or [`Self::select`] would fail for its files.
+    pub fn select_subdir(
+        package: &Path,
+        dir: &Path,
+        limits: ModuleLimits,
+    ) -> Result<Self, Diagnostic> {
+        let mut collector = FileCollector::new(package, limits, None)?;
+        let dir = canonicalize(dir)?;
+        if !dir.starts_with(&collector.root) {
+            return Err(ExitCode::Verification.error("the directory is outside the package"));
+        }
+
+        for ancestor in dir.ancestors().take_while(|path| *path != collector.root.as_path()) {
+            collector.ancestors.insert(0, ancestor.to_owned());
+        }
+        collector.collect_dir(&dir, "")?;
+        Ok(Self(collector.files))
+    }
+
     /// The paths in the archive, sorted, with `/` as the separator.
     pub fn names(&self) -> Vec<String> {
         self.0.keys().cloned().collect()
@@ -74,6 +96,26 @@ impl PackedFiles {
     pub fn unresolved_links(&self) -> Vec<String> {
         let links = self.0.iter().filter(|(_, file)| matches!(file, PackedFile::Placeholder(_)));
         links.map(|(name, _)| name.clone()).collect()
+    }
+
+    /// Creates the directory `dest`, and copies the files into it. Blocks.
+    pub fn copy_to(&self, dest: &RootedPath) -> Result<(), DiskError> {
+        crate::fs::create_dir_all(dest)?;
+        let dest = dest.checked()?;
+
+        for (name, file) in &self.0 {
+            let path = dest.join(name);
+            let dir = path.parent().unwrap_or(dest);
+            std::fs::create_dir_all(dir).map_err(DiskError::wrap("create the directory", dir))?;
+
+            let written = match file {
+                PackedFile::Content(source) => std::fs::copy(source, &path).map(drop),
+                PackedFile::Placeholder(text) => std::fs::write(&path, text),
+            };
+            written.map_err(DiskError::wrap("write", &path))?;
+        }
+
+        Ok(())
     }
 
     /// Writes the files to `out` as a zip archive with fixed timestamps. Blocks.
@@ -323,7 +365,6 @@ mod tests {
     use super::*;
     use crate::archive::module::format::ModuleFormat;
     use crate::archive::module::unpack::unpack_module;
-    use crate::fs::RootedPath;
     use std::fs;
     use std::os::unix::fs::{PermissionsExt, symlink};
 

@@ -7,6 +7,7 @@ use tracing::Instrument;
 
 use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{ModuleSource, PackageDir, RegistryModule};
+use provender_foundation::archive::{ModuleLimits, PackedFiles};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt, UserDisplay};
 use provender_foundation::fs;
 use provender_foundation::fs::{CopyOptions, DiskError, RootedPath, TempDir};
@@ -16,7 +17,6 @@ use provender_foundation::version::{ModuleConstraints, ModuleVersion};
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::cached_fetcher::CachedModuleFetcher;
 use crate::module::getter::{ModuleFetchError, local_directory};
-use crate::module::install::detach::detach_subtree;
 use crate::module::job::ModuleJob;
 use crate::module::resolve::resolver::ModuleResolver;
 use crate::provider::ProviderFetcher;
@@ -117,7 +117,7 @@ async fn install(
     let subdir = module_fetcher.install(&resolved, &package).await?.subdir;
 
     let dir = dir.to_owned();
-    run_blocking(move || move_module(&staged, &package, &subdir, &dir)).await?;
+    run_blocking(move || extract_module(&staged, &package, &subdir, &dir)).await?;
     Ok(resolved.job.version)
 }
 
@@ -144,22 +144,25 @@ fn remove_stale_temps(staged: &Path) {
     }
 }
 
-/// Moves the module out of its package into `dir`. Links to other parts of the package become
-/// copies.
-fn move_module(
+/// Copies the module out of its package into `dir`. Links become regular files, as in a mirror.
+fn extract_module(
     staged: &TempDir,
     package: &RootedPath,
     subdir: &PackageDir,
     dir: &Path,
 ) -> Result<(), ModuleFetchError> {
-    let real = |path: &Path| fs::canonicalize(path).map_err(DiskError::wrap("read", path));
     let package = package.checked()?;
+    let files =
+        PackedFiles::select_subdir(package, &subdir.to_path(package), ModuleLimits::default())
+            .context("cannot extract its directory from the package")?;
+    for link in files.unresolved_links() {
+        tracing::warn!(
+            "the link `{link}` is broken, loops or points outside the package; a placeholder file replaces it"
+        );
+    }
 
-    // The directory may be a link in the package.
-    let module = real(&subdir.to_path(package))?;
-    let module = RootedPath::new(real(package)?).join_descendant(&module);
-
-    detach_subtree(package, &module).context("cannot extract its directory from the package")?;
+    let module = staged.path().join("module");
+    files.copy_to(&module)?;
     Ok(fs::fill_dir(staged, &module, dir)?)
 }
 

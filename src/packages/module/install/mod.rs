@@ -11,7 +11,6 @@ pub(super) mod changes;
 pub(super) mod check;
 mod clones;
 pub(super) mod decision;
-mod detach;
 mod installed;
 pub(super) mod installer;
 pub(super) mod manifest_format;

@@ -225,7 +225,7 @@ fn symlink_targets_inside_the_package_are_copied() {
     let deep = fixture.fixture.cx.work_dir().join("deep");
     assert_eq!(fixture.fixture.cx.read("deep/shared.tf"), "# shared\n");
     assert_eq!(fixture.fixture.cx.read("deep/real/main.tf"), "# real\n");
-    assert!(deep.join("own.tf").is_symlink() && !deep.join("shared.tf").is_symlink());
+    assert!(!deep.join("own.tf").is_symlink() && !deep.join("shared.tf").is_symlink());
 
     install(&fixture, ["acme/net/any//linked", "--dir", "linked"]).expect_code(0);
     assert_eq!(fixture.fixture.cx.read("linked/main.tf"), "# real\n");
@@ -234,14 +234,20 @@ fn symlink_targets_inside_the_package_are_copied() {
 
 #[cfg(unix)]
 #[test]
-fn links_that_lead_out_of_the_package_are_refused() {
-    for text in ["/etc/passwd", "../../../../../../../../etc"] {
-        let fixture = fixture_with_links(&[("deep/link", text)]);
-        for address in ["acme/net/any//deep", "acme/net/any"] {
-            let outcome = install(&fixture, [address, "--dir", "out"]).expect_code(10);
-            assert!(outcome.stderr.contains("outside the package"), "{outcome}");
-        }
-        assert_eq!(names(&fixture.fixture.cx.work_dir()), [""; 0]);
+fn links_that_cannot_be_followed_become_placeholders() {
+    let links = [
+        ("deep/absolute", "/etc/passwd"),
+        ("deep/relative", "../../../../../../../../etc"),
+        ("deep/broken", "none"),
+        ("deep/cycle", "../deep"),
+    ];
+    let fixture = fixture_with_links(&links);
+
+    let outcome = install(&fixture, ["acme/net/any//deep", "--dir", "deep"]).expect_code(0);
+    assert!(outcome.stderr.contains("the link `absolute`"), "{outcome}");
+    for (link, target) in links {
+        let placeholder = format!("provender: unresolved symbolic link to {target}\n");
+        assert_eq!(fixture.fixture.cx.read(link), placeholder);
     }
 }
 
