@@ -154,19 +154,21 @@ impl TarUnpacker<'_, '_> {
         self.extended_header.set_name(name)
     }
 
-    /// Parses the records that matter. Each is `LENGTH KEY=VALUE` and a line feed.
+    /// Reads the name and the size of the next entry from a pax header.
     fn read_pax<R: Read>(&mut self, entry: &mut Entry<'_, R>) -> Result<(), ModuleArchiveError> {
         let bytes = self.read_extended_header(entry)?;
         if std::mem::replace(&mut self.extended_header.has_pax, true) {
             return Err(ModuleArchiveError::AmbiguousHeader);
         }
 
-        for record in tar::PaxExtensions::new(&bytes) {
-            let record = record.map_err(|_| ModuleArchiveError::UnsupportedExtendedHeader)?;
-            match record.key_bytes() {
-                b"path" => self.extended_header.set_name(record.value_bytes().to_vec())?,
+        let mut rest = bytes.as_slice();
+        while !rest.is_empty() {
+            let (key, value) =
+                take_pax_record(&mut rest).ok_or(ModuleArchiveError::UnsupportedExtendedHeader)?;
+            match key {
+                b"path" => self.extended_header.set_name(value.to_vec())?,
                 b"size" => {
-                    let size = record.value().ok().and_then(|value| value.parse().ok());
+                    let size = str::from_utf8(value).ok().and_then(|value| value.parse().ok());
                     self.extended_header.size =
                         Some(size.ok_or(ModuleArchiveError::UnsupportedExtendedHeader)?);
                 }
@@ -193,6 +195,20 @@ impl TarUnpacker<'_, '_> {
         result.map_err(|source| ModuleArchiveError::Corrupt { format, source })?;
         Ok(bytes)
     }
+}
+
+/// Takes `LENGTH KEY=VALUE` and a line feed from the start of `bytes`, and returns the key and the
+/// value. The length covers the whole record. The `tar` crate ends a record at its first line feed,
+/// which a binary extended attribute may contain.
+fn take_pax_record<'a>(bytes: &mut &'a [u8]) -> Option<(&'a [u8], &'a [u8])> {
+    let space = bytes.iter().position(|byte| *byte == b' ')?;
+    let length: usize = str::from_utf8(&bytes[..space]).ok()?.parse().ok()?;
+    let (record, rest) = bytes.split_at_checked(length)?;
+    *bytes = rest;
+
+    let pair = record.get(space + 1..)?.strip_suffix(b"\n")?;
+    let equals = pair.iter().position(|byte| *byte == b'=')?;
+    Some((&pair[..equals], &pair[equals + 1..]))
 }
 
 /// Whether all readers put the same directory before the name in a header. The tar formats use the

@@ -269,11 +269,20 @@ fn refuses_extended_headers_that_are_not_supported() {
         unpack_tar_gz(&[("p", pax, 0o644, b"15 path=a/b.tf\n"), ("x", FILE, 0o644, b"x")]).unwrap();
     assert!(dir.path().join("out/a/b.tf").is_file());
 
-    for record in [&b"22 GNU.sparse.major=1\n"[..], b"nonsense"] {
+    for record in [&b"22 GNU.sparse.major=1\n"[..], b"nonsense", b"0 a=b\n", b"5 a=b\n", b"7 a=b\n"]
+    {
         let error =
             unpack_tar_gz(&[("p", pax, 0o644, record), ("x", FILE, 0o644, b"x")]).unwrap_err();
         assert!(matches!(error, ModuleArchiveError::UnsupportedExtendedHeader), "{error}");
     }
+}
+
+#[test]
+fn binary_extended_attribute_is_skipped_even_if_it_contains_a_record() {
+    let records = b"31 SCHILY.xattr.a=\xff\0\n\n9 path=y\n15 path=a/b.tf\n";
+    let pax = tar::EntryType::XHeader;
+    let dir = unpack_tar_gz(&[("p", pax, 0o644, records), ("x", FILE, 0o644, b"x")]).unwrap();
+    assert!(dir.path().join("out/a/b.tf").is_file());
 }
 
 #[test]
