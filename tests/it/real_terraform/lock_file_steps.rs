@@ -81,7 +81,7 @@ fn failures_leave_the_lock_file() {
     let lock = roots.assert_same("first");
 
     let failures: [(&str, i32, &Requirements); 4] = [
-        ("the locked version is refused", 11, &[("net", "> 1.0.0"), ("dns", "")]),
+        ("only an older version fits", 11, &[("net", "< 1.0.0"), ("dns", "")]),
         ("no such provider", 12, &[("net", ""), ("none", "")]),
         ("no such version", 12, &[("net", ""), ("dns", "> 9.0.0")]),
         ("contradiction", 12, &[("net", ""), ("dns", "< 1.0.0, > 1.0.0")]),
