@@ -299,7 +299,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--var', '--var', [CompletionResultType]::ParameterName, 'Set a variable that is used in module sources; repeatable')
             [CompletionResult]::new('--var-file', '--var-file', [CompletionResultType]::ParameterName, 'File with values of variables, like `terraform.tfvars`; repeatable')
             [CompletionResult]::new('--allow-env', '--allow-env', [CompletionResultType]::ParameterName, 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`')
-            [CompletionResult]::new('--unused-for', '--unused-for', [CompletionResultType]::ParameterName, 'Remove only versions that nothing has requested for this long')
+            [CompletionResult]::new('--unused-for', '--unused-for', [CompletionResultType]::ParameterName, 'Keep what was mirrored or served within this period [default: 90d]')
             [CompletionResult]::new('--grace', '--grace', [CompletionResultType]::ParameterName, 'How long to keep the files of a version that is no longer listed')
             [CompletionResult]::new('--root', '--root', [CompletionResultType]::ParameterName, 'Keep what the root modules in these directories require')
             [CompletionResult]::new('--lock', '--lock', [CompletionResultType]::ParameterName, 'Keep the providers in these lock files')
@@ -389,7 +389,6 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Show what would change, and change nothing')
             [CompletionResult]::new('--check', '--check', [CompletionResultType]::ParameterName, 'Like `--dry-run`, but exit with 11 if anything would change')
             [CompletionResult]::new('--providers-only', '--providers-only', [CompletionResultType]::ParameterName, 'Do not copy modules')
-            [CompletionResult]::new('--restore-pruned', '--restore-pruned', [CompletionResultType]::ParameterName, 'Bring back the versions that the destination has pruned')
             [CompletionResult]::new('--no-cache', '--no-cache', [CompletionResultType]::ParameterName, 'Do not read or write the package cache')
             [CompletionResult]::new('--trust-filenames', '--trust-filenames', [CompletionResultType]::ParameterName, 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)')
             [CompletionResult]::new('--offline', '--offline', [CompletionResultType]::ParameterName, 'Do not use the network')
@@ -406,7 +405,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             break
         }
         'provender;mirror;export' {
-            [CompletionResult]::new('--since', '--since', [CompletionResultType]::ParameterName, 'Leave out what the other mirror has, according to `provender mirror receipt`')
+            [CompletionResult]::new('--since', '--since', [CompletionResultType]::ParameterName, 'Leave out the packages that the other mirror has, according to `provender mirror receipt`')
             [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]')
             [CompletionResult]::new('-j', '-j', [CompletionResultType]::ParameterName, 'Number of packages to download or check at the same time [default: 24]')
             [CompletionResult]::new('--jobs', '--jobs', [CompletionResultType]::ParameterName, 'Number of packages to download or check at the same time [default: 24]')
@@ -419,7 +418,6 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--tool', '--tool', [CompletionResultType]::ParameterName, 'Tool to act for')
             [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'Format of the result on stdout')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)')
-            [CompletionResult]::new('--restore-pruned', '--restore-pruned', [CompletionResultType]::ParameterName, 'Bring back the versions that the destination has pruned')
             [CompletionResult]::new('--offline', '--offline', [CompletionResultType]::ParameterName, 'Do not use the network')
             [CompletionResult]::new('-q', '-q', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
             [CompletionResult]::new('--quiet', '--quiet', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
@@ -450,7 +448,6 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)')
             [CompletionResult]::new('--replace', '--replace', [CompletionResultType]::ParameterName, 'Accept releases and tags that differ from those in the mirror')
             [CompletionResult]::new('--accept-new-keys', '--accept-new-keys', [CompletionResultType]::ParameterName, 'Accept unsigned versions of a provider whose key the mirror has pinned')
-            [CompletionResult]::new('--restore-pruned', '--restore-pruned', [CompletionResultType]::ParameterName, 'Bring back the versions that the destination has pruned')
             [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Show what would change, and change nothing')
             [CompletionResult]::new('--check', '--check', [CompletionResultType]::ParameterName, 'Like `--dry-run`, but exit with 11 if anything would change')
             [CompletionResult]::new('--trust-filenames', '--trust-filenames', [CompletionResultType]::ParameterName, 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)')

@@ -2357,7 +2357,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror__subcmd__copy)
-            opts="-j -C -q -v -h -V --from --mirror --to --require-signature --accept-new-keys --replace --keys --expired-keys --dry-run --check --platform --providers-only --restore-pruned --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
+            opts="-j -C -q -v -h -V --from --mirror --to --require-signature --accept-new-keys --replace --keys --expired-keys --dry-run --check --platform --providers-only --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2497,7 +2497,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror__subcmd__export)
-            opts="-j -C -q -v -h -V --since --mirror --restore-pruned --jobs --ca-file --client-cert --client-key --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
+            opts="-j -C -q -v -h -V --since --mirror --jobs --ca-file --client-cert --client-key --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2563,7 +2563,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror__subcmd__import)
-            opts="-j -C -q -v -h -V --digest --mirror --replace --accept-new-keys --restore-pruned --expired-keys --dry-run --check --jobs --ca-file --client-cert --client-key --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
+            opts="-j -C -q -v -h -V --digest --mirror --replace --accept-new-keys --expired-keys --dry-run --check --jobs --ca-file --client-cert --client-key --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

@@ -284,7 +284,7 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l unused-for -d 'Remove only versions that nothing has requested for this long' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l unused-for -d 'Keep what was mirrored or served within this period [default: 90d]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l grace -d 'How long to keep the files of a version that is no longer listed' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l root -d 'Keep what the root modules in these directories require' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l lock -d 'Keep the providers in these lock files' -r -F
@@ -368,7 +368,6 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l dry-run -d 'Show what would change, and change nothing'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l check -d 'Like `--dry-run`, but exit with 11 if anything would change'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l providers-only -d 'Do not copy modules'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l restore-pruned -d 'Bring back the versions that the destination has pruned'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l offline -d 'Do not use the network'
@@ -378,7 +377,7 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l since -d 'Leave out what the other mirror has, according to `provender mirror receipt`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l since -d 'Leave out the packages that the other mirror has, according to `provender mirror receipt`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l mirror -d 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
@@ -394,7 +393,6 @@ json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l restore-pruned -d 'Bring back the versions that the destination has pruned'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
@@ -423,7 +421,6 @@ always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l replace -d 'Accept releases and tags that differ from those in the mirror'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l accept-new-keys -d 'Accept unsigned versions of a provider whose key the mirror has pinned'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l restore-pruned -d 'Bring back the versions that the destination has pruned'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l dry-run -d 'Show what would change, and change nothing'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l check -d 'Like `--dry-run`, but exit with 11 if anything would change'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
