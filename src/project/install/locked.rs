@@ -1,18 +1,10 @@
 //! `install --locked`: refuses a root module whose lock files `lock` would change.
 
-use provender_foundation::diagnostic::{Diagnostic, Hint, ReasonKind};
-use provender_packages::cache::PackageCache;
-use provender_packages::report::{
-    Reporter, SilentReporter, Summary, outdated_lock_error, update_locks_hint,
-};
+use provender_foundation::diagnostic::{Diagnostic, Hint};
+use provender_packages::report::{Reporter, Summary, outdated_lock_error, update_locks_hint};
 
-use crate::install::modules::RootModules;
-use crate::install::request::InstallRequest;
-use crate::resolve::{
-    LockDiff, ModuleFiles, Pins, ResolveOptions, ResolvedRoot, Resolver, UnusedEntries,
-    contradiction_error, lock_again,
-};
-use crate::roots::{DependencyScope, RootContext};
+use crate::resolve::{LockDiff, ResolvedRoot, UnusedEntries, contradiction_error, lock_again};
+use crate::roots::RootContext;
 
 /// Fails unless the diff of `resolved` is empty, which needs no request. `modules` are the results
 /// for its modules, in which the calls that are not locked have failed already.
@@ -70,62 +62,4 @@ fn mismatch_error(diff: &LockDiff, resolved: &ResolvedRoot, modules: &Summary) -
 fn repair_hint(diff: &LockDiff) -> Hint {
     let needs_downgrade = diff.providers.iter().any(|(_, change)| change.needs_downgrade());
     update_locks_hint(diff.repair_command(lock_again(needs_downgrade)))
-}
-
-/// Completes the errors of calls that are not locked with their effect on the locked providers, so
-/// that one command repairs everything. Reads their packages as `lock` does, and installs none.
-pub(super) async fn explain_unlocked_calls(
-    roots: &[&RootContext<'_>],
-    results: &mut [Result<RootModules, Diagnostic>],
-    request: &InstallRequest<'_>,
-    cache: Option<&PackageCache>,
-) {
-    if request.scope == DependencyScope::Modules || request.unused_entries == UnusedEntries::Ignore
-    {
-        return;
-    }
-
-    let pins = Pins::default();
-    let mut refused = Vec::new();
-    let mut errors = Vec::new();
-    for (root, result) in roots.iter().zip(results) {
-        let Ok(RootModules { locks, installed: Some(modules), .. }) = result else { continue };
-        let mut failed = modules.outcomes.iter_mut().filter_map(|module| module.error.as_mut());
-
-        if !locks.on_disk.providers.is_empty()
-            && let Some(error) = failed.find(|error| error.is_outdated_lock())
-        {
-            refused.push((*root, &pins));
-            errors.push(error);
-        }
-    }
-    if refused.is_empty() {
-        return;
-    }
-
-    let options = ResolveOptions {
-        verb: "read",
-        scope: request.scope,
-        files: ModuleFiles::Packages,
-        cache,
-        reporter: &SilentReporter,
-        jobs: request.jobs,
-        temp_dir: &request.temp_dir,
-    };
-    let results = Resolver::new(&request.roots, options).resolve_modules(&refused).await;
-
-    for (error, result) in errors.into_iter().zip(results) {
-        match result {
-            Ok(resolved) => add_provider_changes(error, &resolved, request.unused_entries),
-            Err(cause) => tracing::info!("cannot read the modules that are not locked: {cause}"),
-        }
-    }
-}
-
-fn add_provider_changes(error: &mut Diagnostic, resolved: &ResolvedRoot, unused: UnusedEntries) {
-    let diff = LockDiff::new(resolved, unused);
-    let facts = error.reason().into_iter().flat_map(|reason| reason.facts.clone());
-    let reason = ReasonKind::OutdatedLocks.with(facts.chain(diff.provider_facts(resolved)));
-
-    *error = error.clone().with_reason(reason).map_hints(|_| repair_hint(&diff));
 }

@@ -18,7 +18,6 @@ use provender_packages::provider::{HardlinkPool, LockMode, ProviderFetcher, Prov
 use provender_packages::report::{Summary, WriteMode};
 
 use crate::install::lock_update::OtherPlatforms;
-use crate::install::locked::explain_unlocked_calls;
 use crate::install::modules::BatchInstaller;
 use crate::install::packages::{InstallResolution, install_packages};
 use crate::install::request::InstallRequest;
@@ -157,8 +156,7 @@ async fn prepare_roots<'a>(
 
     let prepare = async |batch: Batch<'a, RootContext<'a>>| {
         let roots: Vec<_> = batch.iter().map(|(root, _)| *root).collect();
-        let mut results = installer.install(batch).await;
-        Box::pin(explain_unlocked_calls(&roots, &mut results, request, fetcher.cache)).await;
+        let results = installer.install(batch).await;
 
         let mut installs = Vec::new();
         for (root, result) in roots.into_iter().zip(results) {

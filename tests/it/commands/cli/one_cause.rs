@@ -323,18 +323,14 @@ fn with_changed_module(text: &str) -> ModuleFixture {
 }
 
 #[test]
-fn locked_install_hints_at_what_a_changed_module_needs() {
-    let older = module([("acme/net", "1.0.0")]);
-    for (text, option) in [(older.as_str(), "--allow-downgrade"), ("# empty", "--prune")] {
-        let modules = with_changed_module(text);
-        let fixture = &modules.fixture;
+fn locked_install_does_not_download_a_changed_module() {
+    let modules = with_changed_module(&module([("acme/net", "1.0.0")]));
+    modules.server.clear_requests();
 
-        run(fixture, "install --locked").expect_code(11);
-        assert!(!fixture.cx.work_dir().join(".terraform/modules/net").exists());
+    let failure = run(&modules.fixture, "install --locked").expect_code(11);
 
-        let failure = repair(fixture, "install --locked", 11);
-        assert!(failure.stderr.contains(&format!("`provender lock {option}`")), "{failure}");
-    }
+    assert!(failure.stderr.contains("run `provender lock` and commit"), "{failure}");
+    assert_eq!(modules.requests(), [""; 0]);
 }
 
 #[test]
