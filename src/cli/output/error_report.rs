@@ -8,11 +8,12 @@ use std::hash::Hash;
 use std::path::MAIN_SEPARATOR;
 
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, Hint, HintTarget, Problem, ReasonKind, Scope, Snippet, UserDisplay,
+    Diagnostic, ExitCode, Hint, HintTarget, Problem, ReasonKind, RequestFailure, Scope, Snippet,
+    UserDisplay,
 };
 
 use crate::output::abbreviation::{format_list, is_verbose, root_module_dir};
-use crate::output::reasons::{HostFailure, fact_lines, headline, in_roots, package_list};
+use crate::output::reasons::{fact_lines, headline, in_roots, package_list};
 
 #[derive(Default)]
 pub(super) struct ErrorReport {
@@ -29,7 +30,7 @@ pub(super) struct ErrorReport {
 /// Equal for the errors that are printed as one.
 #[derive(PartialEq, Eq, Hash)]
 enum GroupKey<'e> {
-    Reason(&'e ReasonKind, ExitCode, Option<HostFailure>),
+    Reason(&'e ReasonKind, ExitCode, Option<&'e RequestFailure>),
     /// The messages of an error in one of several root modules, without its paths and locations.
     Messages(Vec<String>),
     Error(&'e Diagnostic),
@@ -43,7 +44,7 @@ impl<'e> GroupKey<'e> {
                 Self::Reason(
                     &reason.kind,
                     error.exit_code(),
-                    is_host.then(|| HostFailure::new(error)),
+                    error.request_failure().filter(|_| is_host),
                 )
             }
             Some(_) | None => Self::from_messages(error),
@@ -272,19 +273,18 @@ mod tests {
     }
 
     #[test]
-    fn failures_of_a_host_share_a_report_only_for_the_same_server_and_cause() {
-        let error = |url: &str, cause: &str| {
-            let error = ExitCode::Remote.error(cause).context(format!("no response from `{url}`"));
-            error.with_reason(ReasonKind::Host("r.test".to_owned()).with([]))
+    fn failures_of_a_host_share_a_report_only_for_the_same_server_and_status() {
+        let error = |message: &str, server: &str, status| {
+            let failure = RequestFailure { server: server.to_owned(), status };
+            let error = ExitCode::Remote.error(message).with_request_failure(failure);
+            error.context("cannot lock").with_reason(ReasonKind::Host("r.test".to_owned()).with([]))
         };
 
-        for (url, cause, count) in [
-            ("https://r.test/b", "refused after 12 ms", 1),
-            ("https://r.test/b", "timed out", 2),
-            ("https://cdn.test/a", "refused after 3 ms", 2),
-        ] {
-            let errors = [error("https://r.test/a", "refused after 3 ms"), error(url, cause)];
-            assert_eq!(ErrorReport::deduplicate(&errors).len(), count, "{url} {cause}");
+        for (server, status, count) in
+            [("r.test", None, 1), ("r.test", Some(503), 2), ("cdn.test", None, 2)]
+        {
+            let errors = [error("first", "r.test", None), error("second", server, status)];
+            assert_eq!(ErrorReport::deduplicate(&errors).len(), count, "{server} {status:?}");
         }
     }
 }

@@ -2,8 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use url::Url;
-
 use provender_foundation::diagnostic::{Diagnostic, Fact, ReasonKind};
 use provender_foundation::version::VersionSortKey;
 
@@ -18,36 +16,6 @@ struct FactValues<'e> {
     versions: BTreeSet<&'e String>,
     objects: BTreeSet<&'e String>,
     roots: BTreeSet<&'e str>,
-}
-
-/// Tells apart the failures of the packages of one host.
-#[derive(PartialEq, Eq, Hash)]
-pub(super) struct HostFailure {
-    /// The server that has failed, which may be a download host of the registry.
-    origin: Option<String>,
-    /// The words of the innermost cause, without addresses and counts such as `after 3 attempts`.
-    cause: Vec<String>,
-}
-
-impl HostFailure {
-    pub(super) fn new(error: &Diagnostic) -> Self {
-        let messages: Vec<_> = error.chain().map(|cause| cause.message_citing("")).collect();
-
-        let literals = messages.iter().rev().flat_map(|message| message.split(['`', '\'']));
-        let url = literals.flat_map(Url::parse).find(Url::has_host);
-
-        let mut cause = Vec::new();
-        let mut words = messages.last().into_iter().flat_map(|message| message.split(' '));
-        while let Some(word) = words.next() {
-            if word == "after" {
-                words.nth(1);
-            } else if !word.contains('/') {
-                cause.push(word.to_owned());
-            }
-        }
-
-        Self { origin: url.map(|url| url.origin().ascii_serialization()), cause }
-    }
 }
 
 pub(super) fn headline(kind: &ReasonKind) -> String {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::diagnostic::exit_code::ExitCode;
 use crate::diagnostic::hint::Hint;
-use crate::diagnostic::reason::Reason;
+use crate::diagnostic::reason::{Reason, RequestFailure};
 use crate::diagnostic::value::Diagnostic;
 
 /// The exit code and the hints of a typed error.
@@ -15,6 +15,7 @@ pub struct Classification {
     pub(crate) exit_code: ExitCode,
     pub hints: Vec<Hint>,
     reason: Option<Reason>,
+    request_failure: Option<RequestFailure>,
     is_permanent: bool,
 }
 
@@ -31,12 +32,19 @@ impl Classification {
         Self { reason, ..self }
     }
 
+    /// See [`Diagnostic::with_request_failure`].
+    #[must_use]
+    pub fn with_request_failure(self, failure: impl Into<Option<RequestFailure>>) -> Self {
+        Self { request_failure: failure.into(), ..self }
+    }
+
     /// A diagnostic with the message and the causes of `error`.
     pub fn into_diagnostic(self, error: &dyn Error) -> Diagnostic {
         let diagnostic = Diagnostic::from_error(self.exit_code, error);
         diagnostic
             .with_hints(self.hints)
             .with_reason(self.reason)
+            .with_request_failure(self.request_failure)
             .with_permanence(self.is_permanent)
     }
 }
@@ -56,7 +64,13 @@ impl ExitCode {
 /// Without hints.
 impl From<ExitCode> for Classification {
     fn from(exit_code: ExitCode) -> Self {
-        Self { exit_code, hints: Vec::new(), reason: None, is_permanent: false }
+        Self {
+            exit_code,
+            hints: Vec::new(),
+            reason: None,
+            request_failure: None,
+            is_permanent: false,
+        }
     }
 }
 
@@ -108,6 +122,7 @@ impl Diagnostic {
         let classification = self.exit_code().hints(self.hints());
         classification
             .with_reason(self.reason().cloned())
+            .with_request_failure(self.request_failure().cloned())
             .with_permanence(self.is_marked_permanent())
     }
 }

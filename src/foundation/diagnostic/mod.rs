@@ -26,7 +26,7 @@ pub use command_line::{CommandLine, HintTarget, RunArguments, is_printable_word,
 pub use exit_code::ExitCode;
 pub use hint::{Hint, hint};
 pub use problems::{Problem, Problems};
-pub use reason::{Fact, Reason, ReasonKind};
+pub use reason::{Fact, Reason, ReasonKind, RequestFailure};
 pub use source_text::{Position, Snippet, SourceText};
 pub use stack_command::{GENERATED_UNITS_DIR, generate_command};
 pub use user_path::{UserDisplay, UserPath, normalize_path, shorten_paths_in};

@@ -35,6 +35,16 @@ pub enum ReasonKind {
     Module { package: String, error: Diagnostic },
 }
 
+/// How a request has failed. Errors with the reason [`ReasonKind::Host`] are printed as one only if
+/// their requests have failed in the same way.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct RequestFailure {
+    /// The host and port of the server, which may be a download host of the registry.
+    pub server: String,
+    /// The HTTP status; `None` if no complete response has arrived.
+    pub status: Option<u16>,
+}
+
 /// A statement about a package or a file, e.g. `` `acme/net` 1.0.0 does not match `~> 2.0` ``.
 /// Facts with a single value share a line if they differ only in that.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use crate::diagnostic::exit_code::ExitCode;
 use crate::diagnostic::hint::Hint;
 use crate::diagnostic::problems::{Problem, Problems};
-use crate::diagnostic::reason::{Reason, ReasonKind};
+use crate::diagnostic::reason::{Reason, ReasonKind, RequestFailure};
 use crate::diagnostic::source_text::Snippet;
 use crate::diagnostic::user_path::UserDisplay;
 
@@ -27,6 +27,7 @@ struct Inner {
     kind: ExitCode,
     hints: Vec<Hint>,
     reason: Option<Reason>,
+    request_failure: Option<RequestFailure>,
     is_permanent: bool,
     /// The message without its location.
     message: String,
@@ -96,6 +97,7 @@ impl ExitCode {
             kind: self,
             hints: Vec::new(),
             reason: None,
+            request_failure: None,
             is_permanent: false,
             message: message.into(),
             cause: None,
@@ -194,6 +196,18 @@ impl Diagnostic {
     /// What it may have in common with other errors.
     pub fn reason(&self) -> Option<&Reason> {
         self.0.reason.as_ref()
+    }
+
+    /// Records the failed request that has caused this error. Takes an `Option`, too.
+    #[must_use]
+    pub fn with_request_failure(mut self, failure: impl Into<Option<RequestFailure>>) -> Self {
+        self.0.request_failure = failure.into();
+        self
+    }
+
+    /// The failed request that has caused this error or one of its causes.
+    pub fn request_failure(&self) -> Option<&RequestFailure> {
+        self.chain().find_map(|error| error.0.request_failure.as_ref())
     }
 
     /// Whether the only problem is that `lock` has to run.

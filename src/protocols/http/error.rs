@@ -7,11 +7,12 @@ use std::path::PathBuf;
 use url::Url;
 
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ExitCode, UserDisplay,
+    Classification, Classify, Diagnostic, ExitCode, RequestFailure, UserDisplay,
 };
 use provender_foundation::fs::DiskError;
 use provender_foundation::secret::RedactedUrl;
 
+use crate::http::access::host_and_port;
 use crate::http::download::renewal::may_be_expired;
 use crate::http::evidence::{Evidence, Resource};
 use crate::http::retry::policy::is_permanent_status;
@@ -165,7 +166,9 @@ impl Classify for HttpError {
         match self {
             Self::Disk(error) => error.classify(),
             Self::Renewal(error) => error.classify(),
-            Self::Transport { source, .. } => ExitCode::Remote.hints(transport_hint(source)),
+            Self::Transport { url, source, .. } => ExitCode::Remote
+                .hints(transport_hint(source))
+                .with_request_failure(transport_failure(url)),
             Self::UnexpectedStatus { evidence, .. } => classify_status(evidence),
             Self::WebPage { evidence, .. } => ExitCode::Remote.hint(evidence.web_page_hint()),
             Self::SizeMismatch { .. } => ExitCode::Verification
@@ -203,6 +206,11 @@ pub(crate) fn allow_host_hint(host: &str) -> String {
     format!(
         "if you trust it, pass `--allow-host {host}` (with `mirror`, all its users can then read what comes from there)"
     )
+}
+
+fn transport_failure(url: &RedactedUrl) -> Option<RequestFailure> {
+    let server = host_and_port(&Url::parse(&url.to_string()).ok()?)?;
+    Some(RequestFailure { server, status: None })
 }
 
 fn transport_hint(error: &TransportError) -> Option<String> {
@@ -270,5 +278,8 @@ fn classify_status(evidence: &Evidence) -> Classification {
     let status = evidence.status;
     let exit_code =
         if matches!(status, 401 | 403 | 407) { ExitCode::Authentication } else { ExitCode::Remote };
-    exit_code.hints(evidence.hints(Resource::Package)).with_permanence(is_permanent_status(status))
+    exit_code
+        .hints(evidence.hints(Resource::Package))
+        .with_permanence(is_permanent_status(status))
+        .with_request_failure(evidence.request_failure())
 }

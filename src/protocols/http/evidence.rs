@@ -7,7 +7,7 @@
 use reqwest::header::{CONTENT_TYPE, HeaderMap, PROXY_AUTHENTICATE, WWW_AUTHENTICATE};
 use url::Url;
 
-use provender_foundation::diagnostic::{Hint, hint};
+use provender_foundation::diagnostic::{Hint, RequestFailure, hint};
 
 use crate::http::access::host_and_port;
 use crate::http::challenge::{Challenges, Scheme};
@@ -69,6 +69,11 @@ impl Evidence {
             host: host_and_port(url).unwrap_or_default(),
             ..Self::default()
         }
+    }
+
+    /// The server and the status, by which the errors of several packages are grouped.
+    pub fn request_failure(&self) -> RequestFailure {
+        RequestFailure { server: self.host.clone(), status: Some(self.status) }
     }
 
     /// Whether the request for the final URL had a token or a login.

@@ -185,13 +185,12 @@ impl ApiResponse {
 
     /// Fails unless the status is one of `expected`. 401 and 403 are authentication errors.
     pub(crate) fn expect_status(&self, expected: &'static [u16]) -> Result<(), Diagnostic> {
-        match self.response.status {
-            status if expected.contains(&status) => Ok(()),
-            401 | 403 => Err(self.unauthorized().with_permanence(true)),
-            _ => {
-                Err(unexpected_status(&self.response, &self.description, expected, self.resource()))
-            }
-        }
+        let error = match self.response.status {
+            status if expected.contains(&status) => return Ok(()),
+            401 | 403 => self.unauthorized().with_permanence(true),
+            _ => unexpected_status(&self.response, &self.description, expected, self.resource()),
+        };
+        Err(error.with_request_failure(self.response.evidence.request_failure()))
     }
 
     fn unauthorized(&self) -> Diagnostic {

@@ -308,7 +308,8 @@ impl HttpGetter {
 
 fn status_error(response: &Response) -> ModuleFetchError {
     let url = RedactedUrl::new(&response.final_url);
-    let mut error = source_errors::unexpected_status(&url, response.status);
+    let mut error = source_errors::unexpected_status(&url, response.status)
+        .with_request_failure(response.evidence.request_failure());
     if error.hints().is_empty() {
         error = error.with_hints(response.evidence.hints(Resource::Package));
     }

@@ -264,6 +264,7 @@ pub fn require_mirror_success(
         )),
     };
 
+    let error = error.with_request_failure(response.evidence.request_failure());
     let token = mirror_host(&response.final_url).map(|host| credentials.refusal_hint(&host));
     Err(error.with_hints(response.evidence.hints(token.map_or(Resource::Document, Resource::Api))))
 }
