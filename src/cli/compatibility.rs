@@ -274,7 +274,8 @@ mod tests {
             ("p lock -platform=linux_amd64", "`--platform=linux_amd64`"),
             ("p install -chdir=a", "`--chdir=a`"),
         ] {
-            let hint = compat_hint(&split_args(line)).unwrap_or_default().to_string();
+            let hint =
+                crate::output::hint_text(&compat_hint(&split_args(line)).unwrap_or_default());
             assert!(hint.contains(expected), "{line}: {hint}");
         }
 

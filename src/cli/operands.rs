@@ -7,7 +7,7 @@ use std::path::{Component, Path};
 
 use clap::{Arg, Command, CommandFactory as _};
 
-use provender_foundation::diagnostic::{CommandLine, Hint, hint};
+use provender_foundation::diagnostic::{Hint, Suggestion, hint};
 use provender_project::directory_hint;
 
 use crate::definition::Cli;
@@ -67,10 +67,8 @@ pub(crate) fn operand_hint(words: &[OsString]) -> Option<Hint> {
         return Some(for_root);
     }
 
-    let mut verify = CommandLine::new("mirror").arg("verify").arg(&operand);
-    if options.iter().any(|word| word == "--fix") {
-        verify = verify.arg("--fix");
-    }
+    let fix = options.iter().any(|word| word == "--fix");
+    let verify = Suggestion::VerifyMirror { mirror: operand.to_string(), fix };
 
     let for_mirror = hint!("for a mirror, run ").command(verify);
     Some(if operand.contains("://") { for_mirror } else { for_root.and(for_mirror) })

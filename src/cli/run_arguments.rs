@@ -1,16 +1,18 @@
 //! Finds the arguments of a run that the commands in its hints repeat.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use url::Url;
 
 use provender_configuration::{ChosenBy, VariableArg};
-use provender_foundation::diagnostic::{RunArguments, is_printable_word, shell_word};
+use provender_foundation::diagnostic::{is_printable_word, shell_word};
 use provender_foundation::fs::to_slash_string;
 use provender_foundation::secret::register_path_tokens;
 use provender_packages::context::{Recursion, RunContext, RunOptions, SourceArg};
 use provender_project::Invocation;
 use provender_settings::environment::{PROVENDER_ALLOW_ENV, PROVENDER_CONFIG};
+
+use crate::output::{RunArguments, option};
 
 /// The arguments that only one command has.
 #[derive(Default)]
@@ -18,6 +20,8 @@ pub(crate) struct OwnArguments {
     subcommand: &'static str,
     words: Vec<String>,
     platforms: Vec<String>,
+    /// The directories of `mirror --root`, which the options of the run may lack.
+    roots: Vec<PathBuf>,
 }
 
 impl OwnArguments {
@@ -27,7 +31,11 @@ impl OwnArguments {
         platforms: &[String],
     ) -> Self {
         let words = addresses.iter().map(|address| shell_word(address)).collect();
-        Self { subcommand, words, platforms: platforms.to_vec() }
+        Self { subcommand, words, platforms: platforms.to_vec(), roots: Vec::new() }
+    }
+
+    pub(crate) fn for_mirror(roots: &[PathBuf]) -> Self {
+        Self { roots: roots.to_vec(), ..Self::default() }
     }
 
     pub(crate) fn flag(mut self, flag: &str, is_set: bool) -> Self {
@@ -60,27 +68,28 @@ pub(crate) fn run_arguments(
     common.extend(config_option(options, context));
     common.extend(variable_options(options, context));
 
-    let is_value = |variable: &VariableArg| matches!(variable, VariableArg::Value { .. });
-    let min_age = options.min_age.map(|age| format!("--min-age {}s", age.as_secs()));
-    let has_secret_mirror =
-        matches!(options.source, SourceArg::Mirror(location) if !is_printable_mirror(location));
-    let dir = options.chdir.unwrap_or(options.working_dir);
+    let mut secret_options = Vec::new();
+    match options.source {
+        SourceArg::Configured => {}
+        SourceArg::Mirror(location) if is_printable_mirror(location) => {
+            common.push(option("mirror", location));
+        }
+        SourceArg::Mirror(_) => secret_options.push("--mirror"),
+        SourceArg::NoMirror => common.push("--no-mirror".to_owned()),
+    }
+    if options.variables.iter().any(|variable| matches!(variable, VariableArg::Value { .. })) {
+        secret_options.push("--var");
+    }
 
+    let min_age = options.min_age.map(|age| format!("--min-age {}s", age.as_secs()));
     RunArguments {
         subcommand: own.subcommand,
         own: own.words.iter().cloned().chain(min_age).collect(),
         common,
-        dir: dir.strip_prefix(options.working_dir).unwrap_or(dir).to_owned(),
-        source: match options.source {
-            SourceArg::Configured => None,
-            SourceArg::Mirror(location) => (!has_secret_mirror).then(|| option("mirror", location)),
-            SourceArg::NoMirror => Some("--no-mirror".to_owned()),
-        },
+        secret_options,
         platforms: own.platforms.clone(),
-        selection: selection_options(options, context),
-        is_recursive: context.settings.is_recursive,
-        has_variables: options.variables.iter().any(is_value),
-        has_secret_mirror,
+        selection: selection_options(own, options, context),
+        root_count: 0,
     }
 }
 
@@ -106,7 +115,8 @@ fn tool_option(context: &RunContext<'_>) -> Option<String> {
     (is_named && !is_configured).then(|| option("tool", choice.tool.name()))
 }
 
-/// A file that the variable names outside of `--chdir` belongs to this machine.
+/// Omits `--config` if `PROVENDER_CONFIG` points outside the project, because other machines lack
+/// that file.
 fn config_option(options: &RunOptions<'_>, context: &RunContext<'_>) -> Option<String> {
     let dir = options.dir();
     if let Some(file) = options.config {
@@ -132,7 +142,11 @@ fn variable_options(options: &RunOptions<'_>, context: &RunContext<'_>) -> Vec<S
     files.chain(names.map(|name| option("allow-env", name))).collect()
 }
 
-fn selection_options(options: &RunOptions<'_>, context: &RunContext<'_>) -> Vec<String> {
+fn selection_options(
+    own: &OwnArguments,
+    options: &RunOptions<'_>,
+    context: &RunContext<'_>,
+) -> Vec<String> {
     let mut words = Vec::new();
     if context.settings.is_recursive {
         words.push("--recursive".to_owned());
@@ -141,7 +155,9 @@ fn selection_options(options: &RunOptions<'_>, context: &RunContext<'_>) -> Vec<
     }
 
     words.extend(options.excluded.iter().map(|pattern| option("exclude", &pattern.to_string())));
-    words.extend(options.roots.iter().map(|root| path_option("root", root, &options.dir())));
+
+    let roots = if own.roots.is_empty() { options.roots } else { own.roots.as_slice() };
+    words.extend(roots.iter().map(|root| path_option("root", root, &options.dir())));
     words
 }
 
@@ -150,8 +166,4 @@ fn path_option(name: &str, path: &Path, base: &Path) -> String {
     let path = to_slash_string(path.strip_prefix(base).unwrap_or(path));
     let path = path.strip_prefix("./").unwrap_or(&path);
     option(name, if path.is_empty() { "." } else { path })
-}
-
-fn option(name: &str, value: &str) -> String {
-    format!("--{name} {}", shell_word(value))
 }

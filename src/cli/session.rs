@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use provender_configuration::VariableArg;
 use provender_foundation::address::{DirPattern, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, shorten_paths_in};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, shorten_paths_in};
 use provender_foundation::fs;
 use provender_mirror::MirrorContext;
 use provender_packages::context::{Console, Recursion, RunOptions, SourceArg};
@@ -14,7 +14,7 @@ use provender_packages::report::Reporter;
 use provender_settings::Environment;
 
 use crate::args::{GlobalArgs, KeyArgs, RootArgs, ToolName, VariableArgs};
-use crate::output::{Abbreviations, Format, Printer, ProgressReporter};
+use crate::output::{Abbreviations, Format, Printer, ProgressReporter, RunArguments, hint_text};
 use crate::run_arguments::{OwnArguments, run_arguments};
 
 /// The settings and clients of a run, and its printer.
@@ -85,12 +85,20 @@ impl Console for Printer {
         Printer::note(self, text);
     }
 
+    fn suggest(&self, note: &Hint) {
+        Printer::note(self, &hint_text(note));
+    }
+
     fn reporter(&self, tool: Tool, is_recursive: bool) -> Box<dyn Reporter> {
         Box::new(ProgressReporter::new(self.clone(), tool, is_recursive))
     }
 
     fn set_only_tool(&self, tool: Option<Tool>) {
         Abbreviations::set_tool(tool);
+    }
+
+    fn set_root_count(&self, count: usize) {
+        RunArguments::set_root_count(count);
     }
 }
 

@@ -158,6 +158,6 @@ fn clap_hint(error: &clap::Error) -> Hint {
 
     match kinds.into_iter().find_map(|kind| error.get(kind)) {
         Some(similar) => hint!("did you mean `{similar}`?"),
-        None => hint!("see ", ["--help"]),
+        None => hint!("see `provender --help`"),
     }
 }

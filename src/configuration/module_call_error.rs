@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{ModuleSourceError, Tool};
 use provender_foundation::diagnostic::{
-    Citation, Classification, Classify, Diagnostic, ExitCode, Location, UserDisplay, hint,
+    Citation, Classification, Classify, Diagnostic, ExitCode, Location, Suggestion, UserDisplay,
+    hint,
 };
 
 use crate::eval::EvalError;
@@ -56,7 +57,7 @@ impl ModuleCallErrorKind {
     pub fn not_installed() -> Self {
         ExitCode::Local
             .error("it is not installed, and it may require providers")
-            .hint(hint!("run ", ["install", "--modules-only"], " first"))
+            .hint(hint!("run ", Suggestion::InstallModules, " first"))
             .into()
     }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use provender_configuration::lockfile::ModuleLock;
 use provender_foundation::address::{CallKey, ProviderAddr};
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, Suggestion, hint};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::version::Version;
 use provender_packages::context::{Purpose, RunContext};
@@ -97,15 +97,14 @@ fn warn_about_differences(differences: &[(&RootContext<'_>, String)]) {
     let Some(((root, first), others)) = differences.split_first() else { return };
 
     let location = root.name.as_ref().map(|name| format!("in `{name}`, ")).unwrap_or_default();
-    let option = if root.name.is_some() { " --recursive" } else { "" };
     let others = match others.len() {
         0 => String::new(),
         count => format!(" (and {})", pluralize(count, "more difference")),
     };
 
-    tracing::warn!(
-        "the SBOM follows the configuration, not the lock files: {location}{first}{others}; run `provender lock{option}` first"
-    );
+    hint!("the SBOM follows the configuration, not the lock files: {location}{first}{others}")
+        .and(hint!("run ", Suggestion::lock(), " first"))
+        .warn();
 }
 
 impl Inventory {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::report::{WriteMode, format_names};
 
@@ -84,7 +84,7 @@ impl OutdatedReport {
 
         let mut failures: Vec<_> = plans.iter().flat_map(UpgradePlan::errors).collect();
         if options.is_check {
-            failures.extend(check_error(&rows));
+            failures.extend(check_error(&rows, options));
         }
 
         Self {
@@ -97,7 +97,7 @@ impl OutdatedReport {
 }
 
 /// The error of `--check`, if any row fails it.
-fn check_error(rows: &[Candidates]) -> Option<Diagnostic> {
+fn check_error(rows: &[Candidates], options: &OutdatedOptions<'_>) -> Option<Diagnostic> {
     let behind: Vec<_> = rows.iter().filter(|row| row.is_behind).collect();
     if behind.is_empty() {
         return None;
@@ -110,11 +110,23 @@ fn check_error(rows: &[Candidates]) -> Option<Diagnostic> {
     let error =
         ExitCode::Difference.error(format!("the constraints allow {version} of {packages}"));
 
-    let error = error.hint(if behind.iter().all(|row| row.compatible >= row.allowed) {
-        hint!("run ", ["upgrade"], ", then commit the changes")
-    } else {
-        hint!("run ", ["lock", "--upgrade"], " to take all allowed versions, even new major ones")
-            .or("add an upper bound")
-    });
-    Some(error.about_roots(behind.iter().filter_map(|row| row.root.as_ref())))
+    let failed: BTreeSet<_> = behind.iter().filter_map(|row| row.root.as_ref()).collect();
+    if behind.iter().any(|row| row.compatible < row.allowed) {
+        let hint = hint!(
+            "run ",
+            Suggestion::lock_newest(),
+            " to take all allowed versions, even new major ones"
+        );
+        return Some(error.hint(hint.or("add an upper bound")).about_roots(failed));
+    }
+
+    // `upgrade` also raises constraints, so it can change a root module that has passed the check.
+    // With addresses, the rows do not show all of those changes.
+    let mut changed =
+        rows.iter().filter(|row| row.can_upgrade()).filter_map(|row| row.root.as_ref());
+    let changes_others =
+        !options.addresses.is_empty() || changed.any(|root| !failed.contains(root));
+
+    let error = error.hint(hint!("run ", Suggestion::Upgrade(None), ", then commit the changes"));
+    Some(if changes_others { error.about_roots(failed) } else { error })
 }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
 use provender_packages::context::parse_platforms;
 use provender_packages::provider::LockMode;
 use provender_project::{
@@ -135,10 +135,9 @@ impl InstallArgs {
                 .error(format!("a root module can only be installed for one platform, got {count}"))
                 .hint(
                     hint!(
-                        "to get packages for several platforms, use ",
-                        ["mirror", "--root", "DIR", "--to", "DEST"]
+                        "to get packages for several platforms, use `provender mirror --root DIR --to DEST`"
                     )
-                    .and(hint!("to lock their hashes, use ", ["lock"])),
+                    .and(hint!("to lock their hashes, use ", Suggestion::lock())),
                 )),
         }
     }
@@ -164,7 +163,7 @@ impl InstallArgs {
             .error(format!("`install {}` needs a target directory", self.addresses.join(" ")))
             .hint(hint!("add `--dir DIR`").and(hint!(
                 "without an address, ",
-                ["install"],
+                Suggestion::Install,
                 " installs what the root module needs"
             ))))
     }

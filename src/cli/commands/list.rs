@@ -2,7 +2,7 @@
 
 use clap::Args;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
 use provender_project::{inventory, list};
 
 use crate::args::{RootArgs, SourceArgs, VariableArgs};
@@ -42,7 +42,7 @@ impl ListArgs {
                 .error("`list` reads a mirror only with `--format cyclonedx`")
                 .hint(hint!(
                     "to see what it holds, run ",
-                    ["mirror", "list", "--mirror", mirror]
+                    Suggestion::ListMirror(mirror.clone())
                 )));
         }
 

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
 use provender_mirror::reject_mirrors_as_roots;
 use provender_packages::context::parse_platforms;
 use provender_packages::report::VerifyReport;
@@ -94,10 +94,8 @@ impl VerifyArgs {
             return Err(ExitCode::Usage
                 .error("`--expired-keys` has no effect here, because no signatures are checked")
                 .hint(hint!(
-                    "signatures are checked by ",
-                    ["mirror", "verify"],
-                    " and ",
-                    ["verify", "--registry"]
+                    "signatures are checked by `provender mirror verify` and ",
+                    Suggestion::VerifyPublished
                 )));
         }
 

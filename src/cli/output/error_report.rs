@@ -8,11 +8,11 @@ use std::hash::Hash;
 use std::path::MAIN_SEPARATOR;
 
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, Hint, HintTarget, Problem, ReasonKind, RequestFailure, Scope, Snippet,
-    UserDisplay,
+    Diagnostic, ExitCode, Hint, Problem, ReasonKind, RequestFailure, Scope, Snippet, UserDisplay,
 };
 
 use crate::output::abbreviation::{format_list, is_verbose, root_module_dir};
+use crate::output::hints::hint_text;
 use crate::output::reasons::{fact_lines, headline, in_roots, package_list};
 
 #[derive(Default)]
@@ -108,13 +108,13 @@ fn hint_texts(errors: &[&Diagnostic]) -> Vec<String> {
     for error in errors {
         for mut hint in error.hints() {
             if let Some(Scope::Roots(dirs)) = error.scope() {
-                hint = hint.for_roots(&HintTarget::Found(dirs.clone()));
+                hint = hint.for_roots(dirs);
             }
-            hints.push((hint, root_name(error)));
+            hints.push(hint.for_roots(root_name(error)));
         }
     }
 
-    Hint::merge(hints).iter().map(ToString::to_string).collect()
+    Hint::merge(hints).iter().map(hint_text).collect()
 }
 
 impl ErrorReport {
@@ -226,7 +226,7 @@ impl ErrorReport {
 
 #[cfg(test)]
 mod tests {
-    use provender_foundation::diagnostic::{Citation, Location, Problems, hint};
+    use provender_foundation::diagnostic::{Citation, Location, Problems, Suggestion, hint};
 
     use super::*;
 
@@ -260,7 +260,7 @@ mod tests {
         let error = |dir: &str| {
             let location = Location::new(format!("{dir}/main.tf"), 3);
             let error = ExitCode::Local.error("no module").citing(&location, Citation::Parentheses);
-            error.hint(hint!("run ", ["install"])).in_root("lock", Some(dir))
+            error.hint(hint!("run ", Suggestion::Install)).in_root("lock", Some(dir))
         };
 
         assert_eq!(ErrorReport::new(&error("a")).hints, ["run `provender install --root a`"]);

@@ -4,17 +4,20 @@
 //! label of the innermost span, which names the package that is being worked on. The server's
 //! `info!` needs no `-v`, and its access log goes to stdout.
 
+use std::error::Error;
 use std::fmt;
 
-use tracing::field::Field;
+use tracing::field::{Field, Visit};
 use tracing::span::{Attributes, Id};
 use tracing::{Event, Level, Subscriber};
 use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
 use tracing_subscriber::registry::{LookupSpan, Registry};
 
+use provender_foundation::diagnostic::LoggedHint;
 use provender_server::{ACCESS_LOG_TARGET, LOG_TARGET as SERVER_TARGET};
 
+use crate::output::hints::hint_text;
 use crate::output::printer::{Printer, Verbosity};
 
 /// The start of the names of our crates, and so of the targets of their events.
@@ -27,6 +30,22 @@ struct PrinterLayer {
 /// The value of a span's only field.
 struct Label(String);
 
+/// Writes the text of an event's only field, which is a message or a hint.
+struct EventText<'t>(&'t mut String);
+
+impl Visit for EventText<'_> {
+    fn record_debug(&mut self, _: &Field, value: &dyn fmt::Debug) {
+        *self.0 = format!("{value:?}");
+    }
+
+    fn record_error(&mut self, _: &Field, value: &(dyn Error + 'static)) {
+        *self.0 = match value.downcast_ref::<LoggedHint>() {
+            Some(LoggedHint(hint)) => hint_text(hint),
+            None => value.to_string(),
+        };
+    }
+}
+
 impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for PrinterLayer {
     fn on_new_span(&self, attributes: &Attributes<'_>, id: &Id, context: Context<'_, S>) {
         let mut label = String::new();
@@ -38,9 +57,8 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for PrinterLayer {
     }
 
     fn on_event(&self, event: &Event<'_>, context: Context<'_, S>) {
-        // Our events have no field but their message.
         let mut text = String::new();
-        event.record(&mut |_: &Field, value: &dyn fmt::Debug| text = format!("{value:?}"));
+        event.record(&mut EventText(&mut text));
 
         if event.metadata().target() == ACCESS_LOG_TARGET {
             return self.printer.document(&(text + "\n"));

@@ -4,13 +4,14 @@
 //! `Printer` writes to stdout and stderr, and `Lines` escapes untrusted text for it. `text` and
 //! `json` format the results of commands, `error_report`, `reasons` and `snippet` format errors,
 //! and `progress` draws the bars. `abbreviation`, `wrap`, `table` and `column` make text fit the
-//! screen. `dialog` and `prompt` read input during a login.
+//! screen. `dialog` and `prompt` read input during a login. `hints` spells suggested commands.
 
 mod abbreviation;
 mod changes;
 mod column;
 mod dialog;
 mod error_report;
+mod hints;
 mod json;
 mod lines;
 mod logger;
@@ -30,6 +31,7 @@ mod wrap;
 
 pub(crate) use abbreviation::{Abbreviations, format_list, format_roots};
 pub(crate) use dialog::TerminalDialog;
+pub(crate) use hints::{RunArguments, hint_text, option};
 pub(crate) use json::SbomReport;
 pub(crate) use lines::{Lines, is_safe_line};
 pub(crate) use logger::install_logger;

@@ -10,11 +10,13 @@ use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 use parking_lot::Mutex;
 
 use provender_foundation::address::{PackageId, Tool};
+use provender_foundation::diagnostic::Hint;
 use provender_packages::report::{
     Action, ModuleOutcome, PackageOutcome, Reporter, Stage, format_bytes,
 };
 use provender_protocols::signature::Verdict;
 
+use crate::output::hints::hint_text;
 use crate::output::printer::{Printer, Verbosity};
 
 /// Draws bars if the printer supports them, and records each finished package.
@@ -256,6 +258,10 @@ impl Reporter for ProgressReporter {
 
     fn note(&self, text: &str) {
         self.note_once(text.to_owned(), text);
+    }
+
+    fn suggest(&self, note: &Hint) {
+        self.note(&hint_text(note));
     }
 
     fn note_in_root(&self, text: &str, for_all: Option<&str>) {

@@ -163,7 +163,7 @@ pub(super) fn length(text: &str) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use provender_foundation::diagnostic::hint;
+    use provender_foundation::diagnostic::shell_word;
 
     use super::*;
 
@@ -201,7 +201,7 @@ mod tests {
     #[test]
     fn usual_values_are_quoted_in_commands() {
         for value in ["my app (old)", "R&D", "git::https://h.test/a.git//b?ref=v1&depth=1"] {
-            let text = hint!(["mirror", value]).to_string();
+            let text = format!("`provender mirror {}`", shell_word(value));
             assert_eq!(message_lines("", &text, None), [format!("`provender mirror '{value}'`")]);
         }
     }
@@ -214,7 +214,8 @@ mod tests {
         let extend = |start: String| parts.map(|part| format!("{start}{part}"));
 
         for value in extend(String::new()).into_iter().flat_map(extend).flat_map(extend) {
-            let text = hint!(["mirror", value], " or ", ["mirror", value, "b=\";id;#"]).to_string();
+            let command = format!("provender mirror {}", shell_word(&value));
+            let text = format!("`{command}` or `{command} {}`", shell_word("b=\";id;#"));
             assert_eq!(text.matches('`').count(), 4, "{text}");
 
             for width in [None, Some(20)] {

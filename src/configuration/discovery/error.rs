@@ -3,12 +3,11 @@
 use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ExitCode, UserDisplay, generate_command,
+    Classification, Classify, Diagnostic, ExitCode, UserDisplay, shell_word,
 };
 use provender_foundation::fs::DiskError;
 
 use crate::discovery::DiscoveredRootModules;
-use crate::terragrunt::GENERATED_UNITS_DIR;
 
 /// A directory that the tools would read but this program skips.
 #[derive(Debug, thiserror::Error)]
@@ -74,17 +73,22 @@ pub(super) fn stale_error(stacks: &[UngeneratedStack]) -> Option<Diagnostic> {
 /// The error for the stacks in `dirs`, whose units are out of date; `None` if there are none.
 pub fn stale_stacks_error(dirs: &[&Path]) -> Option<Diagnostic> {
     let names: Vec<_> = dirs.iter().map(|dir| dir.user_display().to_string()).collect();
-    let command =
-        generate_command(names.iter().map(|name| Path::new(name).join(GENERATED_UNITS_DIR)))?;
 
     let message = match &names[..] {
+        [] => return None,
         [name] => format!("the Terragrunt stack in `{name}` has changed since it was generated"),
         _ => format!(
             "the Terragrunt stacks in `{}` have changed since they were generated",
             names.join("`, `")
         ),
     };
-    Some(ExitCode::Local.error(message).hint(format!("run `{command}` first")))
+    let hint = match &names[..] {
+        [name] if name != "." => {
+            format!("run `terragrunt stack generate --working-dir {}` first", shell_word(name))
+        }
+        _ => GENERATE_HINT.to_owned(),
+    };
+    Some(ExitCode::Local.error(message).hint(hint))
 }
 
 /// Why the search failed: it found nothing, cannot read the top directory, or exceeded a limit.

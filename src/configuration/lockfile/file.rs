@@ -4,7 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{
-    CommandLine, Diagnostic, ExitCode, Hint, UserDisplay, hint, shell_word,
+    Diagnostic, ExitCode, Hint, Suggestion, UserDisplay, hint, shell_word,
 };
 use provender_foundation::fs;
 use provender_foundation::fs::{DiskError, LinkedFile, ReadRoot, ReadRootError};
@@ -50,18 +50,19 @@ impl From<LockFileError> for Diagnostic {
 
 /// The hint for an unresolved merge conflict in the lock file at `path`.
 pub(super) fn conflict_hint(path: &str) -> Hint {
-    let command = if path.ends_with(LOCK_FILE_NAME) { "install" } else { "lock" };
+    let command =
+        if path.ends_with(LOCK_FILE_NAME) { Suggestion::Install } else { Suggestion::lock() };
     let path = shell_word(path);
 
     hint!("keep one side, e.g. with `git checkout --ours {path}`, then run ")
-        .command(CommandLine::new(command))
+        .command(command)
         .text(" to complete it")
 }
 
 /// The error for a lock file that has to exist.
 pub fn no_lock_file(path: &Path) -> Diagnostic {
     let hint = if path.ends_with(LOCK_FILE_NAME) {
-        hint!("create it with ", ["lock"])
+        hint!("create it with ", Suggestion::lock())
             .or("use `--chdir DIR` to choose the root module's directory")
     } else {
         "pass the path of the file itself, e.g. `infra/.terraform.lock.hcl`".into()

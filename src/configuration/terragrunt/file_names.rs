@@ -2,7 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-pub use provender_foundation::diagnostic::GENERATED_UNITS_DIR;
+/// The directory beside a stack file into which Terragrunt generates units.
+pub const GENERATED_UNITS_DIR: &str = ".terragrunt-stack";
 
 /// The names of a unit's file, in Terragrunt's order of preference.
 pub(super) const UNIT_FILES: [&str; 2] = ["terragrunt.hcl.json", "terragrunt.hcl"];

@@ -10,7 +10,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::{Arc, LazyLock};
 
-use crate::diagnostic::{Classification, Classify, ExitCode, hint};
+use crate::diagnostic::{Classification, Classify, ExitCode};
 use crate::serde_string::{deserialize_from_string, serialize_as_string};
 
 /// An operating system and an architecture, in Go's names. `Display` prints exactly the text that
@@ -160,9 +160,9 @@ pub struct PlatformError(pub(crate) String);
 impl Classify for PlatformError {
     fn classify(&self) -> Classification {
         if self.0 == "*" || self.0.eq_ignore_ascii_case("all") {
-            let mirror =
-                hint!("only ", ["mirror", "--platform", "all"], " takes every published one");
-            return ExitCode::Usage.hint(hint!("list each platform that you use").and(mirror));
+            return ExitCode::Usage.hint(
+                "list each platform that you use; only `provender mirror --platform all` takes every published one",
+            );
         }
 
         let guess = self.0.trim().to_ascii_lowercase().replace(['/', '-'], "_");
@@ -198,7 +198,7 @@ mod tests {
     #[test]
     fn hint_for_all_platforms_names_the_option_of_mirror() {
         for text in ["all", "ALL", "*"] {
-            let hint = Platform::parse_argument(text).unwrap_err().hints()[0].to_string();
+            let hint = Platform::parse_argument(text).unwrap_err().hints()[0].plain_text().unwrap();
             assert!(hint.contains("`provender mirror --platform all`"), "{hint}");
         }
     }

@@ -3,17 +3,16 @@
 //! An error does not know the other errors of the run. So commands and lists in a hint are values,
 //! which [`Hint::merge`] combines.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::error::Error;
 use std::fmt;
 
-use crate::diagnostic::command_line::{CommandLine, HintTarget};
+use crate::diagnostic::suggestion::Suggestion;
 
-/// Builds a [`Hint`] from format strings and `provender` commands.
-///
-/// A command is a list of its subcommand and its arguments, each with `Display`:
+/// Builds a [`Hint`] from format strings and [`Suggestion`]s:
 ///
 /// ```text
-/// hint!("run ", ["versions", addr], " to list the versions of `{addr}`")
+/// hint!("run ", Suggestion::ShowTree, " to see which modules require `{addr}`")
 /// ```
 #[macro_export]
 macro_rules! hint {
@@ -21,10 +20,8 @@ macro_rules! hint {
     (@add $hint:expr, $text:literal $($rest:tt)*) => {
         $crate::diagnostic::hint!(@add $hint.text(format_args!($text)) $($rest)*)
     };
-    (@add $hint:expr, [$name:literal $(, $word:expr)* $(,)?] $($rest:tt)*) => {
-        $crate::diagnostic::hint!(
-            @add $hint.command($crate::diagnostic::CommandLine::new($name)$(.arg(&$word))*) $($rest)*
-        )
+    (@add $hint:expr, $command:expr $(, $($rest:tt)*)?) => {
+        $crate::diagnostic::hint!(@add $hint.command($command) $(, $($rest)*)?)
     };
     ($($parts:tt)+) => { $crate::diagnostic::hint!(@add $crate::diagnostic::Hint::default(), $($parts)+) };
 }
@@ -32,20 +29,28 @@ pub use hint;
 
 /// An action for the user, with literals in backticks and without a final period.
 ///
-/// Plain text converts with `into`. Text that names a `provender` command is built with `hint!`.
+/// Plain text converts with `into`. Text with a [`Suggestion`] is built with `hint!`. A hint has no
+/// `Display`, because only `cli` can spell its commands.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Hint(Vec<Part>);
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 enum Part {
     Text(String),
-    Command(CommandLine),
+    Command(Suggestions),
     /// Printed with commas.
     List(BTreeSet<String>),
 }
 
-/// A hint, and the root module that it is for if the run has several.
-type RootHint<'r> = (Hint, Option<&'r str>);
+/// The suggestions at one position of a hint, each with the names of the root modules that need it.
+/// A suggestion without names is for the whole run. Only suggestions to lock share a position.
+pub type Suggestions = BTreeMap<Suggestion, BTreeSet<String>>;
+
+/// Carries the hint of [`Hint::warn`] to the logger. Errors are the only values that keep their
+/// type in a `tracing` event.
+#[derive(Debug, thiserror::Error)]
+#[error("{0:?}")]
+pub struct LoggedHint(pub Hint);
 
 impl Hint {
     /// Appends text.
@@ -56,8 +61,8 @@ impl Hint {
 
     /// Appends a command.
     #[must_use]
-    pub fn command(self, command: CommandLine) -> Self {
-        self.with(Part::Command(command))
+    pub fn command(self, command: impl Into<Suggestion>) -> Self {
+        self.with(Part::Command(Suggestions::from([(command.into(), BTreeSet::new())])))
     }
 
     /// Appends text that becomes a list if the hints of several errors differ only in it.
@@ -87,77 +92,84 @@ impl Hint {
         self
     }
 
-    /// Adds `option` to the commands that work on root modules.
+    /// Says which root modules need the commands of this hint, unless the commands already have some.
     #[must_use]
-    pub fn for_roots(mut self, option: &HintTarget) -> Self {
+    pub fn for_roots(mut self, names: impl IntoIterator<Item: Into<String>>) -> Self {
+        let names: BTreeSet<String> = names.into_iter().map(Into::into).collect();
+
         for part in &mut self.0 {
-            if let Part::Command(command) = part {
-                command.set_roots(option);
+            let Part::Command(suggestions) = part else { continue };
+            for roots in suggestions.values_mut().filter(|roots| roots.is_empty()) {
+                roots.clone_from(&names);
             }
         }
         self
     }
 
-    /// One hint for all `hints` with the same wording, in order of first appearance. Each comes with
-    /// its root module, if the run has several.
-    pub fn merge<'r>(hints: impl IntoIterator<Item = RootHint<'r>>) -> Vec<Self> {
-        let mut shapes = Vec::new();
-        let mut by_shape = HashMap::<_, Vec<_>>::new();
-        for (hint, root) in hints {
-            let shape = Self(hint.0.iter().map(Part::shape).collect());
-            if !by_shape.contains_key(&shape) {
-                shapes.push(shape.clone());
-            }
-            by_shape.entry(shape).or_default().push((hint, root));
-        }
+    /// One hint for all `hints` with the same wording, in order of first appearance.
+    pub fn merge(hints: impl IntoIterator<Item = Self>) -> Vec<Self> {
+        let mut merged: Vec<Self> = Vec::new();
+        let mut indices = HashMap::new();
 
-        let merge = |shape: &Self| {
-            let parts = shape.0.iter().enumerate();
-            Self(parts.flat_map(|(index, part)| part.merge(index, &by_shape[shape])).collect())
-        };
-        shapes.iter().map(merge).collect()
+        for hint in hints {
+            let key: Vec<_> = hint.0.iter().map(Part::merge_key).collect();
+            let index = *indices.entry(key).or_insert(merged.len());
+
+            if let Some(first) = merged.get_mut(index) {
+                first.0.iter_mut().zip(hint.0).for_each(|(part, other)| part.merge(other));
+            } else {
+                merged.push(hint);
+            }
+        }
+        merged
+    }
+
+    /// The text of the hint, in which `spell` writes the commands.
+    pub fn render(&self, spell: impl Fn(&Suggestions) -> String) -> String {
+        let texts = self.0.iter().map(|part| match part {
+            Part::Text(text) => text.clone(),
+            Part::Command(suggestions) => spell(suggestions),
+            Part::List(items) => Vec::from_iter(items.clone()).join(", "),
+        });
+        texts.collect()
+    }
+
+    /// The text of the hint; `None` if it has a [`Suggestion`].
+    pub fn plain_text(&self) -> Option<String> {
+        let has_command = self.0.iter().any(|part| matches!(part, Part::Command(_)));
+        (!has_command).then(|| self.render(|_| String::new()))
+    }
+
+    /// Logs the hint as a warning. Use this for a warning that suggests a command.
+    pub fn warn(self) {
+        let logged: &(dyn Error + 'static) = &LoggedHint(self);
+        tracing::warn!(hint = logged);
     }
 }
 
 impl Part {
-    fn shape(&self) -> Self {
+    /// A value that is equal for the parts that [`Self::merge`] can combine.
+    fn merge_key(&self) -> Self {
         match self {
             Self::Text(_) => self.clone(),
-            Self::Command(command) => Self::Command(command.shape()),
+            Self::Command(suggestions) => {
+                let keys = suggestions.keys().map(Suggestion::merge_key);
+                Self::Command(keys.map(|key| (key, BTreeSet::new())).collect())
+            }
             Self::List(_) => Self::List(BTreeSet::new()),
         }
     }
 
-    /// Combines the parts at `index` of `hints`, which have this shape.
-    fn merge(&self, index: usize, hints: &[RootHint<'_>]) -> Vec<Self> {
-        let mut commands = Vec::new();
-        let mut items = BTreeSet::new();
-        for (hint, root) in hints {
-            match &hint.0[index] {
-                Self::Text(_) => {}
-                Self::Command(command) => commands.push((command, *root)),
-                Self::List(list) => items.extend(list.iter().cloned()),
+    fn merge(&mut self, other: Self) {
+        match (self, other) {
+            (Self::List(items), Self::List(others)) => items.extend(others),
+            (Self::Command(suggestions), Self::Command(others)) => {
+                for (suggestion, roots) in others {
+                    suggestions.entry(suggestion).or_default().extend(roots);
+                }
             }
+            (Self::Text(_) | Self::List(_) | Self::Command(_), _) => {}
         }
-
-        match self {
-            Self::Text(_) => vec![self.clone()],
-            Self::List(_) => vec![Self::List(items)],
-            Self::Command(shape) => {
-                let separated = |command| [Self::Text(" and ".to_owned()), Self::Command(command)];
-                shape.clone().merge(&commands).into_iter().flat_map(separated).skip(1).collect()
-            }
-        }
-    }
-}
-
-impl fmt::Display for Hint {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.iter().try_for_each(|part| match part {
-            Part::Text(text) => f.write_str(text),
-            Part::Command(command) => command.fmt(f),
-            Part::List(items) => f.write_str(&Vec::from_iter(items.clone()).join(", ")),
-        })
     }
 }
 
@@ -173,48 +185,9 @@ impl From<&str> for Hint {
     }
 }
 
-/// Compares the printed text.
+/// Compares the plain text.
 impl PartialEq<&str> for Hint {
     fn eq(&self, text: &&str) -> bool {
-        self.to_string().as_str() == *text
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_commands_for_root_modules_get_the_option() {
-        let hint = hint!(["lock", "--upgrade"], " ", ["install", "a/b"], " ", ["verify"]);
-        assert_eq!(
-            hint.for_roots(&HintTarget::Named(vec!["live/a".to_owned()])),
-            "`provender lock --root live/a --upgrade` `provender install a/b` `provender verify`"
-        );
-
-        let odd = HintTarget::Named(vec!["it's".to_owned(), "-a".to_owned()]);
-        let hint = hint!("run ", ["install"]).for_roots(&odd);
-        assert_eq!(hint, r"run `provender install --root 'it'\''s' --root ./-a`");
-    }
-
-    #[test]
-    fn merged_hint_upgrades_only_what_each_root_module_needs() {
-        for (upgrades, source, expected) in [
-            ([("a", "x"), ("a", "y")], None, "`provender lock --root a --upgrade x y`"),
-            ([("a", "x"), ("b", "x")], Some("s"), "`provender lock --root a --root b --upgrade x`"),
-            ([("a", "x"), ("b", "y")], Some("s"), "`provender lock --root a --root b --upgrade s`"),
-            (
-                [("a", "x"), ("b", "y")],
-                None,
-                "`provender lock --root a --upgrade x` and `provender lock --root b --upgrade y`",
-            ),
-        ] {
-            let hints = upgrades.map(|(root, name)| {
-                let lock = CommandLine::new("lock").upgrade(name.into(), source.map(Into::into));
-                (Hint::default().command(lock), Some(root))
-            });
-
-            assert_eq!(Hint::merge(hints), [expected]);
-        }
+        self.plain_text().as_deref() == Some(*text)
     }
 }

@@ -6,28 +6,28 @@
 //!
 //! `value` has [`Diagnostic`], `exit_code` has [`ExitCode`], `hint` has the `hint!` macro, and
 //! `source_text` finds the line of a file that an error shows. `user_path` shortens paths.
-//! `command_line` completes the commands in hints, and `reason` says which errors have one cause.
+//! `suggestion` has the commands in hints, and `reason` says which errors have one cause.
 
 mod causes;
 mod classify;
-mod command_line;
 mod exit_code;
 mod hint;
 mod problems;
 mod reason;
+mod shell;
 mod source_text;
-mod stack_command;
+mod suggestion;
 mod user_path;
 mod value;
 
 pub use causes::with_causes;
 pub use classify::{Classification, Classify};
-pub use command_line::{CommandLine, HintTarget, RunArguments, is_printable_word, shell_word};
 pub use exit_code::ExitCode;
-pub use hint::{Hint, hint};
+pub use hint::{Hint, LoggedHint, Suggestions, hint};
 pub use problems::{Problem, Problems};
 pub use reason::{Fact, Reason, ReasonKind, RequestFailure};
+pub use shell::{is_printable_word, shell_word};
 pub use source_text::{Position, Snippet, SourceText};
-pub use stack_command::{GENERATED_UNITS_DIR, generate_command};
+pub use suggestion::{LockGoal, LockSuggestion, Suggestion, UpgradeTarget};
 pub use user_path::{UserDisplay, UserPath, normalize_path, shorten_paths_in};
 pub use value::{Citation, Diagnostic, Location, ResultExt, Scope};

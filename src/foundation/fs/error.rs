@@ -144,7 +144,7 @@ mod tests {
             let hints = read_error(io::Error::from(kind)).hints();
             assert_eq!(hints.len(), usize::from(expected.is_some()), "{kind:?}");
             assert!(
-                hints.iter().all(|hint| hint.to_string().contains(expected.unwrap())),
+                hints.iter().all(|hint| hint.plain_text().unwrap().contains(expected.unwrap())),
                 "{hints:?}"
             );
         }
@@ -155,6 +155,6 @@ mod tests {
     fn too_many_open_files_has_a_hint() {
         const EMFILE: i32 = 24;
         let hints = read_error(io::Error::from_raw_os_error(EMFILE)).hints();
-        assert!(hints[0].to_string().contains("ulimit"), "{hints:?}");
+        assert!(hints[0].plain_text().unwrap().contains("ulimit"), "{hints:?}");
     }
 }

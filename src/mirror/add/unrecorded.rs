@@ -6,7 +6,7 @@ use std::path::Path;
 
 use futures_util::TryStreamExt;
 
-use provender_foundation::diagnostic::{Diagnostic, Hint, UserDisplay, hint};
+use provender_foundation::diagnostic::{Diagnostic, Hint, Suggestion, UserDisplay, hint};
 use provender_packages::context::RunContext;
 use provender_packages::report::format_names;
 use provender_settings::{ReleaseRules, RuleAction};
@@ -74,7 +74,10 @@ pub(super) async fn warn_about_unrecorded_rules(
 pub(super) fn record_rules_hint(path: &Path, mirror: &Mirror) -> Hint {
     hint!(
         "to apply the file's rules to all clients of the mirror, run ",
-        ["mirror", "--config", path.user_display(), "--to", mirror.backend().location()]
+        Suggestion::StoreRules {
+            file: path.user_display().to_string(),
+            mirror: mirror.backend().location()
+        }
     )
 }
 
@@ -97,15 +100,17 @@ impl<'a> Comparison<'a> {
 
     fn warn(&self, path: &Path, mirror: &Mirror) {
         let file = path.user_display();
-        let hint = record_rules_hint(path, mirror);
+        let remedy = || record_rules_hint(path, mirror);
 
         if !self.still_served.is_empty() {
             let names = format_names(&self.still_served);
-            tracing::warn!("denied by `{file}`, but still served: {names}; {hint}");
+            hint!("denied by `{file}`, but still served: {names}").and(remedy()).warn();
         }
         if !self.still_denied.is_empty() {
             let names = format_names(&self.still_denied);
-            tracing::warn!("allowed by `{file}`, but still denied by the mirror: {names}; {hint}");
+            hint!("allowed by `{file}`, but still denied by the mirror: {names}")
+                .and(remedy())
+                .warn();
         }
     }
 }

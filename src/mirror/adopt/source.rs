@@ -10,7 +10,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
 
 use provender_foundation::address::PackageId;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint, shell_word};
 use provender_foundation::fs::{canonicalize, sha256_file};
 use provender_foundation::task::run_cpu_bound;
 use provender_foundation::version::Version;
@@ -171,9 +171,9 @@ impl SourceMirror {
         let misplaced = archives.iter().filter(|archive| !archive.matches_index());
         let versions: BTreeSet<_> = misplaced.map(|archive| archive.id.version.clone()).collect();
         if !versions.is_empty() {
-            let command = hint!(["mirror", "--to", self.backend().location()]);
+            let mirror = shell_word(&self.backend().location());
             let problem = misplaced_hashes::describe(&catalog, &versions);
-            tracing::warn!("{problem}; {command} repairs it");
+            tracing::warn!("{problem}; `provender mirror --to {mirror}` repairs it");
         }
 
         Ok(catalog)
@@ -238,7 +238,11 @@ impl SourceMirror {
                 .error("it is only unpacked, but its publisher has released an archive")
                 .hint(hint!(
                     "add the archive with ",
-                    ["mirror", release, "--platform", platform, "--to", location]
+                    Suggestion::AddToMirror {
+                        package: release,
+                        platform: Some(platform.to_string()),
+                        mirror: location
+                    }
                 )));
         }
 

@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
 use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
 use provender_foundation::version::Version;
 use provender_packages::provider::{
@@ -91,7 +91,7 @@ impl<'a> HashesByVersion<'a> {
                 let message = format!("{problem}, so it cannot be installed");
                 errors.push(ExitCode::Verification.error(message).hint(hint!(
                     "run ",
-                    ["verify", "--registry"],
+                    Suggestion::VerifyPublished,
                     " to find out whether the release was replaced"
                 )));
             } else {

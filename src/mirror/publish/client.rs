@@ -8,7 +8,7 @@ use serde::de::DeserializeOwned;
 use url::Url;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, Suggestion, hint};
 use provender_foundation::secret::sanitize_server_text;
 use provender_packages::context::RunContext;
 use provender_packages::report::format_bytes;
@@ -183,7 +183,8 @@ fn parse_response<T: DeserializeOwned>(
 
 /// A plain `login` may sign in with a browser, and that token only reads.
 fn token_hint(host: &Hostname, discovery: &DiscoveryClient) -> Hint {
-    let store = hint!("store a token that may publish with ", ["login", host, "--token-stdin"]);
+    let store =
+        hint!("store a token that may publish with ", Suggestion::StoreToken(host.to_string()));
 
     match (discovery.token_source(host), token_variable_name(host)) {
         (Some(CredentialsSource::Variable(name)), _) => {

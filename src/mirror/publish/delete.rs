@@ -8,7 +8,7 @@ use serde::Serialize;
 use provender_foundation::address::{
     ModuleAddr, ModuleRequest, PackagePattern, ProviderAddr, Tool,
 };
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
 use provender_foundation::version::ModuleVersion;
 use provender_packages::context::{MirrorAccess, MirrorLocation};
 use provender_packages::report::WriteMode;
@@ -147,7 +147,7 @@ fn parse_release(text: &str, tool: Tool) -> Option<(CatalogId, EntryId)> {
 fn not_deletable(release: &str, location: &MirrorLocation) -> Diagnostic {
     ExitCode::NotFound
         .error(format!("`{release}` is not published or denied in `{location}`"))
-        .hint(hint!("list the versions with ", ["mirror", "list", "--mirror", location]))
+        .hint(hint!("list the versions with ", Suggestion::ListMirror(location.to_string())))
         .hint("to delete a mirrored package, first add a `deny` block to the project file")
 }
 

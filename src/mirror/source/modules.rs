@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use tokio::sync::OnceCell;
 
 use provender_foundation::address::{ModuleAddr, PackageDir};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, Suggestion, hint};
 use provender_foundation::fs::RootedPath;
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
@@ -52,7 +52,15 @@ impl MirrorModules {
     }
 
     fn add_hint(&self, module: &str) -> Hint {
-        hint!("add it with ", ["mirror", module, "--to", self.reader.location]).and(AIR_GAP_HINT)
+        hint!(
+            "add it with ",
+            Suggestion::AddToMirror {
+                package: module.to_owned(),
+                platform: None,
+                mirror: self.reader.location.clone()
+            }
+        )
+        .and(AIR_GAP_HINT)
     }
 
     /// The package of a listed version, and its file.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use futures_util::future::{BoxFuture, FutureExt, Shared};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::Version;
 use provender_packages::provider::verify::TrustSource;
@@ -95,8 +95,15 @@ impl ListedArchives {
         let archives = self.archives(addr).await?;
         if archives.is_empty() {
             let message = format!("the mirror `{}` does not have `{addr}`", self.reader.location);
-            let hint = hint!("add it with ", ["mirror", addr, "--to", self.reader.location])
-                .and(AIR_GAP_HINT);
+            let hint = hint!(
+                "add it with ",
+                Suggestion::AddToMirror {
+                    package: addr.to_string(),
+                    platform: None,
+                    mirror: self.reader.location.clone()
+                }
+            )
+            .and(AIR_GAP_HINT);
             return Err(SourceError::NotFound(ExitCode::NotFound.error(message).hint(hint)));
         }
 

@@ -84,7 +84,7 @@ pub async fn existing_mirror(
     if let MirrorLocation::Dir(dir) = location
         && !dir.is_dir()
     {
-        let hint = hint!("check the path; ", ["mirror"], " creates it with the first package");
+        let hint = hint!("check the path; `provender mirror` creates it with the first package");
         return Err(not_a_directory(dir).hint(hint));
     }
 

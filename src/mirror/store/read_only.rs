@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, Suggestion, hint};
 use provender_foundation::fs::sha256_file;
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json::JsonError;
@@ -160,7 +160,7 @@ impl ReadOnlyMirror {
     /// The hint for a package that is damaged or missing.
     pub(crate) fn repair_hint(&self) -> Hint {
         let location = self.backend.location();
-        hint!("after finding the cause, run ", ["mirror", "verify", "--mirror", location, "--fix"])
+        hint!("after finding the cause, run ", Suggestion::RepairMirror(location))
     }
 
     /// Makes a package available on this machine's disk, and verifies its digest.

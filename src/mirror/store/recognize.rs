@@ -5,7 +5,7 @@ use std::slice;
 
 use provender_configuration::has_configuration;
 use provender_foundation::diagnostic::{
-    CommandLine, Diagnostic, ExitCode, UserDisplay, hint, shell_word,
+    Diagnostic, ExitCode, Suggestion, UserDisplay, hint, shell_word,
 };
 use provender_foundation::fs::{self, WalkLimits};
 use provender_packages::context::{MirrorAccess, RunContext};
@@ -60,8 +60,7 @@ pub async fn reject_mirrors_as_roots(
         // `verify` reports a directory that cannot be read.
         if matches!(is_mirror(dir).await, Ok(true)) {
             let dir = dir.user_display().to_string();
-            let verify = CommandLine::new("mirror").arg("verify").arg(&dir);
-            let verify = if fix { verify.arg("--fix") } else { verify };
+            let verify = Suggestion::VerifyMirror { mirror: dir.clone(), fix };
 
             return Err(ExitCode::Usage
                 .error(format!("`{dir}` is a mirror, not a root module"))

@@ -7,7 +7,7 @@ use std::path::Path;
 use futures_util::future::BoxFuture;
 use serde::Serialize;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, shell_word};
 use provender_foundation::fs::{Durability, RootedPath, TempDir, read_capped, write_atomically};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
@@ -197,9 +197,9 @@ fn warn_about_lacking(remainder: &Remainder, receipt: &ReceiptLabel, location: &
     };
 
     let packages = pluralize(lacking.packages.len(), "package");
-    let command = hint!(["mirror", "receipt", "receipt.json", "--mirror", location]);
+    let mirror = shell_word(location);
     tracing::warn!(
-        "the mirror lacks {packages} that the export leaves out because of {receipt}; import the earlier export that is missing, then this one again; otherwise export without `--since`, or with a new receipt from {command}"
+        "the mirror lacks {packages} that the export leaves out because of {receipt}; import the earlier export that is missing, then this one again; otherwise export without `--since`, or with a new receipt from `provender mirror receipt receipt.json --mirror {mirror}`"
     );
 }
 

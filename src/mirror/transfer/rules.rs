@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use jiff::Timestamp;
 use jiff::tz::Offset;
 
-use provender_foundation::diagnostic::{Diagnostic, hint};
+use provender_foundation::diagnostic::{Diagnostic, shell_word};
 
 use crate::catalog::{ModuleRelease, ProviderRelease, Repository};
 use crate::policy::is_old_enough;
@@ -200,10 +200,10 @@ fn add_status(catalog: &mut Catalog, entry: &Entry) {
 /// nothing, because the destination may have the only copy.
 pub(super) fn deletion_advice(catalog: &Catalog, id: &EntryId, destination: &str) -> String {
     let release = format!("{}@{}", catalog.name(), id.version().unwrap_or_default());
-    let command = hint!(["mirror", "delete", release, "--mirror", destination]);
+    let arguments = format!("{} --mirror {}", shell_word(&release), shell_word(destination));
 
     format!(
-        "`{release}` is deleted in the source mirror, but `{destination}` still has it; to delete it there, run {command}"
+        "`{release}` is deleted in the source mirror, but `{destination}` still has it; to delete it there, run `provender mirror delete {arguments}`"
     )
 }
 

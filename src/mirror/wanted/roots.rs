@@ -5,7 +5,7 @@ use std::sync::Arc;
 use provender_configuration::lockfile::Locks;
 use provender_foundation::address::{ModuleRequest, ModuleSource};
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, HintTarget, UserDisplay, hint, with_causes,
+    Diagnostic, ExitCode, Hint, Suggestion, UserDisplay, hint, with_causes,
 };
 use provender_foundation::fs::to_slash_string;
 use provender_foundation::version::{Prereleases, VersionConstraints};
@@ -193,7 +193,7 @@ fn unknown_provider_errors(root: &NamedRoot, needs: &Needs, verb: &'static str) 
             error = error.caused_by(cause);
         }
 
-        root.unknown_error(verb, error.hint(hint!("run ", ["lock"], " first")))
+        root.unknown_error(verb, error.hint(hint!("run ", Suggestion::lock(), " first")))
     };
 
     needs.modules_with_unknown_providers().into_iter().map(error).collect()
@@ -216,13 +216,14 @@ fn warn_if_stale(context: &RunContext<'_>, root: &NamedRoot, needs: &Needs) {
         let dir = &root.module.dir;
         let dir = to_slash_string(dir.strip_prefix(&context.dir).unwrap_or(dir));
         let dir = if dir.is_empty() { ".".to_owned() } else { dir };
-        let hint = hint!("run ", ["lock"]).for_roots(&HintTarget::Named(vec![dir]));
+        let hint = hint!("run ", Suggestion::lock()).for_roots([dir]);
 
-        tracing::warn!(
-            "the lock files in `{}` are stale, so it needs both the locked and the newly selected versions: {}; {hint}",
+        let problem = format!(
+            "the lock files in `{}` are stale, so it needs both the locked and the newly selected versions: {}",
             root.module.dir.user_display(),
             stale.join("; "),
         );
+        Hint::from(problem).and(hint).warn();
     }
 }
 
@@ -231,5 +232,9 @@ fn stale_error(needs: &Needs) -> Diagnostic {
 
     ExitCode::Difference
         .error(format!("the lock file does not match the configuration: {changes}"))
-        .hint(hint!("run ", ["lock", "--upgrade"], ", or ignore the file with `-lock-file=false`"))
+        .hint(hint!(
+            "run ",
+            Suggestion::lock_newest(),
+            ", or ignore the file with `-lock-file=false`"
+        ))
 }

@@ -1,6 +1,7 @@
 //! The interface through which a running command shows notes and progress.
 
 use provender_foundation::address::Tool;
+use provender_foundation::diagnostic::Hint;
 
 use crate::report::Reporter;
 
@@ -9,9 +10,15 @@ pub trait Console: Send + Sync {
     /// Shows a message at normal verbosity.
     fn note(&self, text: &str);
 
+    /// Shows a note that suggests a command.
+    fn suggest(&self, note: &Hint);
+
     /// Shows the progress of one step until the reporter is dropped.
     fn reporter(&self, tool: Tool, is_recursive: bool) -> Box<dyn Reporter>;
 
     /// Names the tool whose default host messages may leave out; `None` if the run has several.
     fn set_only_tool(&self, tool: Option<Tool>);
+
+    /// Says how many root modules the run has, so that a hint for all of them need not name each.
+    fn set_root_count(&self, count: usize);
 }

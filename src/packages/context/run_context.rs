@@ -6,9 +6,9 @@ use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 
-use provender_configuration::{ChosenBy, RootModule, ToolChoice};
+use provender_configuration::{ChosenBy, DiscoveredRootModule, RootModule, ToolChoice};
 use provender_foundation::address::{Hostname, ModuleRequest, Platform, ProviderRequest, Tool};
-use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, Hint, UserDisplay};
 use provender_foundation::fs::TempDir;
 use provender_protocols::git::ListedRefs;
 use provender_protocols::signature::RevokedKeys;
@@ -118,8 +118,19 @@ impl<'e> RunContext<'e> {
         self.console.note(text);
     }
 
+    /// Shows a note that suggests a command.
+    pub fn suggest(&self, note: &Hint) {
+        self.console.suggest(note);
+    }
+
+    /// Tells the console the number and the tools of the root modules that the run has selected.
+    pub fn announce_roots(&self, roots: &[DiscoveredRootModule]) {
+        self.console.set_root_count(roots.len());
+        self.announce_tools(roots.iter().map(|root| root.tool.tool));
+    }
+
     /// Tells the console the tools of the run's root modules.
-    pub fn announce_tools(&self, tools: impl IntoIterator<Item = Tool>) {
+    fn announce_tools(&self, tools: impl IntoIterator<Item = Tool>) {
         let mut tools = tools.into_iter();
         let common = tools.next().filter(|first| tools.all(|tool| tool == *first));
 

@@ -1,6 +1,6 @@
 //! Checks a package against its hashes in the lock file (facts/providers 3.12).
 
-use provender_foundation::diagnostic::{ExitCode, hint};
+use provender_foundation::diagnostic::{ExitCode, Suggestion, hint};
 use provender_foundation::hash::{HashScheme, PackageHash};
 
 use crate::provider::error::PackageError;
@@ -71,8 +71,10 @@ impl<'l> LockedHashes<'l> {
         let replaced = hint!(
             "if the publisher replaced the package, find out why before you delete its entry from the lock file"
         );
-        let hint =
-            replaced.and(hint!("if only other platforms are locked, add this one with ", ["lock"]));
+        let hint = replaced.and(hint!(
+            "if only other platforms are locked, add this one with ",
+            Suggestion::lock()
+        ));
         Err(PackageError::LockMismatch(exit_code.error(message).hint(hint)))
     }
 }

@@ -2,7 +2,7 @@
 
 use provender_foundation::address::{ProviderAddr, short_repository, split_subdir};
 use provender_foundation::diagnostic::{
-    CommandLine, Diagnostic, ExitCode, Fact, Hint, ReasonKind, hint,
+    Diagnostic, ExitCode, Fact, Hint, LockSuggestion, ReasonKind, hint,
 };
 use provender_foundation::version::ModuleVersion;
 
@@ -15,7 +15,7 @@ pub fn outdated_lock_error(message: String, facts: Vec<Fact>) -> Diagnostic {
 }
 
 /// The hint for lock files that are out of date. It has one wording, so that all such hints merge.
-pub fn update_locks_hint(lock: CommandLine) -> Hint {
+pub fn update_locks_hint(lock: LockSuggestion) -> Hint {
     hint!("run ").command(lock).text(" and commit the result")
 }
 

@@ -9,6 +9,7 @@
 use std::path::Path;
 
 use provender_foundation::address::PackageId;
+use provender_foundation::diagnostic::Hint;
 
 use crate::report::module_outcome::ModuleOutcome;
 use crate::report::outcome::PackageOutcome;
@@ -68,6 +69,8 @@ pub trait Reporter: Send + Sync {
     fn on_upload_progress(&self, _sent: u64) {}
     /// Shows a message at normal verbosity.
     fn note(&self, text: &str);
+    /// Shows a note that suggests a command.
+    fn suggest(&self, _note: &Hint) {}
     /// A message about one root module. A run over many prints only `for_all`, once.
     fn note_in_root(&self, text: &str, _for_all: Option<&str>) {
         self.note(text);

@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{CommandLine, Diagnostic, ExitCode, Fact, Hint};
+use provender_foundation::diagnostic::{
+    Diagnostic, ExitCode, Fact, Hint, LockSuggestion, Suggestion, hint,
+};
 use provender_foundation::version::Version;
 use provender_protocols::signature::Verdict;
 
@@ -149,9 +151,8 @@ impl VerifyReport {
         errors.extend(self.summary.errors().cloned());
 
         if self.has_nothing_installed && !self.needs_lock() {
-            let message =
-                format!("nothing is installed; run {} first", CommandLine::new("install"));
-            errors.push(FindingKind::Missing.exit_code().error(message));
+            let error = FindingKind::Missing.exit_code().error("nothing is installed");
+            errors.push(error.hint(hint!("run ", Suggestion::Install, " first")));
         }
 
         errors
@@ -185,7 +186,7 @@ impl VerifyReport {
         }
         findings.sort_by_key(|finding| finding.kind);
         let hints = Hint::merge(findings.into_iter().filter_map(|finding| {
-            Some((hint_for(finding, self.fix_state)?, self.root_of(finding)))
+            Some(hint_for(finding, self.fix_state)?.for_roots(self.root_of(finding)))
         }));
 
         Some(exit_code.error(format!("verification found {problems}")).with_hints(hints))
@@ -276,7 +277,7 @@ fn hint_for(finding: &Finding, fix_state: FixState) -> Option<Hint> {
     }
 
     if let (FindingKind::Unlocked, Some(platform)) = (finding.kind, &finding.subject.platform) {
-        return Some(update_locks_hint(CommandLine::repair("lock").platform(platform)));
+        return Some(update_locks_hint(LockSuggestion::repair().platform(platform)));
     }
 
     finding.hint.clone().or_else(|| finding.kind.hint())

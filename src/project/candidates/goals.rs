@@ -3,7 +3,7 @@
 use provender_foundation::address::{
     ModuleSource, PackagePattern, ProviderAddr, Tool, short_repository, split_subdir,
 };
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
 
 use crate::candidates::dependency::{Dependency, DependencyId, Goal, UpgradeRule};
 use crate::candidates::release::Package;
@@ -57,7 +57,7 @@ impl UpgradeGoals {
         let hint =
             match dependencies.iter().find_map(|dependency| similar_address(address, dependency)) {
                 Some(similar) => hint!("did you mean `{similar}`?"),
-                None => hint!("run ", ["tree"], " to see what it requires"),
+                None => hint!("run ", Suggestion::ShowTree, " to see what it requires"),
             };
         let message = format!("the configuration does not require `{address}`");
         Err(ExitCode::NotFound.error(message).hint(hint))

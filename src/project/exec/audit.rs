@@ -11,7 +11,7 @@ use provender_foundation::address::{
     CallKey, ModuleSource, PackageId, Platform, ProviderAddr, Tool,
 };
 use provender_foundation::archive::hash_module;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint, with_causes};
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::PackageCache;
 use provender_packages::context::{Clients, Purpose, RunContext};
@@ -205,7 +205,8 @@ impl Audit<'_> {
                 return Err(Diagnostic::from(blocked).with_hints(hint));
             }
             Ok(Some(blocked)) => {
-                let hint = hint!("run ", ["lock"], " to select a release that is old enough");
+                let hint =
+                    hint!("run ", Suggestion::lock(), " to select a release that is old enough");
                 Diagnostic::from(blocked).hint(hint)
             }
             Err(error) => error,
@@ -246,7 +247,7 @@ impl Audit<'_> {
         {
             let error =
                 ExitCode::Verification.error(format!("it is not the locked {}", locked.label()));
-            return Err(error.hint(hint!("if the call has changed, run ", ["lock"])));
+            return Err(error.hint(hint!("if the call has changed, run ", Suggestion::lock())));
         }
 
         let (Some(ModuleSource::Registry(module)), Some(version)) = (source, &record.version)

@@ -7,7 +7,7 @@ use provender_configuration::{
     ModuleWalk, PartKind, RootKind, RootModule, data_dir, find_backend_host,
 };
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, HintTarget, hint, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, Suggestion, hint, with_causes};
 use provender_foundation::fs::RootedPath;
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::{
@@ -87,7 +87,7 @@ struct CallInstaller<'a> {
     call: &'a ToolCall,
     root: RootModule,
     /// The Terragrunt unit that `root` belongs to.
-    unit: Option<HintTarget>,
+    unit: Option<String>,
     /// `None` if it locks nothing.
     module_lock: Option<ModuleLock>,
     progress: ShimProgress,
@@ -195,16 +195,13 @@ impl<'a> CallInstaller<'a> {
         }
 
         let module_lock = read_module_lock(&root)?.filter(|lock| !lock.calls.is_empty());
-        let unit = unit.map(|unit| HintTarget::Named(vec![unit.dir.display().to_string()]));
+        let unit = unit.map(|unit| unit.dir.display().to_string());
         Ok(Self { context, call, root, unit, module_lock, progress })
     }
 
     /// Makes the commands in `hint` name the unit, since Terragrunt may have started elsewhere.
     fn for_unit(&self, hint: Hint) -> Hint {
-        match &self.unit {
-            Some(unit) => hint.for_roots(unit),
-            None => hint,
-        }
+        hint.for_roots(self.unit.as_deref())
     }
 
     async fn install(&self) -> Result<NextStep, Diagnostic> {
@@ -239,14 +236,14 @@ impl<'a> CallInstaller<'a> {
         }
 
         for key in &modules.unmatched {
-            let lock = self.for_unit(hint!("run ", ["lock"]));
-            tracing::warn!(
-                "module `{key}` runs unlocked, because its lock entry does not match the call; {lock}"
-            );
+            let lock = self.for_unit(hint!("run ", Suggestion::lock()));
+            hint!("module `{key}` runs unlocked, because its lock entry does not match the call")
+                .and(lock)
+                .warn();
         }
 
         let hint: Hint = match (unit, mode) {
-            (None, _) => hint!("run ", ["install"]),
+            (None, _) => hint!("run ", Suggestion::Install),
             (Some(_), CheckMode::Full) => UPDATE_HINT.into(),
             (Some(_), CheckMode::SavedPlan) => "run Terragrunt's `init` through `exec`".into(),
         };
@@ -543,7 +540,7 @@ impl<'a> CallInstaller<'a> {
             && let Ok(summary) = &result
             && summary.modules.iter().any(|module| module.is_unlocked)
         {
-            context.note(&self.for_unit(unlocked_modules_note()).to_string());
+            context.suggest(&self.for_unit(unlocked_modules_note()));
         }
         Ok(result)
     }
@@ -646,10 +643,10 @@ impl<'a> CallInstaller<'a> {
         if let Some(first) = errors.first() {
             // The tool advises `init -upgrade`, which moves all versions.
             let outdated = errors.iter().filter(|error| error.is_outdated_lock());
-            let hints = Hint::merge(outdated.flat_map(Diagnostic::hints).map(|hint| (hint, None)));
+            let hints = Hint::merge(outdated.flat_map(Diagnostic::hints));
 
-            let text = hints.into_iter().fold(Hint::from(with_causes(first)), Hint::and);
-            tracing::warn!("`{tool}` installs without `provender`: {text}");
+            let problem = hint!("`{tool}` installs without `provender`: ").text(with_causes(first));
+            hints.into_iter().fold(problem, Hint::and).warn();
         }
 
         let mut args = Vec::new();

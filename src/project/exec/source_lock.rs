@@ -10,7 +10,7 @@ use std::sync::Arc;
 use provender_configuration::lockfile::{LOCK_FILE_NAME, Locks};
 use provender_configuration::{RootModule, has_unit_file};
 use provender_foundation::address::{PackageId, Platform};
-use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, Suggestion, hint, with_causes};
 use provender_foundation::fs::DiskError;
 use provender_foundation::hash::PackageHash;
 use provender_packages::cache::NeededContent;
@@ -111,9 +111,9 @@ pub(super) async fn accept_source_lock(
                 .await?
                 .is_none()
         {
-            tracing::warn!(
-                "cannot tell whether {id} has come with the unit's source; run `provender verify --registry` before you commit its lock file"
-            );
+            hint!("cannot tell whether {id} has come with the unit's source")
+                .and(hint!("run ", Suggestion::VerifyPublished, " before you commit its lock file"))
+                .warn();
         }
 
         verified.extend(installed);

@@ -2,7 +2,7 @@
 
 use provender_configuration::lockfile::LOCK_FILE_NAME;
 use provender_configuration::{RootModule, has_unit_file};
-use provender_foundation::diagnostic::{CommandLine, Diagnostic, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, Suggestion, UserDisplay, hint};
 use provender_packages::context::RunContext;
 use provender_packages::report::{Warnings, WriteMode};
 use provender_settings::home_dir;
@@ -63,11 +63,12 @@ pub(super) async fn prepare_unit(
         })?;
 
         if call.command == ToolCommand::Init && call.upgrades() {
-            tracing::warn!(
-                "the next run goes by `{}` again; to upgrade that, run {}",
-                file.current.user_display(),
-                CommandLine::new("lock").arg("--upgrade")
-            );
+            let path = file.current.user_display();
+            hint!(
+                "the next run goes by `{path}` again; to upgrade that, run ",
+                Suggestion::lock_newest()
+            )
+            .warn();
         }
     }
 

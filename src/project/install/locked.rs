@@ -55,8 +55,7 @@ fn mismatch_error(diff: &LockDiff, resolved: &ResolvedRoot, modules: &Summary) -
     }
 
     let message = format!("the lock files do not match the configuration: {}", changes.join("; "));
-    let hints = Hint::merge(hints.into_iter().map(|hint| (hint, None)));
-    outdated_lock_error(message, facts).with_hints(hints)
+    outdated_lock_error(message, facts).with_hints(Hint::merge(hints))
 }
 
 fn repair_hint(diff: &LockDiff) -> Hint {

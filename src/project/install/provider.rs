@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::PackageId;
-use provender_foundation::diagnostic::UserDisplay;
+use provender_foundation::diagnostic::{LockSuggestion, UserDisplay, hint};
 use provender_foundation::hash::HashScheme;
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::{LinkMode, NeededContent};
@@ -239,11 +239,11 @@ impl<'p> RequiredProvider<'p> {
             return;
         }
 
-        let platform = &self.id.platform;
-        let recursive = if root.name.is_some() { " --recursive" } else { "" };
-        self.fetcher.reporter.note(&format!(
-            "note: providers without a locked `h1:` hash are copied, and `init` unpacks them again; \
-             run `provender lock{recursive} --platform {platform}` to make both faster"
+        let lock = LockSuggestion::default().platform(&self.id.platform);
+        self.fetcher.reporter.suggest(&hint!(
+            "note: providers without a locked `h1:` hash are copied, and `init` unpacks them again; run ",
+            lock,
+            " to make both faster"
         ));
     }
 }

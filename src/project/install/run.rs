@@ -7,7 +7,7 @@ use serde::Serialize;
 use provender_configuration::RootKind;
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{
-    CommandLine, Diagnostic, ExitCode, Hint, ReasonKind, UserDisplay, hint,
+    Diagnostic, ExitCode, Hint, ReasonKind, Suggestion, UserDisplay, hint,
 };
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::ChangedFiles;
@@ -113,7 +113,7 @@ pub async fn preview_install(
 
         for difference in std::mem::take(&mut summary.differences) {
             if is_check {
-                let hint = hint!("run ").command(CommandLine::repair("install"));
+                let hint = hint!("run ").command(Suggestion::InstallMissing);
                 summary.failures.push(difference.hint(hint).in_root("check", name));
             } else if !lacks_packages {
                 report.differences.push(LockDifference {
@@ -129,7 +129,7 @@ pub async fn preview_install(
 
 /// After `lock`, the check fails until the new packages are installed.
 fn add_install_to_lock_hints(summary: &mut Summary) {
-    let install = hint!("then run ").command(CommandLine::repair("install"));
+    let install = hint!("then run ").command(Suggestion::InstallMissing);
     let modules = summary.modules.iter_mut().filter_map(|module| module.error.as_mut());
 
     for error in modules.chain(&mut summary.failures).filter(|error| error.is_outdated_lock()) {
@@ -204,15 +204,19 @@ fn note_needed_lock(context: &RunContext<'_>, results: &[Result<Summary, Diagnos
     let succeeded = || results.iter().flatten().filter(|summary| summary.exit_code().is_none());
 
     if succeeded().any(|summary| summary.needs_lock) {
-        let note = hint!("note: the lock files may be incomplete; ", ["lock"], " completes them");
-        context.note(&note.to_string());
+        let note = hint!(
+            "note: the lock files may be incomplete; ",
+            Suggestion::lock(),
+            " completes them"
+        );
+        context.suggest(&note);
     } else if succeeded().flat_map(|summary| &summary.modules).any(|module| module.is_unlocked) {
-        context.note(&unlocked_modules_note().to_string());
+        context.suggest(&unlocked_modules_note());
     }
 }
 
 pub(crate) fn unlocked_modules_note() -> Hint {
-    hint!("note: some modules are not locked; ", ["lock"], " locks them")
+    hint!("note: some modules are not locked; ", Suggestion::lock(), " locks them")
 }
 
 fn note_cache_only_roots(context: &RunContext<'_>, roots: &[RootContext<'_>]) {

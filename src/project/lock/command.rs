@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use provender_foundation::address::{ModuleRequest, ProviderAddr, RepositoryTemplate};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, ReasonKind, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, ReasonKind, Suggestion, hint};
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::report::WriteMode;
 
@@ -214,5 +214,8 @@ impl LockTargets {
 fn version_error(text: &str) -> Diagnostic {
     ExitCode::Usage
         .error(format!("`{text}` has a version, but `lock` takes versions from the configuration"))
-        .hint(hint!("remove the version").and(hint!("to change it, run ", ["upgrade", text])))
+        .hint(
+            hint!("remove the version")
+                .and(hint!("to change it, run ", Suggestion::Upgrade(Some(text.to_owned())))),
+        )
 }

@@ -18,7 +18,7 @@ use std::sync::Arc;
 use futures_util::{StreamExt, stream};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, HintTarget, hint, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint, with_causes};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
 use provender_packages::provider::verify::PublishedHashes;
@@ -488,13 +488,10 @@ fn check_coverage(
             Err(replaced_error(id, "the lock file has the hashes of another build"))
         }
         (LockCoverage::Unknown, None) => {
-            let hint = hint!("run ", ["verify", "--registry"], " before you commit its hash");
-            let hint =
-                hint.for_roots(&HintTarget::Named(state.root.name.iter().cloned().collect()));
-            tracing::warn!(
-                "could not compare {id} with the locked hashes, because {}; {hint}",
-                owners.describe_unknown()
-            );
+            let reason = owners.describe_unknown();
+            hint!("could not compare {id} with the locked hashes, because {reason}")
+                .and(hint!("run ", Suggestion::VerifyPublished, " before you commit its hash"))
+                .warn();
             Ok(())
         }
     }

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use provender_foundation::address::{Platform, ProviderAddr};
-use provender_foundation::diagnostic::{CommandLine, Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, LockSuggestion, Suggestion, hint};
 use provender_foundation::fs;
 use provender_foundation::fs::RootedPath;
 use provender_foundation::task::run_blocking;
@@ -74,7 +74,7 @@ fn fail_on_differences(plans: &[&LockPlan<'_>]) {
     let is_default = plans.iter().all(|plan| plan.state.root.platforms.iter().eq([&current]));
 
     // The machine that runs the command may have another default.
-    let mut lock = CommandLine::repair("lock");
+    let mut lock = LockSuggestion::repair();
     if is_default && plans.iter().any(|plan| plan.adds_platform()) {
         lock = lock.platform(&current);
     }
@@ -189,7 +189,8 @@ pub(crate) fn unlocked_provider_errors(
         }
 
         let name = addr.for_display(resolved.tool());
-        let hint = hint!("if that part has no constraints on it, run ", ["lock", name]);
+        let hint =
+            hint!("if that part has no constraints on it, run ", Suggestion::lock_only(vec![name]));
         unlocked_provider_error(Some(&addr), cause).hint(hint)
     });
     errors.collect()
@@ -244,7 +245,8 @@ fn reject_unknown_names(
         && let Some(first @ Ok(_)) = results.first_mut()
     {
         let message = format!("the configuration does not require `{name}`");
-        let hint = hint!("run ", ["lock"], " without addresses to lock all that is required");
+        let hint =
+            hint!("run ", Suggestion::lock(), " without addresses to lock all that is required");
         *first = Err(ExitCode::NotFound.error(message).hint(hint));
     }
 }

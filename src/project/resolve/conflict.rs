@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use provender_configuration::DependencyGraph;
 use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, Fact, Location, Problems, ReasonKind, hint,
+    Diagnostic, ExitCode, Fact, Location, Problems, ReasonKind, Suggestion, hint,
 };
 use provender_foundation::version::VersionConstraints;
 
@@ -70,6 +70,7 @@ pub(super) fn explain_conflict(
     }
 
     let addr = addr.for_display(tool);
-    let invert = hint!("run ", ["tree", "--invert", addr], " to see all modules that require it");
+    let invert =
+        hint!("run ", Suggestion::ShowDependents(addr), " to see all modules that require it");
     error.hint(invert)
 }

@@ -8,7 +8,9 @@ use tracing::Instrument;
 
 use provender_configuration::DependencyGraph;
 use provender_foundation::address::ProviderAddr;
-use provender_foundation::diagnostic::{Citation, CommandLine, Diagnostic, Location, hint};
+use provender_foundation::diagnostic::{
+    Citation, Diagnostic, Location, LockSuggestion, Suggestion, hint,
+};
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use provender_packages::provider::{
     SourceError, VersionCandidates, report_registry_warnings, versions_error,
@@ -172,9 +174,8 @@ fn locked_version(
 }
 
 /// The command for providers whose locked versions no longer fit.
-pub(crate) fn lock_again(needs_downgrade: bool) -> CommandLine {
-    let lock = CommandLine::repair("lock");
-    if needs_downgrade { lock.flag("--allow-downgrade") } else { lock }
+pub(crate) fn lock_again(needs_downgrade: bool) -> LockSuggestion {
+    LockSuggestion { allows_downgrade: needs_downgrade, ..LockSuggestion::repair() }
 }
 
 /// The error for `constraints` that would lower a provider from `locked` to `selected`.
@@ -199,7 +200,7 @@ pub(crate) fn source_version_error(
     version: &Version,
     cause: Diagnostic,
 ) -> Diagnostic {
-    let lock = CommandLine::new("lock").upgrade(addr.to_string(), None);
+    let lock = Suggestion::relock(addr.to_string());
     let hint = hint!("run ").command(lock).text(" to give the unit a version of its own");
     cause.context(format!("the unit's source locks `{addr}` {version}")).hint(hint)
 }

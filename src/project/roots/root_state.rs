@@ -11,7 +11,7 @@ use std::sync::Arc;
 use provender_configuration::RootKind;
 use provender_configuration::lockfile::{LOCK_FILE_NAME, Locks, ProviderLock};
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, Hint, HintTarget, Scope, hint};
+use provender_foundation::diagnostic::{Diagnostic, Hint, LockSuggestion, Scope, Suggestion, hint};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
 use provender_packages::report::{
@@ -430,32 +430,24 @@ pub(crate) fn warn_about_written_locks(states: &[&RootState<'_>]) {
 
 /// Warns once for each release. The hash may be that of an own build, so this is no error.
 fn warn_about_unattributed_hashes(states: &[&RootState<'_>]) {
-    let mut releases = BTreeMap::<_, Vec<_>>::new();
+    let mut releases = BTreeSet::new();
     for state in states.iter().filter(|state| state.results.borrow().is_written) {
-        for release in &state.results.borrow().unattributed {
-            releases.entry(release.clone()).or_default().extend(state.root.name.clone());
-        }
+        releases.extend(state.results.borrow().unattributed.iter().cloned());
     }
 
-    for ((addr, version), names) in releases {
-        let hint = hint!("run ", ["verify", "--registry"], " to check it");
-        let hint = hint.for_roots(&HintTarget::Named(names));
-        tracing::warn!(
-            "added the checksums of `{addr}` {version} beside a locked hash that may belong to a replaced package; {hint}"
+    for (addr, version) in releases {
+        let problem = hint!(
+            "added the checksums of `{addr}` {version} beside a locked hash that may belong to a replaced package"
         );
+        problem.and(hint!("run ", Suggestion::VerifyPublished, " to check it")).warn();
     }
 }
 
 /// Warns once if any lock file lacks platforms that it had.
 fn warn_about_lost_platforms(states: &[&RootState<'_>]) {
-    let mut affected = states.to_vec();
-    affected.retain(|state| state.results.borrow().has_lost_platforms);
-    if affected.is_empty() {
-        return;
+    if states.iter().any(|state| state.results.borrow().has_lost_platforms) {
+        hint!("hashes for other platforms were removed with the old versions")
+            .and(hint!("run ", LockSuggestion::default().platform(&"OS_ARCH"), " to add them"))
+            .warn();
     }
-
-    let names = affected.iter().filter_map(|state| state.root.name.clone());
-    let hint = hint!("run ", ["lock", "--platform", "OS_ARCH"], " to add them");
-    let hint = hint.for_roots(&HintTarget::Named(names.collect()));
-    tracing::warn!("hashes for other platforms were removed with the old versions; {hint}");
 }

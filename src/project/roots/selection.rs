@@ -214,7 +214,7 @@ fn merge_root_dirs(
         seen.insert(fs::canonicalize(&root.dir).unwrap_or_else(|_| root.dir.clone()))
     });
 
-    context.announce_tools(roots.iter().map(|root| root.tool.tool));
+    context.announce_roots(&roots);
     Ok(roots)
 }
 
@@ -399,7 +399,7 @@ pub(super) fn finish_search(
     }
     check_nested_project_files(context, &discovered.roots)?;
 
-    context.announce_tools(discovered.roots.iter().map(|root| root.tool.tool));
+    context.announce_roots(&discovered.roots);
     Ok(())
 }
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::LOCK_FILE_NAME;
 use provender_configuration::{RootModule, UnitSource, UnknownPart};
-use provender_foundation::diagnostic::{CommandLine, Diagnostic, ExitCode, UserDisplay, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, UserDisplay, hint};
 use provender_foundation::fs::normalize_path;
 use provender_packages::report::pluralize;
 
@@ -29,7 +29,7 @@ pub(crate) fn unlocked_unit_error(parts: &[UnknownPart], unlocked: Vec<String>) 
         return error;
     }
 
-    let lock = unlocked.into_iter().fold(CommandLine::new("lock"), |lock, addr| lock.arg(&addr));
+    let lock = Suggestion::lock_only(unlocked);
     error.hint(hint!("if the unread parts have no version constraints, run ").command(lock))
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use provender_foundation::address::{CallKey, PackagePattern};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
 use provender_foundation::hash::CommitId;
 use provender_packages::context::{Purpose, RunContext};
 use provender_packages::module::ModulesDir;
@@ -120,5 +120,5 @@ fn not_required(address: &str) -> Diagnostic {
     }
 
     let error = ExitCode::NotFound.error(format!("the configuration does not require `{address}`"));
-    error.hint(hint!("run ", ["tree"], " to see what it requires"))
+    error.hint(hint!("run ", Suggestion::ShowTree, " to see what it requires"))
 }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use serde::{Serialize, Serializer};
 
-use provender_foundation::diagnostic::{CommandLine, Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
 use provender_packages::report::{WriteMode, pluralize};
 
 use crate::candidates::{Candidates, EditedFile, HeldBack, Release};
@@ -38,8 +38,7 @@ impl UpgradeReport {
             (0, files) => pluralize(files, "file"),
             (versions, _) => pluralize(versions, "version"),
         };
-        let hint =
-            hint!("run ").command(CommandLine::repair("upgrade")).text(" and commit the result");
+        let hint = hint!("run ").command(Suggestion::ApplyUpgrades).text(" and commit the result");
 
         Some(ExitCode::Difference.error(format!("{subject} would change")).hint(hint))
     }

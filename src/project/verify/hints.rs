@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::{CommandLine, ExitCode, Hint, HintTarget, Scope, hint};
+use provender_foundation::diagnostic::{ExitCode, Hint, LockSuggestion, Scope, Suggestion, hint};
 use provender_packages::report::{Fixability, VerifyReport, update_locks_hint};
 
 use crate::verify::targets::VerifyRoot;
@@ -22,7 +22,7 @@ pub(super) fn merge_missing_lock_files(report: &mut VerifyReport) {
     for error in &mut report.summary.failures {
         if error.is_outdated_lock() && error.exit_code() == ExitCode::Local {
             let difference = error.clone().with_exit_code(ExitCode::Difference);
-            *error = difference.map_hints(|_| update_locks_hint(CommandLine::repair("lock")));
+            *error = difference.map_hints(|_| update_locks_hint(LockSuggestion::repair()));
         }
     }
 }
@@ -39,12 +39,13 @@ pub(super) fn add_repair_hints(
 
     for finding in &mut report.findings {
         finding.hint = if finding.needs_lock() {
-            Some(update_locks_hint(CommandLine::repair("lock")).and(then_install.clone()))
+            Some(update_locks_hint(LockSuggestion::repair()).and(then_install.clone()))
         } else if finding.needs_install {
             Some(only_install.clone())
         } else {
-            (finding.kind.fixability() == Fixability::Automatic)
-                .then(|| hint!("after finding the cause, run ").command(fix_command()))
+            (finding.kind.fixability() == Fixability::Automatic).then(|| {
+                hint!("after finding the cause, run ").command(Suggestion::RepairInstalled)
+            })
         };
     }
 
@@ -71,12 +72,9 @@ fn install_hint(
 
     // `install` takes one platform, and only fills the cache for a stack.
     let needs_fix = platforms.len() > 1 || others.iter().any(|(_, root)| root.is_cache_only());
-    let command = if needs_fix { fix_command() } else { CommandLine::repair("install") };
+    let command = if needs_fix { Suggestion::RepairInstalled } else { Suggestion::InstallMissing };
 
-    let mut hint = Hint::from(text).command(command);
-    if let Some(dirs) = others.iter().map(|(name, _)| name.clone()).collect() {
-        hint = hint.for_roots(&HintTarget::Found(dirs));
-    }
+    let hint = Hint::from(text).command(command);
     if units.is_empty() { hint } else { hint.text(format_args!(", and {INIT_UNIT}")) }
 }
 
@@ -94,8 +92,4 @@ fn outdated_roots(report: &VerifyReport) -> BTreeSet<Option<String>> {
         });
     }
     names
-}
-
-fn fix_command() -> CommandLine {
-    CommandLine::repair("verify").arg("--fix")
 }

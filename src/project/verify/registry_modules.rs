@@ -9,7 +9,7 @@ use std::path::Path;
 use futures_util::{StreamExt, stream};
 
 use provender_configuration::{PartKind, UnreadPart};
-use provender_foundation::diagnostic::{CommandLine, ExitCode, hint};
+use provender_foundation::diagnostic::{ExitCode, LockSuggestion, Suggestion, hint};
 use provender_packages::module::RefsCache;
 use provender_packages::report::{
     Action, Finding, FindingKind, ModuleOutcome, SilentReporter, update_locks_hint,
@@ -95,7 +95,7 @@ fn compare_calls(verified: &mut ModuleVerification, resolved: &ResolvedRoot) {
                 .because("it is locked but no longer called, so its source is unknown"),
         };
 
-        let hint = Some(update_locks_hint(CommandLine::repair("lock")));
+        let hint = Some(update_locks_hint(LockSuggestion::repair()));
         verified.findings.push(Finding { hint, ..finding });
         outcomes.insert(key, outcome);
     }
@@ -133,7 +133,8 @@ fn reject_source_locks(verified: &mut ModuleVerification, resolved: &ResolvedRoo
 
     if providers.any(|(_, provider)| required.source_versions.contains_key(&provider.addr)) {
         let message = "the unit has no dependency lock file, so Terragrunt uses that of its source";
-        let hint = hint!("run ", ["lock"], " to lock the same versions with verified hashes");
+        let hint =
+            hint!("run ", Suggestion::lock(), " to lock the same versions with verified hashes");
         verified.failures.push(ExitCode::Difference.error(message).hint(hint));
     }
 }

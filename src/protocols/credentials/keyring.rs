@@ -8,7 +8,9 @@
 use keyring::Entry;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{
+    Classification, Classify, Diagnostic, ExitCode, Suggestion, hint,
+};
 use provender_foundation::secret::Secret;
 
 use crate::credentials::file::CredentialsResponse;
@@ -53,7 +55,7 @@ pub fn read_token(host: &Hostname) -> Result<Option<Secret>, KeyringError> {
     token.map(Some).ok_or_else(|| {
         ExitCode::Local
             .error(format!("the keyring entry for `{host}` is not a JSON object with a `token`"))
-            .hint(hint!("log in again with ", ["login", host]))
+            .hint(hint!("log in again with ", Suggestion::LogIn(host.to_string())))
             .into()
     })
 }

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, Hint, UserDisplay, hint};
+use provender_foundation::diagnostic::{Diagnostic, Hint, Suggestion, UserDisplay, hint};
 use provender_foundation::secret::Secret;
 use provender_foundation::task::SingleFlightCache;
 use provender_settings::{CliConfig, Environment, SettingLocation};
@@ -187,7 +187,7 @@ impl Credentials {
 
     /// What to do if `host` refuses a request, by where its token comes from.
     pub fn refusal_hint(&self, host: &Hostname) -> Hint {
-        let log_in = hint!("log in with ", ["login", host]);
+        let log_in = hint!("log in with ", Suggestion::LogIn(host.to_string()));
 
         let usable = self.token_source(host);
         match usable.as_ref().or_else(|| self.source_without_usable_token(host)) {

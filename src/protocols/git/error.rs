@@ -370,7 +370,8 @@ mod tests {
             ("CONNECT tunnel failed, response 403", false),
             ("fatal: remote error: upload-pack: not our ref", false),
         ] {
-            let hint = failed(stderr).for_anonymous_fetch(&url).classify().hints[0].to_string();
+            let hint =
+                failed(stderr).for_anonymous_fetch(&url).classify().hints[0].plain_text().unwrap();
             for part in ["login was not sent", "`--allow-host h/acme`"] {
                 assert_eq!(hint.contains(part), expected, "{stderr}: {hint}");
             }

@@ -161,9 +161,7 @@ impl Evidence {
                 self.refused_login_hint(source)
             }
             (_, Sent::Token) => hint!(
-                "`{host}` refuses the token for this file; run ",
-                ["auth", "status"],
-                " to see where it comes from"
+                "`{host}` refuses the token for this file; run `provender auth status` to see where it comes from"
             ),
             (resource, _) if asks_for_login => self.missing_login_hint(&resource),
             (Resource::Package | Resource::Document, _) => hint!(
@@ -253,7 +251,7 @@ mod tests {
             (via_proxy(status(502)), api(), "or the proxy `p:3128`"),
             (status(407), api(), "`HTTPS_PROXY`"),
         ] {
-            let hint = evidence.hints(resource)[0].to_string();
+            let hint = evidence.hints(resource)[0].plain_text().unwrap();
             assert!(hint.contains(expected), "{evidence:?}: {hint}");
         }
     }

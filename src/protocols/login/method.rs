@@ -3,7 +3,7 @@
 use url::Url;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, Suggestion, hint};
 
 use crate::credentials::token_variable_name;
 use crate::registry::{Grant, LoginService, LoginServiceError, ServiceId, Services};
@@ -97,7 +97,7 @@ fn invalid_service(host: &Hostname, cause: &LoginServiceError) -> Diagnostic {
 
 /// How to provide a token without a login.
 pub(crate) fn manual_token_hint(host: &Hostname) -> Hint {
-    let hint = hint!("if you already have a token, run ", ["login", host, "--token-stdin"]);
+    let hint = hint!("if you already have a token, run ", Suggestion::StoreToken(host.to_string()));
     match token_variable_name(host) {
         Some(name) => hint.or(format!("set `{name}`")),
         None => hint,

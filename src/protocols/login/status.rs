@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
 use provender_foundation::secret::Secret;
 
 use crate::credentials::{Credentials, CredentialsSource};
@@ -94,5 +94,7 @@ pub async fn auth_token(auth: &AuthSession, host: &Hostname) -> Result<Secret, D
 
     credentials.warn_if_token_ignored(host);
     let error = ExitCode::Authentication.error(format!("there is no token for `{host}`"));
-    Err(error.hint(hint!("log in with ", ["login", host])).hint(manual_token_hint(host)))
+    Err(error
+        .hint(hint!("log in with ", Suggestion::LogIn(host.to_string())))
+        .hint(manual_token_hint(host)))
 }

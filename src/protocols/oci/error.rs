@@ -76,9 +76,7 @@ impl OciError {
     pub(super) fn mismatch(url: &Url) -> Self {
         let url = RedactedUrl::new(url);
         let hint = hint!(
-            "the registry's copy is damaged or was replaced: delete its tag, let the registry collect its garbage, and run ",
-            ["mirror"],
-            " again"
+            "the registry's copy is damaged or was replaced: delete its tag, let the registry collect its garbage, and run `provender mirror` again"
         );
         let message = format!("`{url}` sent content that differs from what was requested");
         ExitCode::Verification.error(message).hint(hint).into()

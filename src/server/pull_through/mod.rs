@@ -44,7 +44,7 @@ pub(super) use tasks::SharedTasks;
 pub(crate) use upstreams::Upstreams;
 
 use provender_foundation::address::{Hostname, ModuleAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint, with_causes};
 use provender_mirror::{Catalog, CatalogId};
 use provender_packages::module::ModuleResolver;
 
@@ -151,11 +151,9 @@ fn upstream_error(metrics: &Metrics, subject: &str, error: &Diagnostic) -> Reque
     }
 
     // The hints for a refused package name options that `serve` lacks. Its notice has the remedy.
-    let mut parts = vec![with_causes(error)];
-    if kind != ExitCode::Verification {
-        parts.extend(error.hints().iter().map(ToString::to_string));
-    }
-    tracing::warn!("{subject}: {}", parts.join("; "));
+    let hints = if kind == ExitCode::Verification { Vec::new() } else { error.hints() };
+    let problem = hint!("{subject}: ").text(with_causes(error));
+    hints.into_iter().fold(problem, Hint::and).warn();
 
     if kind == ExitCode::Local {
         return RequestError::new(

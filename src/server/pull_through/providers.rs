@@ -9,7 +9,7 @@ use futures_util::FutureExt as _;
 use jiff::Timestamp;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Classify as _, Diagnostic};
+use provender_foundation::diagnostic::{Classify as _, Diagnostic, Hint};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::version::Version;
 use provender_mirror::index::FileUrls as _;
@@ -346,7 +346,7 @@ impl<'a> Provider<'a> {
 
         let confirm = "confirm the key through a channel other than the registry";
         let remedy = if !matches!(untrusted, TrustError::NewKey { .. }) {
-            untrusted.hints().iter().map(ToString::to_string).collect()
+            untrusted.hints().iter().filter_map(Hint::plain_text).collect()
         } else if trust.named.fingerprints(addr).is_empty() {
             format!(
                 "{confirm}, then run `provender mirror {addr}@{version} --platform {platform} --to MIRROR --accept-new-keys`"

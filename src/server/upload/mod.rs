@@ -14,7 +14,7 @@ use axum::response::{IntoResponse as _, Response};
 use futures_util::FutureExt as _;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, with_causes};
 use provender_mirror::Catalog;
 use provender_mirror::publish::wire::{UploadError, UploadLimits, UploadResult};
 use provender_mirror::publish::{CheckedRelease, PublishAction, ReleaseId, StoreError};
@@ -153,7 +153,7 @@ async fn store(
 
 /// Tells the publisher what is wrong with its release.
 fn reject(status: StatusCode, id: &ReleaseId, error: &Diagnostic) -> Response {
-    let hints = error.hints().iter().map(ToString::to_string).collect();
+    let hints = error.hints().iter().filter_map(Hint::plain_text).collect();
     let error = with_causes(error);
     tracing::info!("refused an upload of {id}: {error}");
 

@@ -8,7 +8,7 @@ use jiff::tz::Offset;
 
 use provender_foundation::address::{Hostname, ModuleAddr, ProviderAddr, short_repository};
 use provender_foundation::diagnostic::{
-    Classification, Classify, CommandLine, Diagnostic, ExitCode, Fact, ReasonKind, hint,
+    Classification, Classify, Diagnostic, ExitCode, Fact, ReasonKind, Suggestion, hint,
 };
 use provender_foundation::secret::redact_url;
 use provender_foundation::version::{ModuleVersion, Version};
@@ -179,13 +179,13 @@ impl Classify for BlockedRelease {
         let hints = match &self.reason {
             BlockReason::Denied { .. } => vec![
                 hint!("run ")
-                    .command(CommandLine::new("lock").upgrade(addr.to_string(), None))
+                    .command(Suggestion::relock(addr.to_string()))
                     .text(" to select another version if the lock file has this one"),
                 hint!("to use it anyway, add ").item(allow).text(" to the end of the project file"),
             ],
             BlockReason::Deleted => vec![hint!(
                 "ask for another version; if a lock file has this one, run ",
-                ["lock", "--upgrade", addr]
+                Suggestion::relock(addr.to_string())
             )],
             BlockReason::TooNew { scope: AgeScope::All, .. } => vec![hint!(
                 "to use it now, add {allow} to the project file, or pass `--min-age 0d`"

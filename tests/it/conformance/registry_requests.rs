@@ -126,7 +126,7 @@ fn closest_protocol(case: &Value) -> Result<(), String> {
     let error = outcome.expect_err("the protocol is not supported");
 
     check_eq(&error.to_string().contains("uses plugin protocol 4.0"), &true)?;
-    let hint = error.hints()[0].to_string();
+    let hint = error.hints()[0].plain_text().unwrap_or_default();
     check_eq(
         &json!(hint.strip_prefix("the newest supported version is ")),
         &case["expect"]["suggestion"],

@@ -13,6 +13,7 @@ use provender_packages::context::Recursion;
 use provender_packages::provider::SignaturePolicy;
 
 use crate::args::{KeyArgs, PreviewArgs, VariableArgs};
+use crate::run_arguments::OwnArguments;
 use crate::session::CommandOptions;
 
 // What `mirror` stores, `mirror verify` requires and `mirror prune` keeps.
@@ -66,6 +67,7 @@ impl TargetArgs {
 
     pub(super) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
+            own: OwnArguments::for_mirror(&self.root),
             variables: &self.variables.variables,
             allowed_env: &self.variables.allowed_env,
             recursion: Recursion::on_if(self.recursive),

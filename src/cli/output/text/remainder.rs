@@ -9,6 +9,7 @@ use provender_mirror::{
 
 use crate::output::abbreviation::format_long_list;
 use crate::output::format_list;
+use crate::output::hints::hint_text;
 use crate::output::lines::Lines;
 
 /// One line for each excuse. Packages without one are among the errors of the report.
@@ -47,7 +48,7 @@ fn line(excused: &ExcusedPackages<'_>) -> String {
 
     let (verb, pronoun) = if packages.len() == 1 { ("is", "it is") } else { ("are", "they are") };
     let predicate = predicate(*excuse, pronoun, if is_shared { first_detail } else { None });
-    let hint = hint.map(|hint| format!("; {hint}")).unwrap_or_default();
+    let hint = hint.map(|hint| format!("; {}", hint_text(hint))).unwrap_or_default();
     format!("{} {verb} {predicate}{hint}", format_long_list(&subjects))
 }
 

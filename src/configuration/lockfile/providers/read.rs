@@ -13,7 +13,7 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 use provender_foundation::address::{ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Classify, hint};
+use provender_foundation::diagnostic::{Classify, Suggestion, hint};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::hcl::{
     Attribute, Block, Expression, HclDecoder, HclFileError, HclMessage, read_hcl_file,
@@ -212,7 +212,7 @@ impl Reader<'_> {
             let message = format!("`{argument}` has `{text}`, which is not in canonical form");
             let mut hint = hint!("write it as `{canonical}`");
             if argument == "constraints" {
-                hint = hint.or(hint!("run ", ["lock"]));
+                hint = hint.or(hint!("run ", Suggestion::lock()));
             }
             self.problems.add(offset, HclMessage::from(message).with_hint(hint));
         }

@@ -10,7 +10,7 @@ use provender_foundation::address::{
     CallKey, ModuleSource, RemoteModule, Tool, query_pairs, split_query,
 };
 use provender_foundation::archive::UrlFormat;
-use provender_foundation::diagnostic::{CommandLine, Diagnostic, Fact};
+use provender_foundation::diagnostic::{Diagnostic, Fact, LockSuggestion};
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
 use provender_settings::ReleaseRules;
@@ -56,7 +56,7 @@ impl ModuleLockGap {
         };
 
         outdated_lock_error(format!("`{MODULE_LOCK_NAME}` {problem}"), vec![self.fact(call)])
-            .hint(update_locks_hint(CommandLine::repair("lock")))
+            .hint(update_locks_hint(LockSuggestion::repair()))
     }
 
     fn fact(&self, call: &UnresolvedCall) -> Fact {

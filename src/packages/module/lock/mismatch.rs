@@ -6,7 +6,7 @@ use std::fmt;
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{
-    CommandLine, Diagnostic, ExitCode, Hint, Problems, ReasonKind, hint,
+    Diagnostic, ExitCode, Hint, LockSuggestion, Problems, ReasonKind, Suggestion, hint,
 };
 use provender_foundation::hash::{ModuleHash, PackageIdentity};
 
@@ -28,7 +28,7 @@ pub fn relock_command(
     key: &CallKey,
     locked: &LockedModule,
     lock: Option<&ModuleLock>,
-) -> CommandLine {
+) -> LockSuggestion {
     let entries = lock.into_iter().flat_map(|lock| &lock.calls);
     let uses =
         entries.filter(|(_, entry)| entry.identity == locked.identity && entry.hash == locked.hash);
@@ -39,28 +39,28 @@ pub fn relock_command(
         calls = BTreeMap::from([(key, locked)]);
     }
 
-    calls.into_iter().fold(CommandLine::new("lock"), |command, (key, entry)| {
+    calls.into_iter().fold(LockSuggestion::default(), |command, (key, entry)| {
         let is_exact = entry.version.is_none() && !entry.source.has_unknown_values();
         command.upgrade(key.address(), is_exact.then(|| entry.source.to_string()))
     })
 }
 
 /// The hint for a package that differs from `locked`. `relock` is `None` if the call is unknown.
-pub(crate) fn changed_hint(locked: &LockedModule, relock: Option<CommandLine>) -> Hint {
+pub(crate) fn changed_hint(locked: &LockedModule, relock: Option<LockSuggestion>) -> Hint {
     let cause = if locked.source.has_unknown_values() {
         hint!("check whether a masked value in the source has changed")
     } else {
         hint!("ask the publisher why it changed")
     };
 
-    let by_source = || CommandLine::new("lock").upgrade(locked.source.to_string(), None);
+    let by_source = || LockSuggestion::default().upgrade(locked.source.to_string(), None);
     let command = relock.unwrap_or_else(by_source);
     cause.and("if the change is legitimate, run ").command(command).text(" to lock it again")
 }
 
 impl ModuleMismatch {
     /// The error for a call, with a line for each value.
-    pub(crate) fn error(&self, relock: CommandLine) -> Diagnostic {
+    pub(crate) fn error(&self, relock: LockSuggestion) -> Diagnostic {
         let LockedModule { source, version, .. } = &self.locked;
         let fact = module_fact(source.as_str(), version.as_ref(), self.problem());
 
@@ -111,11 +111,11 @@ impl ModuleMismatch {
         details
     }
 
-    pub(crate) fn hint(&self, relock: Option<CommandLine>) -> Hint {
+    pub(crate) fn hint(&self, relock: Option<LockSuggestion>) -> Hint {
         match self.identity {
             Some(_) => changed_hint(&self.locked, relock),
             None => hint!("find out who changed the files")
-                .and(hint!(["verify", "--fix"], " installs the locked files again")),
+                .and(hint!(Suggestion::RepairInstalled, " installs the locked files again")),
         }
     }
 

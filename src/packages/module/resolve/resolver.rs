@@ -13,7 +13,9 @@ use provender_foundation::address::{
     Hostname, ModuleAddr, ModuleSource, Origin, PackageDir, RegistryModule, Tool, short_repository,
 };
 use provender_foundation::archive::ModuleLimits;
-use provender_foundation::diagnostic::{Citation, Diagnostic, ExitCode, ReasonKind, hint};
+use provender_foundation::diagnostic::{
+    Citation, Diagnostic, ExitCode, ReasonKind, Suggestion, hint,
+};
 use provender_foundation::fs::RootedPath;
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::{
@@ -578,13 +580,17 @@ pub(crate) fn no_matching_module_version(
     let (message, hint) = match available.iter().find(|version| !version.is_prerelease()) {
         None => (
             format!("the {source} has no versions of module `{addr}`"),
-            hint!("run ", ["versions", addr], " to list prereleases"),
+            hint!("run ", Suggestion::ListVersions(addr.to_string()), " to list prereleases"),
         ),
         Some(newest) => (
             format!(
                 "no version of module `{addr}`{location} matches `{constraints}`; the newest is {newest}"
             ),
-            hint!("run ", ["versions", addr], " to list the available versions"),
+            hint!(
+                "run ",
+                Suggestion::ListVersions(addr.to_string()),
+                " to list the available versions"
+            ),
         ),
     };
 

@@ -7,7 +7,7 @@ use futures_util::{StreamExt, stream};
 use tracing::Instrument;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
 use provender_foundation::version::{Prereleases, Version};
 use provender_protocols::registry::{AvailableVersion, AvailableVersions};
 use provender_settings::{BlockedRelease, ReleaseRules};
@@ -322,7 +322,11 @@ fn no_platforms(
 ) -> Diagnostic {
     let hint = match entry {
         Some(_) => "name the platforms instead, e.g. `--platform linux_amd64`".into(),
-        None => hint!("run ", ["versions", addr], " to list the available versions"),
+        None => hint!(
+            "run ",
+            Suggestion::ListVersions(addr.to_string()),
+            " to list the available versions"
+        ),
     };
     ExitCode::NotFound.error(format!("no platforms are listed for `{addr}` {version}")).hint(hint)
 }

@@ -1,7 +1,7 @@
 //! Selects versions among those that a source has (facts/providers 11.9).
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
 use provender_foundation::version::{
     LatestVersions, MajorMinor, Prereleases, Version, VersionConstraints,
 };
@@ -367,7 +367,11 @@ fn only_unsupported_versions(addr: &ProviderAddr, newest: &Version) -> Diagnosti
     let message = format!(
         "`{addr}` {newest} is the newest match, but neither `terraform` nor `tofu` supports its plugin protocol"
     );
-    let hint = hint!("allow another version; run ", ["versions", addr], " to list them");
+    let hint = hint!(
+        "allow another version; run ",
+        Suggestion::ListVersions(addr.to_string()),
+        " to list them"
+    );
     ExitCode::NotFound.error(message).hint(hint)
 }
 
@@ -411,7 +415,7 @@ pub(crate) fn no_matching_version(
         format!("no version of `{addr}`{location} matches `{constraints}`")
     };
 
-    let list = hint!("run ", ["versions", addr], " to list all versions");
+    let list = hint!("run ", Suggestion::ListVersions(addr.to_string()), " to list all versions");
     let all_versions = available.versions.iter().map(|entry| &entry.version);
     let prerelease = constraints.matching(all_versions, Prereleases::Included).next();
     let exact = "a prerelease is only selected by its exact version, e.g. `@1.0.0-beta1`";

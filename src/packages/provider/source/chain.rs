@@ -13,7 +13,7 @@ use futures_util::future::{BoxFuture, FutureExt};
 use jiff::Timestamp;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, UserDisplay, hint};
 use provender_foundation::version::Version;
 use provender_protocols::registry::{AvailableVersion, AvailableVersions};
 use provender_protocols::signature::Verdict;
@@ -361,7 +361,11 @@ fn not_in_any_source(what: &str, addr: &ProviderAddr, matching: &[&ChainedSource
     let source_names: Vec<&str> = matching.iter().map(|source| &*source.name).collect();
     ExitCode::NotFound
         .error(format!("{what} was not found; searched: {}", source_names.join(", ")))
-        .hint(hint!("run ", ["explain", addr], " to see which installation methods apply"))
+        .hint(hint!(
+            "run ",
+            Suggestion::Explain(addr.to_string()),
+            " to see which installation methods apply"
+        ))
 }
 
 impl PackageSource for SourceChain {

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ExitCode, UserDisplay, hint,
+    Classification, Classify, Diagnostic, ExitCode, Suggestion, UserDisplay, hint,
 };
 use provender_foundation::fs::DiskError;
 use provender_protocols::registry::ProviderRegistryError;
@@ -54,8 +54,14 @@ impl SourceError {
     /// The error for a package that a mirror lacks. It may have the version for other platforms.
     pub fn not_mirrored(id: &PackageId, mirror: &dyn Display, has_version: bool) -> Self {
         let release = format!("{}@{}", id.addr, id.version);
-        let add =
-            hint!("add it with ", ["mirror", release, "--platform", id.platform, "--to", mirror]);
+        let add = hint!(
+            "add it with ",
+            Suggestion::AddToMirror {
+                package: release,
+                platform: Some(id.platform.to_string()),
+                mirror: mirror.to_string()
+            }
+        );
         let error = ExitCode::NotFound
             .error(format!("the mirror `{mirror}` does not have {id}"))
             .hint(add.and(AIR_GAP_HINT));

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use futures_util::future::{BoxFuture, FutureExt};
 
 use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{ExitCode, UserDisplay, hint};
+use provender_foundation::diagnostic::{ExitCode, Suggestion, UserDisplay, hint};
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::task::run_blocking;
 use provender_protocols::registry::AvailableVersions;
@@ -71,7 +71,14 @@ impl FilesystemMirrorSource {
         if packages.is_empty() {
             let message =
                 format!("the directory `{}` does not have `{addr}`", self.root.user_display());
-            let add = hint!("add it with ", ["mirror", addr, "--to", self.root.user_display()]);
+            let add = hint!(
+                "add it with ",
+                Suggestion::AddToMirror {
+                    package: addr.to_string(),
+                    platform: None,
+                    mirror: self.root.user_display().to_string()
+                }
+            );
             let layout = "packages are expected at `HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH.zip` or `HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/`";
 
             let error = ExitCode::NotFound.error(message).hint(add.and(AIR_GAP_HINT)).hint(layout);

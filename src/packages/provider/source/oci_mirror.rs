@@ -10,7 +10,7 @@ use provender_foundation::address::{
     OciNameError, OciRepository, PackageId, ProviderAddr, RepositoryTemplate, tag_to_version,
     version_to_tag,
 };
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
 use provender_foundation::fs::TempFile;
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::task::SingleFlightCache;
@@ -84,7 +84,10 @@ impl OciMirrorSource {
         let not_found = || {
             ExitCode::NotFound
                 .error(format!("the repository `oci://{repository}` does not have {id}"))
-                .hint(hint!("list the available versions with ", ["versions", id.addr]))
+                .hint(hint!(
+                    "list the available versions with ",
+                    Suggestion::ListVersions(id.addr.to_string())
+                ))
         };
 
         let index = self.client.pull_manifest(repository, &tag).await.map_err(Diagnostic::from)?;

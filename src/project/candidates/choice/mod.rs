@@ -13,7 +13,7 @@ use std::rc::Rc;
 use jiff::Timestamp;
 
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Problems, hint};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, Problems, Suggestion, hint};
 use provender_foundation::version::Prereleases;
 
 use crate::candidates::dependency::{
@@ -288,7 +288,11 @@ impl Choice {
         }
 
         let hint = if dependency.newest.allowed.is_some() {
-            hint!("run ", ["lock", "--upgrade"], " to take any version that the constraints allow")
+            hint!(
+                "run ",
+                Suggestion::lock_newest(),
+                " to take any version that the constraints allow"
+            )
         } else {
             hint!("edit the constraints by hand")
         };

@@ -17,9 +17,7 @@ use provender_configuration::{
     DownloadedSource, ModuleWalk, RootModule, UnitSource, UnresolvedCall,
 };
 use provender_foundation::address::{CallKey, ModuleSource, Origin};
-use provender_foundation::diagnostic::{
-    CommandLine, Diagnostic, HintTarget, Location, UserDisplay, hint,
-};
+use provender_foundation::diagnostic::{Diagnostic, Location, Suggestion, UserDisplay, hint};
 use provender_packages::context::RunContext;
 use provender_packages::module::{find_lock_entry, read_module_lock};
 use provender_packages::report::Warnings;
@@ -77,16 +75,13 @@ pub(super) async fn check_unit_source(
     } else if let Some(locked) = locked {
         compare(call, locked).await?;
     } else if lock.calls.contains_key(&call.key) {
-        let target = HintTarget::Named(vec![unit.dir.display().to_string()]);
-        tracing::warn!(
-            "the unit's source runs unlocked, because its lock entry does not match it; {}",
-            hint!("run ", ["lock"]).for_roots(&target)
-        );
-    } else if call.needs_lock_entry() {
-        warnings.log(&format!(
-            "the unit's source is not in `{MODULE_LOCK_NAME}`; run {} to lock it",
-            CommandLine::new("lock")
-        ));
+        hint!("the unit's source runs unlocked, because its lock entry does not match it")
+            .and(hint!("run ", Suggestion::lock()).for_roots([unit.dir.display().to_string()]))
+            .warn();
+    } else if call.needs_lock_entry() && warnings == Warnings::Show {
+        hint!("the unit's source is not in `{MODULE_LOCK_NAME}`")
+            .and(hint!("run ", Suggestion::lock(), " to lock it"))
+            .warn();
     }
 
     Ok(())

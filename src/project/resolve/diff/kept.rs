@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use provender_foundation::diagnostic::CommandLine;
+use provender_foundation::diagnostic::{Hint, LockSuggestion, hint};
 use provender_packages::report::{Reporter, format_names};
 
 use crate::resolve::diff::LockDiff;
@@ -31,13 +31,13 @@ impl KeptProviders {
     /// Prints one note for each reason.
     pub(crate) fn note(&self, reporter: &dyn Reporter) {
         for (reason, group) in &self.0 {
-            reporter.note(&group.note(reason));
+            reporter.suggest(&group.note(reason));
         }
     }
 }
 
 impl Group {
-    fn note(&self, reason: &KeepReason) -> String {
+    fn note(&self, reason: &KeepReason) -> Hint {
         let providers = format_names(&self.providers);
         let [is, stays, it] =
             if self.providers.len() == 1 { ["is", "stays", "it"] } else { ["are", "stay", "them"] };
@@ -48,13 +48,13 @@ impl Group {
 
         // Such a provider is probably in use, so `--prune` would be bad advice.
         if *reason == KeepReason::UnreadConfiguration {
-            return format!("note: {providers} {kept}");
+            return hint!("note: {providers} {kept}");
         }
 
-        let prune = CommandLine::new("lock").flag("--prune");
-        format!(
-            "note: {providers} {is} unused but {kept}; once nothing needs {it}, run {prune}, or \
-             `init -lockfile=readonly` will fail"
+        hint!(
+            "note: {providers} {is} unused but {kept}; once nothing needs {it}, run ",
+            LockSuggestion { prunes: true, ..LockSuggestion::default() },
+            ", or `init -lockfile=readonly` will fail"
         )
     }
 }

@@ -10,7 +10,7 @@ mod tests;
 
 use provender_configuration::lockfile::ModuleLock;
 use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr};
-use provender_foundation::diagnostic::{CommandLine, Fact};
+use provender_foundation::diagnostic::{Fact, LockSuggestion};
 use provender_foundation::version::Prereleases;
 use provender_packages::report::Reporter;
 
@@ -109,9 +109,9 @@ impl LockDiff {
 
     /// Completes a `lock` command so that it makes these changes in any checkout. Another one may
     /// have files that git ignores, such as a generated backend, and would keep an unused provider.
-    pub(crate) fn repair_command(&self, lock: CommandLine) -> CommandLine {
+    pub(crate) fn repair_command(&self, lock: LockSuggestion) -> LockSuggestion {
         let has_unused = self.providers.iter().any(|(_, change)| *change == ProviderChange::Remove);
-        if has_unused { lock.prune() } else { lock }
+        LockSuggestion { prunes: has_unused, ..lock }
     }
 
     /// One clause for each change of the dependency lock file.

@@ -182,7 +182,7 @@ async fn document_as_a_whole_has_a_time_limit() {
     let error = Client::new(limits).unwrap().get(&request).await.unwrap_err();
 
     assert_eq!(error.transport_kind(), Some(TransportErrorKind::TimedOut));
-    assert!(error.hints()[0].to_string().contains("TF_REGISTRY_CLIENT_TIMEOUT"));
+    assert!(error.hints()[0].plain_text().unwrap().contains("TF_REGISTRY_CLIENT_TIMEOUT"));
 }
 
 #[tokio::test]

@@ -64,7 +64,7 @@ async fn unknown_authority_is_not_retried_and_has_a_hint() {
 
     assert_eq!(error.transport_kind(), Some(TransportErrorKind::UnknownIssuer));
     assert!(!error.to_string().contains("attempts"), "{error}");
-    assert!(error.hints()[0].to_string().contains("--ca-file"));
+    assert!(error.hints()[0].plain_text().unwrap().contains("--ca-file"));
 }
 
 #[tokio::test]

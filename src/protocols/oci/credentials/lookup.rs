@@ -314,10 +314,7 @@ mod lookup_tests {
         match logins.map(|mut logins| logins.pop().map(|login| login.credential)) {
             Ok(Some(OciCredential::Password { username, .. })) => username,
             Ok(other) => format!("{other:?}"),
-            Err(error) => format!(
-                "{error}: {:?}",
-                error.hints().iter().map(ToString::to_string).collect::<Vec<_>>()
-            ),
+            Err(error) => format!("{error}: {:?}", error.hints()),
         }
     }
 

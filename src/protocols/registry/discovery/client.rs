@@ -289,7 +289,11 @@ mod tests {
         for (status, is_temporary) in [(503, true), (429, true), (400, false)] {
             let response = response(status, None, "");
             let error = parse_response(&host, &response, &Credentials::default()).unwrap_err();
-            assert_eq!(error.hints()[0].to_string().contains("later"), is_temporary, "{status}");
+            assert_eq!(
+                format!("{:?}", error.hints()[0]).contains("later"),
+                is_temporary,
+                "{status}"
+            );
         }
     }
 

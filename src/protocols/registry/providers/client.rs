@@ -11,7 +11,9 @@ use jiff::Timestamp;
 use url::Url;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Fact, Hint, ReasonKind, hint};
+use provender_foundation::diagnostic::{
+    Diagnostic, ExitCode, Fact, Hint, ReasonKind, Suggestion, hint,
+};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::secret::excerpt;
 use provender_foundation::task::SingleFlightCache;
@@ -299,14 +301,15 @@ fn no_such_version(id: &PackageId, newest: Option<Version>) -> ProviderRegistryE
     let hint = match newest {
         Some(newest) => hint!("the newest version is {newest}").and(hint!(
             "run ",
-            ["versions", addr],
+            Suggestion::ListVersions(addr.to_string()),
             " to list all versions"
         )),
         None => hint!("the registry lists no versions of `{addr}`"),
     };
 
     let message = format!("the registry does not offer version {version} of `{addr}`");
-    let upgrade = hint!("if the missing version is locked, run ", ["lock", "--upgrade", addr]);
+    let upgrade =
+        hint!("if the missing version is locked, run ", Suggestion::relock(addr.to_string()));
     ProviderRegistryError::NotFound(ExitCode::NotFound.error(message).hint(hint).hint(upgrade))
 }
 
@@ -332,7 +335,10 @@ fn platform_not_published(
         hints.push(hint!("the newest version listed for `{platform}` is {newest}"));
     }
     if hints.is_empty() {
-        hints.push(hint!("list the available versions with ", ["versions", addr]));
+        hints.push(hint!(
+            "list the available versions with ",
+            Suggestion::ListVersions(addr.to_string())
+        ));
     }
 
     let message = format!("`{addr}` {version} is not published for `{platform}`");

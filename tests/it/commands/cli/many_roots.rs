@@ -34,7 +34,9 @@ fn root_modules_share_rows_and_are_counted() {
     code: 11
     --- stdout
     --- stderr
-    error: nothing is installed; run `provender install --recursive` first
+    error: nothing is installed
+
+    hint: run `provender install --recursive` first
     ");
 
     fixture

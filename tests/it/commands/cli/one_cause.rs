@@ -170,15 +170,12 @@ fn one_command_accepts_moved_tags_under_any_names() {
             failure.stderr.split('`').filter(|text| text.starts_with("provender ")).collect();
 
         assert_eq!(commands.len(), 1, "{failure}");
-        assert!(
-            commands[0].starts_with("provender lock --root a --root b --upgrade "),
-            "{failure}"
-        );
+        assert!(commands[0].starts_with("provender lock --recursive --upgrade "), "{failure}");
         assert_eq!(commands[0].matches("?ref=v1'").count(), 2, "{failure}");
     }
 
     // The captured hint has a placeholder for the port.
-    run(&modules.fixture, &format!("lock --root a --root b --upgrade {dns} {net}")).expect_code(0);
+    run(&modules.fixture, &format!("lock --recursive --upgrade {dns} {net}")).expect_code(0);
     for check in checks {
         run(&modules.fixture, check).expect_code(0);
     }
@@ -202,6 +199,22 @@ fn denied_versions_move_only_where_they_are_locked() {
         ["a", "b"].map(|dir| locked_versions(&fixture, dir)),
         ["2.0.0 1.1.0", "1.1.0 2.0.0"]
     );
+}
+
+#[test]
+fn outdated_names_root_modules_only_if_upgrade_would_change_another() {
+    for (pinned, selection) in [("2.0.0", "--recursive"), ("1.0.0", "--root behind")] {
+        let fixture = Fixture::with_providers(two_providers());
+        fixture.root_in("behind", [("acme/net", "1.0.0")]);
+        fixture.root_in("pinned", [("acme/net", pinned)]);
+        run(&fixture, "lock -r").expect_code(0);
+        fixture.root_in("behind", [("acme/net", "~> 1.0")]);
+
+        let failure = repair(&fixture, "outdated --check -r", 11);
+
+        assert!(failure.stderr.contains(&format!("`provender upgrade {selection}`")), "{failure}");
+        assert_eq!(locked_versions(&fixture, "pinned"), pinned);
+    }
 }
 
 #[test]
@@ -240,7 +253,7 @@ code: 12
 error: lock files are out of date in `a`
   `.terraform.lock.hcl` does not exist
   `registry.example.test/acme/net` 1.0.0 is not locked
-hint: run `provender lock --root a --platform linux_amd64` and commit the result
+hint: run `provender lock --recursive --platform linux_amd64` and commit the result
 
 error: cannot get module `registry.example.test/acme/gone/any` in `b`, `c`
   caused by: the registry of `registry.example.test` has no module `registry.example.test/acme/gone/any` (404 from `https://localhost:[PORT]/v1/modules/acme/gone/any/versions`)

@@ -308,7 +308,7 @@ fn locked_applies_to_each_root_module() {
       `registry.example.test/acme/dns` is not locked
       `registry.example.test/acme/net` is not locked
 
-    hint: run `provender lock --root b/c --platform linux_amd64` and commit the result
+    hint: run `provender lock --recursive --platform linux_amd64` and commit the result
     ");
     assert_eq!(lock_file_in(&fixture, "b/c"), None);
 }

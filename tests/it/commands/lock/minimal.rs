@@ -71,7 +71,7 @@ fn lower_version_and_replacement_of_a_denied_one_need_an_option() {
 }
 
 #[test]
-fn hint_names_only_the_root_modules_that_have_failed() {
+fn hint_for_a_downgrade_repeats_the_selection() {
     let fixture = Fixture::standard();
     for dir in ["a", "b", "c"] {
         fixture.root_in(dir, [("acme/net", "")]);
@@ -83,7 +83,7 @@ fn hint_names_only_the_root_modules_that_have_failed() {
 
     let stderr = lock(&fixture, &["-r"]).expect_code(11).stderr;
 
-    assert!(stderr.contains("--root a --root c") && !stderr.contains("--recursive"), "{stderr}");
+    assert!(stderr.contains("lock --recursive --allow-downgrade"), "{stderr}");
 }
 
 #[test]

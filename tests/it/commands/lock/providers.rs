@@ -166,7 +166,7 @@ fn platform_that_many_root_modules_lack_is_reported_once() {
     error: lock files are out of date in `a`, `b`, `c`
       hashes for `aix_ppc64` are missing
 
-    hint: run `provender lock --root a --root b --root c --platform aix_ppc64,linux_amd64` and commit the result
+    hint: run `provender lock --recursive --platform aix_ppc64,linux_amd64` and commit the result
     ");
 }
 

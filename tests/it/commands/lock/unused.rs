@@ -89,7 +89,7 @@ fn hint_prunes_only_the_root_modules_whose_unused_provider_fails_the_check() {
         let hint = outcome.stderr.lines().find(|line| line.starts_with("hint: ")).unwrap();
 
         let pruning: Vec<_> = hint.split('`').filter(|span| span.contains("--prune")).collect();
-        assert!(hint.contains("--root prod"), "{outcome}");
+        assert!(hint.contains("`provender lock --recursive "), "{outcome}");
         assert_eq!(pruning.len(), 1, "{outcome}");
         assert!(pruning[0].starts_with("provender lock --root dev --prune"), "{outcome}");
     }

@@ -307,18 +307,6 @@ fn shim_warns_about_a_changed_stack() {
 }
 
 #[test]
-fn hint_for_a_generated_unit_generates_it_first() {
-    let fixture = repository();
-    generate(&fixture, "");
-
-    for selection in ["-r", "-r -C prod", &format!("--root {UNIT}"), &format!("-C {UNIT}")] {
-        let outcome = run(&fixture, &format!("lock --check {selection}")).expect_code(11);
-        let expected = "`terragrunt stack generate --working-dir prod && provender lock ";
-        assert!(outcome.stderr.contains(expected), "{outcome}");
-    }
-}
-
-#[test]
 fn generated_directory_without_a_block_is_no_unit_but_is_verified() {
     let fixture = repository();
     generate(&fixture, "1.0.0");

@@ -79,7 +79,7 @@ fn plain_root_module_is_never_a_template() {
     fixture.backend_in("units/plain");
 
     let outcome = run(&fixture, "lock --check -r --exclude live").expect_code(11);
-    assert!(outcome.stderr.contains("--root units/plain"), "{outcome}");
+    assert!(outcome.stderr.contains("out of date in `units/plain`"), "{outcome}");
 }
 
 #[test]

@@ -426,7 +426,7 @@ fn every_lock_file_below_is_verified() {
     --- stderr
     error: verification found 1 problem
 
-    hint: run `provender install --root b/c --platform linux_amd64`
+    hint: run `provender install --recursive --platform linux_amd64`
     ");
 
     assert_eq!(problems(&verify(&["--fix", "--json"])), ["missing 1.0.0 linux_amd64 fixed"]);

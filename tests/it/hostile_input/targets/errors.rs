@@ -9,7 +9,10 @@ pub(super) fn ok_or_render<T, E: Into<Diagnostic>>(outcome: Result<T, E>) -> Opt
         Err(error) => {
             assert!(
                 !with_causes(&error).is_empty()
-                    && error.hints().iter().all(|hint| !hint.to_string().is_empty())
+                    && error
+                        .hints()
+                        .iter()
+                        .all(|hint| hint.plain_text().is_none_or(|text| !text.is_empty()))
             );
             None
         }

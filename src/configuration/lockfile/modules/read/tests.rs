@@ -68,7 +68,7 @@ fn merge_conflicts_are_reported_with_a_hint() {
     let error = parse_error(&text);
 
     assert_eq!(error.to_string(), "line 5, column 1: the file has an unresolved merge conflict");
-    assert!(error.hints()[0].to_string().contains("git checkout --ours"));
+    assert!(format!("{:?}", error.hints()[0]).contains("git checkout --ours"));
 }
 
 #[test]
@@ -79,7 +79,10 @@ fn unknown_blocks_and_arguments_are_rejected() {
         &block("a", "signed_by = \"x\"\n"),
         &block("a", "origin {}\n"),
     ] {
-        assert!(parse_error(text).hints()[0].to_string().contains("newer version"), "{text}");
+        assert!(
+            parse_error(text).hints()[0].plain_text().unwrap().contains("newer version"),
+            "{text}"
+        );
     }
 }
 

@@ -1,0 +1,285 @@
+//! Spells the commands that hints suggest. A command for root modules repeats the directory, the
+//! selection and the source of the run, so that it can be pasted on another machine.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
+
+use parking_lot::RwLock;
+
+use provender_foundation::diagnostic::{
+    Hint, LockGoal, LockSuggestion, Suggestion, Suggestions, UpgradeTarget, shell_word,
+};
+
+/// The arguments of this process.
+static CURRENT: LazyLock<RwLock<RunArguments>> = LazyLock::new(RwLock::default);
+
+/// The arguments of a run that the commands in its hints repeat, quoted for a shell.
+#[derive(Debug, Default)]
+pub(crate) struct RunArguments {
+    /// E.g. `lock`.
+    pub(crate) subcommand: &'static str,
+    /// The arguments that only this subcommand takes, such as addresses, but not `--check`.
+    pub(crate) own: Vec<String>,
+    /// The options that every command for root modules takes, such as `--chdir DIR`.
+    pub(crate) common: Vec<String>,
+    /// The names of the options whose values may be secrets. The user has to add them.
+    pub(crate) secret_options: Vec<&'static str>,
+    pub(crate) platforms: Vec<String>,
+    /// The options that select the root modules of the run.
+    pub(crate) selection: Vec<String>,
+    /// How many root modules `--recursive` and `--root` have selected; 0 without these options.
+    pub(crate) root_count: usize,
+}
+
+/// The text of `hint`, with commands that have the arguments of this process.
+pub(crate) fn hint_text(hint: &Hint) -> String {
+    hint.render(|suggestions| CURRENT.read().commands(suggestions))
+}
+
+impl RunArguments {
+    /// Applies these arguments to all further hints.
+    pub(crate) fn install(self) {
+        *CURRENT.write() = self;
+    }
+
+    /// Records the number of root modules, once the run has found them.
+    pub(crate) fn set_root_count(count: usize) {
+        CURRENT.write().root_count = count;
+    }
+
+    fn commands(&self, suggestions: &Suggestions) -> String {
+        let combined = combine_locks(suggestions);
+        let commands = combined.iter().map(|(suggestion, roots)| self.command(suggestion, roots));
+        commands.collect::<Vec<_>>().join(" and ")
+    }
+
+    fn command(&self, suggestion: &Suggestion, roots: &BTreeSet<String>) -> String {
+        let (subcommand, arguments) = spell(suggestion);
+        if !matches!(subcommand, "install" | "lock" | "tree" | "upgrade" | "verify") {
+            return format!("`provender {subcommand} {}`", arguments.join(" "));
+        }
+
+        let mut words = vec![subcommand.to_owned()];
+        words.extend(self.root_options(suggestion, roots));
+        if is_repair(suggestion) && subcommand == self.subcommand {
+            words.extend(self.own.iter().filter(|word| !arguments.contains(word)).cloned());
+        }
+        words.extend(arguments);
+        words.extend(self.platform_option(suggestion));
+        words.extend_from_slice(&self.common);
+
+        let command = format!("`provender {}`", words.join(" "));
+        if self.secret_options.is_empty() {
+            return command;
+        }
+        format!("{command} with your `{}`", self.secret_options.join("` and `"))
+    }
+
+    /// Repeats the selection of the run, unless the command would then change other root modules
+    /// than `roots`. The shim selects no root modules, so its hints name the unit.
+    fn root_options(&self, suggestion: &Suggestion, roots: &BTreeSet<String>) -> Vec<String> {
+        // The error does not know which root module locks the package, so the user has to choose.
+        let upgrades = matches!(suggestion, Suggestion::Lock(lock) if !lock.upgrades.is_empty());
+        if upgrades && roots.is_empty() && self.root_count > 1 {
+            return vec![option("root", "DIR")];
+        }
+
+        let changes_others = changes_valid_locks(suggestion) && roots.len() != self.root_count;
+
+        if !roots.is_empty() && (changes_others || self.root_count == 0) {
+            roots.iter().map(|root| option("root", root)).collect()
+        } else {
+            self.selection.clone()
+        }
+    }
+
+    fn platform_option(&self, suggestion: &Suggestion) -> Option<String> {
+        let mut platforms = BTreeSet::new();
+        if let Suggestion::Lock(lock) = suggestion {
+            platforms.extend(lock.platforms.iter().map(String::as_str));
+        }
+        if is_repair(suggestion) {
+            platforms.extend(self.platforms.iter().map(String::as_str));
+        }
+
+        let platforms: Vec<&str> = platforms.into_iter().collect();
+        (!platforms.is_empty()).then(|| format!("--platform {}", platforms.join(",")))
+    }
+}
+
+/// Whether the command makes the changes that the run has found, and so needs the run's options.
+fn is_repair(suggestion: &Suggestion) -> bool {
+    matches!(
+        suggestion,
+        Suggestion::Lock(LockSuggestion { goal: LockGoal::Repair, .. })
+            | Suggestion::InstallMissing
+            | Suggestion::ApplyUpgrades
+            | Suggestion::RepairInstalled
+    )
+}
+
+/// Whether the command may change the selected versions of a root module that has not failed.
+fn changes_valid_locks(suggestion: &Suggestion) -> bool {
+    let Suggestion::Lock(lock) = suggestion else {
+        return matches!(suggestion, Suggestion::Upgrade(_));
+    };
+    lock.prunes
+        || !lock.upgrades.is_empty()
+        || matches!(lock.goal, LockGoal::Newest | LockGoal::Only(_))
+}
+
+/// The subcommand, and the arguments that do not depend on the run.
+fn spell(suggestion: &Suggestion) -> (&'static str, Vec<String>) {
+    match suggestion {
+        Suggestion::Lock(lock) => ("lock", lock_arguments(lock)),
+        Suggestion::Install | Suggestion::InstallMissing => ("install", vec![]),
+        Suggestion::InstallModules => ("install", vec![flag("modules-only")]),
+        Suggestion::Upgrade(None) | Suggestion::ApplyUpgrades => ("upgrade", vec![]),
+        Suggestion::Upgrade(Some(package)) => ("upgrade", vec![shell_word(package)]),
+        Suggestion::VerifyPublished => ("verify", vec![flag("registry")]),
+        Suggestion::RepairInstalled => ("verify", vec![flag("fix")]),
+        Suggestion::ShowTree => ("tree", vec![]),
+        Suggestion::ShowDependents(package) => ("tree", vec![option("invert", package)]),
+        Suggestion::ListVersions(package) => ("versions", vec![shell_word(package)]),
+        Suggestion::Explain(provider) => ("explain", vec![shell_word(provider)]),
+        Suggestion::LogIn(host) => ("login", vec![shell_word(host)]),
+        Suggestion::StoreToken(host) => ("login", vec![shell_word(host), flag("token-stdin")]),
+        Suggestion::AddToMirror { package, platform, mirror } => {
+            let mut words = vec![shell_word(package)];
+            words.extend(platform.iter().map(|platform| option("platform", platform)));
+            words.push(option("to", mirror));
+            ("mirror", words)
+        }
+        Suggestion::StoreRules { file, mirror } => {
+            ("mirror", vec![option("config", file), option("to", mirror)])
+        }
+        Suggestion::ListMirror(mirror) => ("mirror list", vec![option("mirror", mirror)]),
+        Suggestion::VerifyMirror { mirror, fix } => {
+            let mut words = vec![shell_word(mirror)];
+            words.extend(fix.then(|| flag("fix")));
+            ("mirror verify", words)
+        }
+        Suggestion::RepairMirror(mirror) => {
+            ("mirror verify", vec![option("mirror", mirror), flag("fix")])
+        }
+    }
+}
+
+fn lock_arguments(lock: &LockSuggestion) -> Vec<String> {
+    let mut words = Vec::new();
+    if let LockGoal::Only(addresses) = &lock.goal {
+        words.extend(addresses.iter().map(|address| shell_word(address)));
+    }
+    if lock.goal == LockGoal::Newest || !lock.upgrades.is_empty() {
+        words.push(flag("upgrade"));
+        words.extend(lock.upgrades.iter().map(|target| shell_word(&target.name)));
+    }
+
+    words.extend(lock.allows_downgrade.then(|| flag("allow-downgrade")));
+    words.extend(lock.prunes.then(|| flag("prune")));
+    words
+}
+
+fn flag(name: &str) -> String {
+    format!("--{name}")
+}
+
+/// An option and its quoted value.
+pub(crate) fn option(name: &str, value: &str) -> String {
+    format!("--{name} {}", shell_word(value))
+}
+
+/// Combines the suggestions to lock into one, unless that would upgrade or prune a package in a
+/// root module that does not need it.
+fn combine_locks(suggestions: &Suggestions) -> Suggestions {
+    let mut shared = LockSuggestion::default();
+    let mut by_root = BTreeMap::<Option<&String>, LockSuggestion>::new();
+
+    for (suggestion, roots) in suggestions {
+        let Suggestion::Lock(lock) = suggestion else { return suggestions.clone() };
+        shared.goal.clone_from(&lock.goal);
+        shared.allows_downgrade |= lock.allows_downgrade;
+        shared.platforms.extend(lock.platforms.iter().cloned());
+
+        let whole_run = roots.is_empty().then_some(None);
+        for root in roots.iter().map(Some).chain(whole_run) {
+            let own = by_root.entry(root).or_default();
+            own.prunes |= lock.prunes;
+            own.upgrades.extend(lock.upgrades.iter().cloned());
+        }
+    }
+
+    let sources = upgrades_by_source(by_root.values().map(|own| &own.upgrades).collect());
+    let mut combined = Suggestions::new();
+    for (root, own) in by_root {
+        let upgrades = sources.clone().unwrap_or(own.upgrades);
+        let lock = LockSuggestion { upgrades, prunes: own.prunes, ..shared.clone() };
+        combined.entry(Suggestion::Lock(lock)).or_default().extend(root.cloned());
+    }
+    combined
+}
+
+/// Names module calls by their sources, so that one command serves root modules whose calls have
+/// different names. `None` if all root modules have the same `upgrades`, or a call has no source.
+fn upgrades_by_source(
+    upgrades: BTreeSet<&BTreeSet<UpgradeTarget>>,
+) -> Option<BTreeSet<UpgradeTarget>> {
+    if upgrades.len() == 1 {
+        return None;
+    }
+
+    let sources = upgrades.into_iter().flatten().map(|target| target.source.clone());
+    sources.map(|source| Some(UpgradeTarget { name: source?, source: None })).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The text of `hint` in a recursive run over three root modules.
+    fn text(hint: &Hint) -> String {
+        let selection = vec![flag("recursive")];
+        let run = RunArguments { selection, root_count: 3, ..RunArguments::default() };
+        hint.render(|suggestions| run.commands(suggestions))
+    }
+
+    #[test]
+    fn root_modules_are_named_only_if_the_command_would_change_others() {
+        let prune =
+            || Suggestion::Lock(LockSuggestion { prunes: true, ..LockSuggestion::repair() });
+
+        for (suggestion, roots, expected) in [
+            (Suggestion::lock(), "a", "lock --recursive"),
+            (Suggestion::VerifyPublished, "a", "verify --recursive --registry"),
+            (prune(), "a b", "lock --root a --root b --prune"),
+            (prune(), "a b c", "lock --recursive --prune"),
+            (Suggestion::lock_newest(), "a", "lock --root a --upgrade"),
+            (Suggestion::Upgrade(None), "-a it's", r"upgrade --root ./-a --root 'it'\''s'"),
+            (Suggestion::ListVersions("a/b".to_owned()), "a", "versions a/b"),
+        ] {
+            let hint = Hint::default().command(suggestion).for_roots(roots.split(' '));
+            assert_eq!(text(&hint), format!("`provender {expected}`"));
+        }
+    }
+
+    #[test]
+    fn merged_hint_upgrades_only_what_each_root_module_needs() {
+        for (upgrades, source, expected) in [
+            ([("a", "x"), ("a", "y")], None, "`provender lock --root a --upgrade x y`"),
+            ([("a", "x"), ("b", "x")], Some("s"), "`provender lock --root a --root b --upgrade x`"),
+            ([("a", "x"), ("b", "y")], Some("s"), "`provender lock --root a --root b --upgrade s`"),
+            (
+                [("a", "x"), ("b", "y")],
+                None,
+                "`provender lock --root a --upgrade x` and `provender lock --root b --upgrade y`",
+            ),
+        ] {
+            let hints = upgrades.map(|(root, name)| {
+                let lock = LockSuggestion::default().upgrade(name.into(), source.map(Into::into));
+                Hint::default().command(lock).for_roots([root])
+            });
+
+            assert_eq!(Hint::merge(hints).iter().map(text).collect::<Vec<_>>(), [expected]);
+        }
+    }
+}

@@ -1,0 +1,29 @@
+//! Quotes the values in commands that users paste into a shell.
+
+use crate::secret::{is_deceptive, is_unmasked_in_quotes};
+
+/// `text` as one word for a shell, or `VALUE` unless it [is printable](is_printable_word). A path
+/// that looks like an option gets `./`.
+pub fn shell_word(text: &str) -> String {
+    let text = if text.starts_with('-') { &format!("./{text}") } else { text };
+
+    if !is_printable_word(text) {
+        "VALUE".to_owned()
+    } else if is_plain_word(text) {
+        text.to_owned()
+    } else {
+        format!("'{}'", text.replace('\'', r"'\''"))
+    }
+}
+
+/// Whether `text` reaches the screen unchanged as a word of a command. Masking and escaping could
+/// change how a shell splits the command, and a backtick would end it early (promise 1).
+pub fn is_printable_word(text: &str) -> bool {
+    let is_escaped = text.contains(is_deceptive) || text.contains("##");
+    !is_escaped && !text.contains('`') && is_unmasked_in_quotes(text)
+}
+
+fn is_plain_word(text: &str) -> bool {
+    let punctuation = if cfg!(windows) { r"._/-:@+\~" } else { "._/-:@+" };
+    !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || punctuation.contains(c))
+}
