@@ -16,11 +16,11 @@ use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
 use provender_settings::{CliConfig, environment, home_dir, netrc_passwords};
 
 use crate::cache::{CacheLimitation, PackageCache};
+use crate::context::fetch_rules::{Purpose, SourceKind};
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::options::not_a_directory;
 use crate::context::overrides::{DevOverride, dev_overrides};
 use crate::context::package_sources::{PackageSources, Sources};
-use crate::context::purpose::{Purpose, SourceKind};
 use crate::context::run_context::RunContext;
 use crate::module::{ModuleFetcher, ModuleMirror, ModuleResolver, ModuleVersionCache};
 use crate::provider::{

@@ -6,9 +6,9 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs::ResolvedPath;
 use provender_settings::{DirectSources, find_repository_root, home_dir, temp_dir};
 
+use crate::context::fetch_rules::{Purpose, SourceKind};
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::package_sources::is_same_dir;
-use crate::context::purpose::{Purpose, SourceKind};
 use crate::context::run_context::RunContext;
 use crate::context::settings::{Origin, Setting};
 

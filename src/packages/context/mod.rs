@@ -2,7 +2,7 @@
 //!
 //! `settings` resolves `options`, variables and project files once, and `run_context` adds the
 //! state of the run to make a [`RunContext`]. `clients` has the one constructor of package sources.
-//! `purpose` selects the kind of source, and `package_sources` builds it from installation methods.
+//! `fetch_rules` selects the kind of source, and `package_sources` builds that source.
 //!
 //! `http`, `credentials`, `signing` and `cache` build the parts that clients share. `mirror_choice`
 //! finds the mirror of a command, and `temp_dir` the directory for large temporary files.
@@ -14,13 +14,13 @@ mod cache;
 mod clients;
 mod console;
 mod credentials;
+mod fetch_rules;
 mod http;
 mod mirror_choice;
 mod mirror_location;
 mod options;
 mod overrides;
 mod package_sources;
-mod purpose;
 mod remote_access;
 mod run_context;
 mod settings;
@@ -29,12 +29,12 @@ mod temp_dir;
 
 pub use clients::Clients;
 pub use console::Console;
+pub use fetch_rules::{Purpose, SourceKind};
 pub use mirror_choice::{MirrorAccess, resolve_mirror};
 pub use mirror_location::MirrorLocation;
 pub use options::{Recursion, RunOptions, SourceArg, not_a_directory};
 pub use overrides::DevOverride;
 pub use package_sources::{MirrorSourceFactory, PackageSources, Sources};
-pub use purpose::{Purpose, SourceKind};
 pub use remote_access::RemoteAccess;
 pub use run_context::RunContext;
 pub use settings::{NetworkMode, parse_platforms};

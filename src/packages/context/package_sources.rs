@@ -25,8 +25,8 @@ use provender_settings::{
 };
 
 use crate::cache::CacheLimitation;
+use crate::context::fetch_rules::SourceKind;
 use crate::context::mirror_location::MirrorLocation;
-use crate::context::purpose::SourceKind;
 use crate::context::remote_access::RemoteAccess;
 use crate::context::settings::NetworkMode;
 use crate::module::ModuleMirror;
