@@ -5,7 +5,7 @@ use serde::Serialize;
 use provender_foundation::address::{Hostname, Platform, ProviderRequest};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::Version;
-use provender_packages::context::{NetworkMode, PackageSources, Purpose, RunContext};
+use provender_packages::context::{FetchRules, NetworkMode, PackageSources, RunContext};
 use provender_packages::provider::{
     ChainedSource, ExplainRequest, ExplainedHost, Explanation, SourceFilter, explain, explain_host,
 };
@@ -53,7 +53,7 @@ pub async fn explain_provider(
     request: ProviderRequest,
     platform: Platform,
 ) -> Result<ExplainReport, Diagnostic> {
-    let sources = context.package_sources(Purpose::Install)?;
+    let sources = context.package_sources(FetchRules::INSTALL)?;
     let chain = sources.chain(&request.addr)?;
 
     let request = ExplainRequest {
@@ -85,7 +85,7 @@ async fn root_version(context: &RunContext<'_>, request: &ProviderRequest) -> Op
 
     // The command also works where there is no root module, or a broken one.
     let log = |error: &Diagnostic| tracing::info!("explaining without a root module: {error}");
-    let found = SelectedRoots::find(context, SearchMode::Lenient, Purpose::Resolve)
+    let found = SelectedRoots::find(context, SearchMode::Lenient, FetchRules::RESOLVE)
         .await
         .inspect_err(log)
         .ok()?;

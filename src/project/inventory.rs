@@ -7,7 +7,7 @@ use provender_foundation::address::{CallKey, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, Suggestion, hint};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::version::Version;
-use provender_packages::context::{Purpose, RunContext};
+use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::report::pluralize;
 
 use crate::resolve::{
@@ -51,7 +51,7 @@ pub struct InventoryReport {
 /// Fails if the search for root modules fails or the settings are invalid. Other failures are in
 /// the report.
 pub async fn inventory(context: &RunContext<'_>) -> Result<InventoryReport, Diagnostic> {
-    let found = SelectedRoots::find(context, SearchMode::Strict, Purpose::Resolve).await?;
+    let found = SelectedRoots::find(context, SearchMode::Strict, FetchRules::RESOLVE).await?;
     let roots = found.with_sources(context).await;
 
     let reporter = context.reporter();

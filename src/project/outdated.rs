@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
-use provender_packages::context::{Purpose, RunContext};
+use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::report::{WriteMode, format_names};
 
 use crate::candidates::{Candidates, Goal, Planner, UpgradeGoals, UpgradePlan, UpgradeRequest};
@@ -51,7 +51,7 @@ pub async fn outdated(
     context.note_configured_mirror();
 
     let found =
-        SelectedRoots::find(context, SearchMode::strict_if(options.is_check), Purpose::Resolve)
+        SelectedRoots::find(context, SearchMode::strict_if(options.is_check), FetchRules::RESOLVE)
             .await?;
     let roots = found.with_sources(context).await;
     let named = options.addresses.iter().map(|address| (address.clone(), Goal::Compatible));

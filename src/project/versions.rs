@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use provender_foundation::address::ModuleRequest;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_packages::context::{Purpose, RunContext};
+use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::list_module_versions;
 use provender_packages::provider::list_versions;
 
@@ -48,7 +48,7 @@ async fn provider_versions(
     address: &str,
 ) -> Result<VersionsReport, Diagnostic> {
     let request = context.parse_provider(address)?;
-    let clients = context.clients(Purpose::Resolve)?;
+    let clients = context.clients(FetchRules::RESOLVE)?;
     let listing = list_versions(&*clients.source, &request).await?;
 
     let rows = listing.versions.into_iter().map(|available| VersionRow {
@@ -64,7 +64,7 @@ async fn module_versions(
     address: &str,
 ) -> Result<VersionsReport, Diagnostic> {
     let request = context.parse_module(address)?;
-    let clients = context.clients(Purpose::Resolve)?;
+    let clients = context.clients(FetchRules::RESOLVE)?;
     let listing = list_module_versions(&clients.modules, &request, context.tool).await?;
 
     let versions = listing.versions.iter().map(ToString::to_string);

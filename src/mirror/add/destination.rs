@@ -4,7 +4,7 @@ use std::path::Path;
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::Prereleases;
-use provender_packages::context::{Clients, MirrorAccess, Purpose, RunContext};
+use provender_packages::context::{Clients, FetchRules, IgnoredSettings, MirrorAccess, RunContext};
 use provender_packages::provider::{
     PlatformChoice, ProviderFetcher, ProviderRequirement, SignaturePolicy, add_signers,
 };
@@ -85,14 +85,14 @@ impl Destination<'_> {
         Some(Update::from_adoption(adoption).into_report(&mirror, self.mode).await)
     }
 
-    fn purpose(&self) -> Purpose<'static> {
+    fn fetch_rules(&self) -> FetchRules<'static> {
         if self.new_keys == NewKeyPolicy::Accept
             || self.overwrite == Overwrite::Replace
             || self.check == PresentCheck::Bytes
         {
-            Purpose::Repair
+            FetchRules { ignored_settings: IgnoredSettings::FromServers, ..FetchRules::MIRROR }
         } else {
-            Purpose::Publish
+            FetchRules::MIRROR
         }
     }
 
@@ -112,7 +112,7 @@ impl<'a> ProviderWriter<'a> {
         destination: Destination<'a>,
         mirror: &'a Mirror,
     ) -> Result<Self, Diagnostic> {
-        let clients = context.clients(destination.purpose())?;
+        let clients = context.clients(destination.fetch_rules())?;
         let trust = destination.trust(context)?;
 
         Ok(Self { context, destination, mirror, trust, clients })

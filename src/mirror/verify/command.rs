@@ -7,7 +7,7 @@ use std::sync::Arc;
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
 use provender_foundation::version::Prereleases;
-use provender_packages::context::{MirrorAccess, MirrorLocation, Purpose};
+use provender_packages::context::{FetchRules, MirrorAccess, MirrorLocation};
 use provender_packages::provider::{SignaturePolicy, VersionLimit};
 use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport};
 use provender_project::{LockFileSet, hashing_jobs};
@@ -191,7 +191,7 @@ impl<'a> Verifier<'a> {
         let reporter = context.reporter();
         let found = Box::pin(CheckedNeeds::find(context, wanted)).await?;
 
-        let clients = context.clients(Purpose::VerifyMirror(wanted.location))?;
+        let clients = context.clients(FetchRules::only_from(wanted.location))?;
         let check = LockCheck {
             source: &*clients.source,
             fetcher: &clients.fetcher(&*reporter, None),
@@ -246,7 +246,7 @@ impl<'a> Verifier<'a> {
         repairs: Repairs,
         reporter: &dyn Reporter,
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
-        let clients = self.context.for_mirroring().clients(Purpose::PublishOnRequest)?;
+        let clients = self.context.for_mirroring().clients(FetchRules::MIRROR_ON_REQUEST)?;
         let cache = self.context.existing_cache();
         let fetcher = &clients.fetcher(reporter, cache.as_ref());
         let trust = &self.trust;

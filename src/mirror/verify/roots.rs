@@ -10,7 +10,7 @@ use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{ModuleSource, PackageId, PackagePattern, Platform};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Scope, with_causes};
 use provender_foundation::version::ModuleVersion;
-use provender_packages::context::{MirrorLocation, Purpose, RunContext};
+use provender_packages::context::{FetchRules, MirrorLocation, RunContext};
 use provender_packages::report::{
     Action, Finding, FindingKind, FindingSubject, ModuleOutcome, Summary,
 };
@@ -73,9 +73,9 @@ impl CheckedNeeds {
         group: &TargetGroup<'_>,
     ) -> Result<(), Diagnostic> {
         let WantedCheck { location, targets, .. } = *check;
-        let purpose = Purpose::VerifyMirror(location);
-        let sources = group.context.package_sources(purpose)?;
-        let mut clients = group.context.clients(purpose)?;
+        let fetch_rules = FetchRules::only_from(location);
+        let sources = group.context.package_sources(fetch_rules)?;
+        let mut clients = group.context.clients(fetch_rules)?;
         clients.modules.mirror.get_or_insert_with(|| context.mirrors().modules(&sources, location));
 
         let jobs = context.settings.jobs;

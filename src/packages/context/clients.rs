@@ -16,7 +16,7 @@ use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
 use provender_settings::{CliConfig, environment, home_dir, netrc_passwords};
 
 use crate::cache::{CacheLimitation, PackageCache};
-use crate::context::fetch_rules::{Purpose, SourceKind};
+use crate::context::fetch_rules::{FetchRules, IgnoredSettings, SentCredentials, SourceKind};
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::options::not_a_directory;
 use crate::context::overrides::{DevOverride, dev_overrides};
@@ -70,17 +70,16 @@ impl RunContext<'_> {
     /// configuration.
     ///
     /// Fails like [`Self::package_sources`] and [`PackageSources::chain`].
-    pub fn clients(&self, purpose: Purpose<'_>) -> Result<Clients, Diagnostic> {
-        let sources = &self.package_sources(purpose)?;
+    pub fn clients(&self, rules: FetchRules<'_>) -> Result<Clients, Diagnostic> {
+        let sources = &self.package_sources(rules)?;
         let Sources { providers, modules } = sources.build()?;
 
-        // OpenTofu uses `.netrc` for modules, but not to install providers (facts/providers 2.9).
-        let is_installing = sources.kind.uses_installation_methods() && purpose != Purpose::Resolve;
-        let uses_netrc = sources.tool == Tool::Terraform || !is_installing;
+        let omits_netrc = rules.credentials == SentCredentials::LikeInit
+            && sources.tool != Tool::Terraform
+            && sources.kind.uses_installation_methods();
 
-        // Any stored version meets an open selection, whatever its age.
         let mut policy = self.policy();
-        if matches!(purpose, Purpose::VerifyMirror(_)) {
+        if rules.ignored_settings == IgnoredSettings::MinAge {
             policy = Arc::new(ReleasePolicy::new(policy.rules.without_age_limits()));
         }
 
@@ -90,7 +89,7 @@ impl RunContext<'_> {
             plugin_cache: self.plugin_cache(&sources.config, sources.tool),
             modules: ModuleResolver { policy, ..self.module_resolver(sources, modules) },
             listing: self.is_online().then(|| sources.listing()),
-            http: if uses_netrc { sources.http.clone() } else { sources.http.without_netrc() },
+            http: if omits_netrc { sources.http.without_netrc() } else { sources.http.clone() },
             package_retry: RetryPolicy::for_packages(&self.settings.retry),
             expired_keys: self.expired_keys(sources.tool),
             enforcement: self.enforcement(),
@@ -155,25 +154,25 @@ impl RunContext<'_> {
     }
 
     /// Chooses where packages come from: the command line, then a configured mirror, then the
-    /// default of `purpose`.
+    /// other sources that `rules` allow.
     ///
     /// Fails if the configured mirror is malformed and would be used.
-    pub fn source_kind(&self, purpose: Purpose<'_>) -> Result<SourceKind, Diagnostic> {
+    pub fn source_kind(&self, rules: FetchRules<'_>) -> Result<SourceKind, Diagnostic> {
         let configured = self.settings.configured_mirror(&self.project);
         let configured = configured.map(|mirror| mirror.map(|setting| setting.value));
 
-        purpose.source_kind(self.settings.source.as_ref(), configured)
+        rules.sources.source_kind(self.settings.source.as_ref(), configured)
     }
 
     /// Reads the CLI configuration, credentials and revoked keys from which sources are built.
     /// This is the first step of [`Self::clients`].
     ///
-    /// Fails if a mirror that `purpose` needs is malformed or is a missing directory, the HTTP
+    /// Fails if a mirror that `rules` select is malformed or is a missing directory, the HTTP
     /// client cannot be built, or a list of signing keys is unreadable or malformed.
-    pub fn package_sources(&self, purpose: Purpose<'_>) -> Result<PackageSources, Diagnostic> {
-        let kind = self.source_kind(purpose)?;
+    pub fn package_sources(&self, rules: FetchRules<'_>) -> Result<PackageSources, Diagnostic> {
+        let kind = self.source_kind(rules)?;
         if let SourceKind::Mirror(MirrorLocation::Dir(dir), _) = &kind
-            && purpose != Purpose::VerifyInstalled
+            && !rules.allows_missing_mirror
             && !dir.is_dir()
         {
             return Err(not_a_directory(dir));
@@ -181,10 +180,10 @@ impl RunContext<'_> {
 
         let tool = self.tool;
         let mut config = self.cli_config();
-        if purpose.bypasses_servers(&kind) {
+        if rules.bypasses_servers(&kind) {
             config = config.without_server_settings(tool, self.environment);
         }
-        if purpose == Purpose::VerifyRegistry {
+        if rules.ignored_settings == IgnoredSettings::FromCheckout {
             self.remove_checkout_host_blocks(&mut config);
         }
 
@@ -200,12 +199,12 @@ impl RunContext<'_> {
         let credentials = self.credentials(&config);
         let with_token =
             credentials.hosts().filter(|host| credentials.configured_token(host).is_some());
-        let (allowed, logins) = if purpose == Purpose::PublishOpenly {
+        let (allowed, logins) = if rules.credentials == SentCredentials::RegistryTokens {
             (AllowedHosts::default(), Vec::new())
         } else {
             (self.settings.allowed_hosts.clone(), self.netrc_logins())
         };
-        let access = AccessRules::new(purpose.download_purpose(), allowed);
+        let access = AccessRules::new(rules.download_purpose, allowed);
         let access = access.with_tokens(with_token.map(|host| host.url("/")));
         let http = self.build_http_client(logins, access)?;
 
@@ -217,17 +216,17 @@ impl RunContext<'_> {
         let discovery = self.discovery(tool, &http, &config, Arc::clone(&credentials));
         let cache_limitation = if self.is_online() {
             None
-        } else if purpose.works_from_cache() {
+        } else if rules.works_from_cache {
             self.cache.limitation()
         } else {
             Some(CacheLimitation::NeedsSource)
         };
 
         Ok(PackageSources {
-            url_rewrites: purpose.url_rewrites(&kind),
+            url_rewrites: rules.url_rewrites(&kind),
             kind,
-            direct: self.direct_sources(purpose),
-            kind_without_mirror: purpose.source_kind(None, Ok(None))?,
+            direct: self.direct_sources(rules),
+            kind_without_mirror: rules.sources.source_kind(None, Ok(None))?,
             discovery: Arc::new(discovery),
             credentials,
             http,

@@ -1,4 +1,4 @@
-//! Decides where packages come from, given what a command does with them.
+//! [`FetchRules`]: where a command gets packages, and which credentials it sends.
 
 use std::path::{Path, PathBuf};
 
@@ -14,35 +14,73 @@ use crate::context::mirror_location::MirrorLocation;
 use crate::context::settings::SourceOption;
 use crate::provider::AcceptedLayouts;
 
-/// What a command needs packages for.
+/// The ways in which commands differ when they fetch packages.
+///
+/// A command passes its rules to `RunContext::clients`, which combines them with the user's
+/// settings. There is no default, because wrong rules could send the user's logins to a host that a
+/// third party has named (promise 6).
+#[derive(Debug, Clone, Copy)]
+pub struct FetchRules<'a> {
+    pub sources: SourceChoice<'a>,
+    pub credentials: SentCredentials,
+    /// Who receives the packages, which limits the hosts that may be asked.
+    pub download_purpose: DownloadPurpose,
+    pub ignored_settings: IgnoredSettings,
+    /// Whether packages that match `direct` in the project file bypass the mirror.
+    pub obeys_direct: bool,
+    /// Whether a trusted package cache can replace the sources in an offline run.
+    pub works_from_cache: bool,
+    /// Whether the command may start although the directory of its mirror does not exist.
+    pub allows_missing_mirror: bool,
+}
+
+/// The sources that a command may use. The user's settings narrow them to one [`SourceKind`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Purpose<'a> {
-    /// To install them as `init` does.
-    Install,
-    /// To install providers into this filesystem mirror.
-    InstallInto(&'a Path),
-    /// For `init -plugin-dir`, which replaces the mirror, too.
-    InstallFromPluginDirs,
-    /// To select and lock what `install` will find.
-    Resolve,
-    /// For `providers lock`, which ignores installation methods (facts/providers 5.13).
-    LockLikeTool,
-    /// For `providers lock -oci-mirror`.
-    LockFromOci(&'a RepositoryTemplate),
-    /// To compare installed files with their packages, which is rarely necessary.
-    VerifyInstalled,
-    /// For `verify --registry`, which trusts nothing in the checkout (promise 3).
-    VerifyRegistry,
-    /// To compare lock files with this mirror.
-    VerifyMirror(&'a MirrorLocation),
-    /// To add them to a mirror.
-    Publish,
-    /// Like [`Self::Publish`], to correct the packages or keys that the mirror has.
-    Repair,
-    /// To add them to a mirror for a third party (promise 6).
-    PublishOnRequest,
-    /// Like [`Self::PublishOnRequest`], for clients without a token. No host is allowed.
-    PublishOpenly,
+pub enum SourceChoice<'a> {
+    /// The user's mirror, or else the installation methods of the CLI configuration.
+    MirrorOrMethods,
+    /// Like [`Self::MirrorOrMethods`], without the filesystem mirror in this directory.
+    MirrorOrMethodsExcept(&'a Path),
+    /// Like [`Self::MirrorOrMethods`], but `--no-mirror` selects the origin registries.
+    MirrorOrMethodsOrRegistries,
+    /// The user's mirror, or else the origin registries.
+    MirrorOrRegistries,
+    /// The mirror on the command line, or else the origin registries. A mirror in a variable or a
+    /// project file is ignored.
+    ExplicitMirrorOrRegistries(AcceptedLayouts),
+    /// Only the installation methods.
+    Methods,
+    /// Only the origin registries.
+    Registries,
+    /// Only this mirror.
+    Mirror(&'a MirrorLocation),
+    /// Only these repositories of an OCI registry.
+    OciMirror(&'a RepositoryTemplate),
+}
+
+/// The credentials that a command may send. Its [`DownloadPurpose`] decides which hosts get them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SentCredentials {
+    All,
+    /// The credentials that the tool's `init` sends. OpenTofu uses `.netrc` for modules, but not to
+    /// download providers by its installation methods (facts/providers 2.9).
+    LikeInit,
+    /// Only registry tokens. `.netrc`, the allowed hosts and git's URL rewrites do not apply.
+    RegistryTokens,
+}
+
+/// The part of the user's settings that a command must not follow.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum IgnoredSettings {
+    None,
+    /// Settings in the checkout that redirect requests, such as `host` blocks and `direct`. A pull
+    /// request could use them to choose what its lock files are compared with (promise 3).
+    FromCheckout,
+    /// Client settings that were downloaded from `provender serve`. They may lead to the server of
+    /// the destination mirror, which has only the packages that are to be replaced.
+    FromServers,
+    /// The minimum age of releases.
+    MinAge,
 }
 
 /// Where packages come from.
@@ -63,23 +101,78 @@ pub enum SourceKind {
     OciMirror(RepositoryTemplate),
 }
 
-impl Purpose<'_> {
-    /// Whether a trusted cache that has the packages can replace the network.
-    pub(super) fn works_from_cache(self) -> bool {
-        matches!(
-            self,
-            Self::Install
-                | Self::InstallInto(_)
-                | Self::InstallFromPluginDirs
-                | Self::Resolve
-                | Self::LockLikeTool
-                | Self::VerifyInstalled
-        )
+impl<'a> FetchRules<'a> {
+    /// Fetches packages as `init` does.
+    pub const INSTALL: Self = Self {
+        sources: SourceChoice::MirrorOrMethods,
+        credentials: SentCredentials::LikeInit,
+        download_purpose: DownloadPurpose::LocalUse,
+        ignored_settings: IgnoredSettings::None,
+        obeys_direct: true,
+        works_from_cache: true,
+        allows_missing_mirror: false,
+    };
+
+    /// Selects among the versions that a later installation will find.
+    pub const RESOLVE: Self = Self {
+        sources: SourceChoice::MirrorOrMethodsOrRegistries,
+        credentials: SentCredentials::All,
+        ..Self::INSTALL
+    };
+
+    /// Fetches packages to add them to a mirror. The configured mirror and the installation methods
+    /// are not used, because they may lead to the destination.
+    pub const MIRROR: Self = Self {
+        sources: SourceChoice::ExplicitMirrorOrRegistries(AcceptedLayouts::Archives),
+        credentials: SentCredentials::All,
+        download_purpose: DownloadPurpose::Publish,
+        ignored_settings: IgnoredSettings::None,
+        obeys_direct: false,
+        works_from_cache: false,
+        allows_missing_mirror: false,
+    };
+
+    /// Like [`Self::MIRROR`], for packages that a third party names, such as a client of the server.
+    pub const MIRROR_ON_REQUEST: Self = Self {
+        sources: SourceChoice::Registries,
+        download_purpose: DownloadPurpose::PublishOnRequest,
+        ignored_settings: IgnoredSettings::FromServers,
+        ..Self::MIRROR
+    };
+
+    /// Reads only `mirror`, to learn which packages it has. A stored version counts at any age.
+    pub fn only_from(mirror: &'a MirrorLocation) -> Self {
+        Self {
+            sources: SourceChoice::Mirror(mirror),
+            credentials: SentCredentials::All,
+            download_purpose: DownloadPurpose::LocalUse,
+            ignored_settings: IgnoredSettings::MinAge,
+            obeys_direct: false,
+            works_from_cache: false,
+            allows_missing_mirror: false,
+        }
     }
 
+    /// Whether [`IgnoredSettings::FromServers`] applies, which it does only for origin registries.
+    pub(super) fn bypasses_servers(self, kind: &SourceKind) -> bool {
+        self.ignored_settings == IgnoredSettings::FromServers && *kind == SourceKind::Registries
+    }
+
+    pub(super) fn url_rewrites(self, kind: &SourceKind) -> UrlRewrites {
+        if self.credentials == SentCredentials::RegistryTokens {
+            UrlRewrites::Ignored
+        } else if self.bypasses_servers(kind) {
+            UrlRewrites::ExceptToServers
+        } else {
+            UrlRewrites::All
+        }
+    }
+}
+
+impl SourceChoice<'_> {
     /// Chooses among the command line (`from`), the mirror that a variable or project file has
-    /// `configured`, and the default of this purpose. An invalid `configured` is an error only where
-    /// it would be used.
+    /// `configured`, and the other sources. An invalid `configured` is an error only where it would
+    /// be used.
     pub(super) fn source_kind(
         self,
         from: Option<&SourceOption>,
@@ -92,86 +185,30 @@ impl Purpose<'_> {
             };
             Ok(mirror.map_or(default, |mirror| SourceKind::Mirror(mirror, AcceptedLayouts::Any)))
         };
-        let named_mirror_or_registries = |layouts| match from.and_then(SourceOption::mirror) {
-            Some(mirror) => SourceKind::Mirror(mirror.clone(), layouts),
-            None => SourceKind::Registries,
-        };
 
         Ok(match self {
-            Self::Resolve if from == Some(&SourceOption::NoMirror) => SourceKind::Registries,
-            Self::Install | Self::Resolve | Self::VerifyInstalled => {
+            Self::MirrorOrMethodsOrRegistries if from == Some(&SourceOption::NoMirror) => {
+                SourceKind::Registries
+            }
+            Self::MirrorOrMethods | Self::MirrorOrMethodsOrRegistries => {
                 mirror_or(SourceKind::InstallationMethods)?
             }
-            Self::InstallInto(dir) => {
+            Self::MirrorOrMethodsExcept(dir) => {
                 mirror_or(SourceKind::InstallationMethodsExcept(dir.to_owned()))?
             }
-            Self::InstallFromPluginDirs => SourceKind::InstallationMethods,
-            Self::LockLikeTool => mirror_or(SourceKind::Registries)?,
-            Self::LockFromOci(template) => SourceKind::OciMirror(template.clone()),
-            // A pull request can change the configured mirror, but not the command line.
-            Self::VerifyRegistry => named_mirror_or_registries(AcceptedLayouts::Any),
-            Self::PublishOnRequest | Self::PublishOpenly => SourceKind::Registries,
-            Self::VerifyMirror(MirrorLocation::Http(url)) => SourceKind::NetworkMirror(url.clone()),
-            Self::VerifyMirror(mirror) => SourceKind::Mirror(mirror.clone(), AcceptedLayouts::Any),
-
-            // The configured mirror and the installation methods may lead to the destination.
-            Self::Publish | Self::Repair => named_mirror_or_registries(AcceptedLayouts::Archives),
+            Self::MirrorOrRegistries => mirror_or(SourceKind::Registries)?,
+            Self::ExplicitMirrorOrRegistries(layouts) => {
+                match from.and_then(SourceOption::mirror) {
+                    Some(mirror) => SourceKind::Mirror(mirror.clone(), layouts),
+                    None => SourceKind::Registries,
+                }
+            }
+            Self::Methods => SourceKind::InstallationMethods,
+            Self::Registries => SourceKind::Registries,
+            Self::Mirror(MirrorLocation::Http(url)) => SourceKind::NetworkMirror(url.clone()),
+            Self::Mirror(mirror) => SourceKind::Mirror(mirror.clone(), AcceptedLayouts::Any),
+            Self::OciMirror(template) => SourceKind::OciMirror(template.clone()),
         })
-    }
-
-    /// Whether the packages that `direct` matches bypass the mirror that is read.
-    pub(super) fn obeys_direct(self, is_set_by_checkout: bool) -> bool {
-        match self {
-            Self::Install
-            | Self::InstallInto(_)
-            | Self::InstallFromPluginDirs
-            | Self::Resolve
-            | Self::LockLikeTool
-            | Self::LockFromOci(_)
-            | Self::VerifyInstalled => true,
-            // A pull request must not choose what its lock files are compared with (promise 3).
-            Self::VerifyRegistry => !is_set_by_checkout,
-            // These ask for a matching package only if an argument or a block names it.
-            Self::VerifyMirror(_)
-            | Self::Publish { .. }
-            | Self::Repair { .. }
-            | Self::PublishOnRequest
-            | Self::PublishOpenly => false,
-        }
-    }
-
-    /// Whether to ignore client settings that were downloaded from `provender serve`. They may point
-    /// to the server of the destination mirror, which has only the packages that are to be replaced.
-    pub(super) fn bypasses_servers(self, kind: &SourceKind) -> bool {
-        matches!(self, Self::Repair | Self::PublishOnRequest | Self::PublishOpenly)
-            && *kind == SourceKind::Registries
-    }
-
-    pub(super) fn url_rewrites(self, kind: &SourceKind) -> UrlRewrites {
-        if self == Self::PublishOpenly {
-            UrlRewrites::Ignored
-        } else if self.bypasses_servers(kind) {
-            UrlRewrites::ExceptToServers
-        } else {
-            UrlRewrites::All
-        }
-    }
-
-    /// Who gets the packages, which decides the hosts that may be asked (promise 6).
-    pub(super) fn download_purpose(self) -> DownloadPurpose {
-        match self {
-            Self::Publish | Self::Repair => DownloadPurpose::Publish,
-            Self::PublishOnRequest | Self::PublishOpenly => DownloadPurpose::PublishOnRequest,
-            Self::Install
-            | Self::InstallInto(_)
-            | Self::InstallFromPluginDirs
-            | Self::Resolve
-            | Self::LockLikeTool
-            | Self::LockFromOci(_)
-            | Self::VerifyInstalled
-            | Self::VerifyRegistry
-            | Self::VerifyMirror(_) => DownloadPurpose::LocalUse,
-        }
     }
 }
 
@@ -206,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn purpose_and_settings_decide_the_source() {
+    fn choice_and_settings_decide_the_source() {
         let dir = |name: &str| MirrorLocation::Dir(name.into());
         let named = dir("named");
         let columns = [
@@ -217,23 +254,24 @@ mod tests {
             (Some(SourceOption::NoMirror), Ok(Some(dir("configured")))),
         ];
 
-        for (purpose, expected) in [
-            (Purpose::Install, "methods configured error from methods"),
-            (Purpose::VerifyInstalled, "methods configured error from methods"),
-            (Purpose::Resolve, "methods configured error from registry"),
-            (Purpose::InstallInto(Path::new("dir")), "others configured error from others"),
-            (Purpose::InstallFromPluginDirs, "methods methods methods methods methods"),
-            (Purpose::LockLikeTool, "registry configured error from registry"),
-            (Purpose::VerifyRegistry, "registry registry registry from registry"),
-            (Purpose::VerifyMirror(&named), "named named named named named"),
-            (Purpose::Publish, "registry registry registry from registry"),
-            (Purpose::PublishOnRequest, "registry registry registry registry registry"),
+        for (choice, expected) in [
+            (FetchRules::INSTALL.sources, "methods configured error from methods"),
+            (FetchRules::RESOLVE.sources, "methods configured error from registry"),
+            (
+                SourceChoice::MirrorOrMethodsExcept(Path::new("dir")),
+                "others configured error from others",
+            ),
+            (SourceChoice::Methods, "methods methods methods methods methods"),
+            (SourceChoice::MirrorOrRegistries, "registry configured error from registry"),
+            (SourceChoice::Mirror(&named), "named named named named named"),
+            (FetchRules::MIRROR.sources, "registry registry registry from registry"),
+            (FetchRules::MIRROR_ON_REQUEST.sources, "registry registry registry registry registry"),
         ] {
             let row = columns
                 .clone()
-                .map(|(from, configured)| describe(purpose.source_kind(from.as_ref(), configured)));
+                .map(|(from, configured)| describe(choice.source_kind(from.as_ref(), configured)));
 
-            assert_eq!(row.join(" "), expected, "{purpose:?}");
+            assert_eq!(row.join(" "), expected, "{choice:?}");
         }
     }
 }

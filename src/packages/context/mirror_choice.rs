@@ -6,7 +6,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs::ResolvedPath;
 use provender_settings::{DirectSources, find_repository_root, home_dir, temp_dir};
 
-use crate::context::fetch_rules::{Purpose, SourceKind};
+use crate::context::fetch_rules::{FetchRules, IgnoredSettings, SourceKind};
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::package_sources::is_same_dir;
 use crate::context::run_context::RunContext;
@@ -53,12 +53,14 @@ impl RunContext<'_> {
         Ok(Some(value))
     }
 
-    /// The packages that bypass the mirror for `purpose`.
-    pub fn direct_sources(&self, purpose: Purpose<'_>) -> DirectSources {
+    /// The packages that bypass the mirror under `rules`.
+    pub fn direct_sources(&self, rules: FetchRules<'_>) -> DirectSources {
         let is_set_by_checkout = self.settings.project_files.is_in_checkout()
             || self.project.path().is_some_and(|file| self.settings.checkout.contains(file));
+        let is_ignored =
+            is_set_by_checkout && rules.ignored_settings == IgnoredSettings::FromCheckout;
 
-        if purpose.obeys_direct(is_set_by_checkout) {
+        if rules.obeys_direct && !is_ignored {
             self.policy().rules.direct.clone()
         } else {
             DirectSources::default()
@@ -68,7 +70,7 @@ impl RunContext<'_> {
     /// Whether a mirror replaces the sources of `install`, apart from those in `direct`. Also true
     /// if its location is malformed.
     pub fn installs_from_mirror(&self) -> bool {
-        matches!(self.source_kind(Purpose::Install), Ok(SourceKind::Mirror(..)) | Err(_))
+        matches!(self.source_kind(FetchRules::INSTALL), Ok(SourceKind::Mirror(..)) | Err(_))
     }
 
     /// Prints a note if a configured mirror limits the search for newer versions.

@@ -29,7 +29,7 @@ mod temp_dir;
 
 pub use clients::Clients;
 pub use console::Console;
-pub use fetch_rules::{Purpose, SourceKind};
+pub use fetch_rules::{FetchRules, IgnoredSettings, SentCredentials, SourceChoice, SourceKind};
 pub use mirror_choice::{MirrorAccess, resolve_mirror};
 pub use mirror_location::MirrorLocation;
 pub use options::{Recursion, RunOptions, SourceArg, not_a_directory};

@@ -14,7 +14,7 @@ use provender_foundation::archive::hash_module;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint, with_causes};
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::PackageCache;
-use provender_packages::context::{Clients, Purpose, RunContext};
+use provender_packages::context::{Clients, FetchRules, RunContext};
 use provender_packages::module::{ModuleRecord, ModulesDir, is_locked_package};
 use provender_packages::provider::check_provider_release;
 use provender_packages::report::Warnings;
@@ -156,7 +156,7 @@ impl Audit<'_> {
         let root = self.root;
         let backend_host = find_backend_host(&root.dir, root.tool, context.environment);
         let context = context.with_dir(&root.dir).with_backend_host(backend_host);
-        let clients = context.clients(Purpose::Install)?;
+        let clients = context.clients(FetchRules::INSTALL)?;
 
         let rules = &clients.modules.policy.rules;
         match &self.unreadable {

@@ -6,7 +6,7 @@ use std::path::Path;
 use provender_foundation::address::{ModuleSource, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt as _};
 use provender_foundation::fs::{file_names, is_temp_name, normalize_path, to_slash_string};
-use provender_packages::context::{Purpose, RunContext};
+use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::copy_module;
 use provender_packages::report::SilentReporter;
 
@@ -34,7 +34,7 @@ pub(super) async fn copy_into(
     source: &ModuleSource,
     dir: &Path,
 ) -> Result<(), Diagnostic> {
-    let clients = context.clients(Purpose::Install)?;
+    let clients = context.clients(FetchRules::INSTALL)?;
     let cache = context.writable_cache();
     let fetcher = clients.fetcher(&SilentReporter, cache.as_ref());
 

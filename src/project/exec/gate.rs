@@ -5,7 +5,7 @@ use provender_configuration::lockfile::ModuleLock;
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::cache::PackageCache;
-use provender_packages::context::{Purpose, RunContext};
+use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::{ChangedFiles, ModuleCheck, ModuleInstaller, ModuleResolver};
 use provender_packages::report::SilentReporter;
 
@@ -60,7 +60,7 @@ pub(super) async fn check_modules(
             ));
         }
     } else if !result.uncompared.is_empty() {
-        let clients = context.clients(Purpose::Install)?;
+        let clients = context.clients(FetchRules::INSTALL)?;
         result = check(&clients.modules, context.writable_cache()).await?;
     }
 

@@ -9,7 +9,7 @@ use provender_configuration::{
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, Suggestion, hint, with_causes};
 use provender_foundation::fs::RootedPath;
-use provender_packages::context::{Purpose, RunContext};
+use provender_packages::context::{FetchRules, RunContext, SourceChoice};
 use provender_packages::module::{
     ChangedFiles, ModulesDir, locked_versions_note, read_module_lock,
 };
@@ -71,7 +71,7 @@ pub enum ShimProgress {
 struct InstallPass<'a> {
     scope: DependencyScope,
     lock_mode: LockMode,
-    purpose: Purpose<'a>,
+    fetch_rules: FetchRules<'a>,
 }
 
 /// Whether the tool has to download modules after a failure.
@@ -305,7 +305,7 @@ impl<'a> CallInstaller<'a> {
         scope: DependencyScope,
         lock_mode: LockMode,
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
-        let pass = InstallPass { scope, lock_mode, purpose: Purpose::Install };
+        let pass = InstallPass { scope, lock_mode, fetch_rules: FetchRules::INSTALL };
 
         Ok(match self.run_pass(pass).await? {
             Ok(summary) => summary.errors().cloned().collect(),
@@ -461,8 +461,11 @@ impl<'a> CallInstaller<'a> {
     fn passes(&self) -> Vec<InstallPass<'a>> {
         let call = self.call;
         let lock_mode = if call.upgrades() { LockMode::Upgrade } else { LockMode::Keep };
-        let modules =
-            InstallPass { scope: DependencyScope::Modules, lock_mode, purpose: Purpose::Install };
+        let modules = InstallPass {
+            scope: DependencyScope::Modules,
+            lock_mode,
+            fetch_rules: FetchRules::INSTALL,
+        };
         let skips_mirror =
             call.value("plugin-dir").is_some() && self.context.installs_from_mirror();
 
@@ -470,7 +473,11 @@ impl<'a> CallInstaller<'a> {
         let providers = InstallPass {
             scope: DependencyScope::Providers,
             lock_mode: if call.is_read_only() { LockMode::Locked } else { lock_mode },
-            purpose: if skips_mirror { Purpose::InstallFromPluginDirs } else { Purpose::Install },
+            fetch_rules: if skips_mirror {
+                FetchRules { sources: SourceChoice::Methods, ..FetchRules::INSTALL }
+            } else {
+                FetchRules::INSTALL
+            },
         };
 
         if call.command == ToolCommand::Get {
@@ -513,7 +520,7 @@ impl<'a> CallInstaller<'a> {
         pass: InstallPass<'_>,
     ) -> Result<Result<Summary, Diagnostic>, Diagnostic> {
         let context = &self.context;
-        let clients = context.clients(pass.purpose)?;
+        let clients = context.clients(pass.fetch_rules)?;
         let cache = context.writable_cache();
         let reporter: Box<dyn Reporter> = match self.progress {
             ShimProgress::Shown => context.reporter(),

@@ -14,7 +14,7 @@ use provender_foundation::diagnostic::{Diagnostic, Suggestion, hint, with_causes
 use provender_foundation::fs::DiskError;
 use provender_foundation::hash::PackageHash;
 use provender_packages::cache::NeededContent;
-use provender_packages::context::{Purpose, RunContext};
+use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::provider::{
     CachedFetcher, LockedHashes, PackageSource, ProvidersDir, check_provider_release,
 };
@@ -84,7 +84,7 @@ pub(super) async fn accept_source_lock(
     root: &RootModule,
     source_lock: &SourceLock,
 ) -> Result<(), Diagnostic> {
-    let clients = context.clients(Purpose::Install)?;
+    let clients = context.clients(FetchRules::INSTALL)?;
     let source = &*clients.source;
     let cache = context.writable_cache();
     let fetcher =

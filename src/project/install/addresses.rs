@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{ModuleRequest, RegistryModule, clean_path};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
-use provender_packages::context::{Purpose, RunContext, parse_platforms};
+use provender_packages::context::{FetchRules, RunContext, SourceChoice, parse_platforms};
 use provender_packages::module::{InstallModuleRequest, install_module};
 use provender_packages::report::Summary;
 
@@ -54,7 +54,8 @@ async fn install_providers(
         jobs: context.settings.jobs,
     };
 
-    let clients = context.clients(Purpose::InstallInto(&request.dir))?;
+    let sources = SourceChoice::MirrorOrMethodsExcept(&request.dir);
+    let clients = context.clients(FetchRules { sources, ..FetchRules::INSTALL })?;
     let reporter = context.reporter();
     let cache = context.writable_cache();
     let fetcher = clients.fetcher(&*reporter, cache.as_ref());
@@ -76,7 +77,7 @@ async fn install_registry_module(
         dir,
     };
 
-    let clients = context.clients(Purpose::Install)?;
+    let clients = context.clients(FetchRules::INSTALL)?;
     let reporter = context.reporter();
     let cache = context.writable_cache();
     let fetcher = clients.fetcher(&*reporter, cache.as_ref());

@@ -9,7 +9,7 @@ use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{
     Diagnostic, ExitCode, Hint, ReasonKind, Suggestion, UserDisplay, hint,
 };
-use provender_packages::context::{Purpose, RunContext};
+use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::ChangedFiles;
 use provender_packages::provider::LockMode;
 use provender_packages::report::{Action, Summary, WriteMode};
@@ -150,7 +150,7 @@ async fn run(
         context.note_configured_mirror();
     }
 
-    let found = SelectedRoots::find(context, mode, Purpose::Install).await?;
+    let found = SelectedRoots::find(context, mode, FetchRules::INSTALL).await?;
     let reporter = context.reporter();
     let cache = context.writable_cache();
     let fetcher = found.fetcher(&*reporter, cache.as_ref());

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use provender_foundation::address::{ModuleRequest, ProviderAddr, RepositoryTemplate};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, ReasonKind, Suggestion, hint};
-use provender_packages::context::{Purpose, RunContext};
+use provender_packages::context::{FetchRules, RunContext, SourceChoice};
 use provender_packages::report::WriteMode;
 
 use crate::lock::request::{LockOptions, LockRequest};
@@ -109,15 +109,19 @@ pub async fn lock(
         context.note_configured_mirror();
     }
 
-    let (purpose, unused_entries) = match selection.rules {
-        LockRules::Default => (Purpose::Resolve, UnusedEntries::RemoveIfSafe),
-        LockRules::Prune => (Purpose::Resolve, UnusedEntries::Remove),
+    let (fetch_rules, unused_entries) = match selection.rules {
+        LockRules::Default => (FetchRules::RESOLVE, UnusedEntries::RemoveIfSafe),
+        LockRules::Prune => (FetchRules::RESOLVE, UnusedEntries::Remove),
         LockRules::LikeTool { oci_mirror } => {
-            (oci_mirror.map_or(Purpose::LockLikeTool, Purpose::LockFromOci), UnusedEntries::Ignore)
+            // `providers lock` ignores the installation methods (facts/providers 5.13).
+            let sources =
+                oci_mirror.map_or(SourceChoice::MirrorOrRegistries, SourceChoice::OciMirror);
+            let works_from_cache = oci_mirror.is_none();
+            (FetchRules { sources, works_from_cache, ..FetchRules::RESOLVE }, UnusedEntries::Ignore)
         }
     };
     let mode = SearchMode::strict_if(options.is_check);
-    let found = SelectedRoots::find(context, mode, purpose).await?;
+    let found = SelectedRoots::find(context, mode, fetch_rules).await?;
 
     let tool = found.tool().unwrap_or(context.tool_choice());
     let targets = LockTargets::parse(&context.with_tool(tool), selection)?;

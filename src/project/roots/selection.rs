@@ -10,7 +10,7 @@ use provender_configuration::{
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, UserDisplay, hint, shell_word};
 use provender_foundation::fs::{self, RootedPath};
 use provender_packages::cache::PackageCache;
-use provender_packages::context::{Purpose, RunContext, not_a_directory};
+use provender_packages::context::{FetchRules, RunContext, not_a_directory};
 use provender_packages::provider::ProviderFetcher;
 use provender_packages::report::{Reporter, pluralize};
 
@@ -37,12 +37,12 @@ impl SelectedRoots {
     pub(crate) async fn find(
         context: &RunContext<'_>,
         mode: SearchMode,
-        purpose: Purpose<'_>,
+        fetch_rules: FetchRules<'_>,
     ) -> Result<Self, Diagnostic> {
         let Selection { roots, may_be_stale } = select(context, mode).await?;
 
         let dirs = roots.iter().map(|root| (root.dir.as_path(), root.tool.tool));
-        let sources = RootSources::new(context, dirs, purpose)?;
+        let sources = RootSources::new(context, dirs, fetch_rules)?;
         Ok(Self { roots, sources, may_be_stale })
     }
 

@@ -11,7 +11,7 @@ use provender_foundation::address::{Hostname, Platform, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::parallel_map;
 use provender_packages::cache::PackageCache;
-use provender_packages::context::{Clients, Purpose, RunContext, SourceKind};
+use provender_packages::context::{Clients, FetchRules, IgnoredSettings, RunContext, SourceKind};
 use provender_packages::provider::{ProviderFetcher, ReleasePolicy};
 use provender_packages::report::Reporter;
 
@@ -44,14 +44,14 @@ impl RootSources {
     pub(crate) fn new<'d>(
         context: &RunContext<'_>,
         roots: impl IntoIterator<Item = (&'d Path, Tool)>,
-        purpose: Purpose<'_>,
+        fetch_rules: FetchRules<'_>,
     ) -> Result<Self, Diagnostic> {
         let has_relative_plugin_dir = plugin_dirs(context.environment)
             .is_ok_and(|dirs| dirs.iter().any(|dir| dir.is_relative()));
 
         let roots: Vec<_> = roots.into_iter().collect();
         let environment = context.environment;
-        let find_host = if purpose == Purpose::VerifyRegistry {
+        let find_host = if fetch_rules.ignored_settings == IgnoredSettings::FromCheckout {
             find_declared_backend_host
         } else {
             find_backend_host
@@ -63,7 +63,7 @@ impl RootSources {
         for ((dir, tool), backend_host) in roots.into_iter().zip(hosts) {
             let context = context.for_root(dir, ToolChoice { tool, ..context.tool_choice() })?;
             let mut context = context.with_backend_host(backend_host.clone());
-            let kind = context.source_kind(purpose)?;
+            let kind = context.source_kind(fetch_rules)?;
             if has_relative_plugin_dir && kind == SourceKind::InstallationMethods {
                 context = context.with_dir(dir);
             }
@@ -73,14 +73,14 @@ impl RootSources {
             let index = keys.iter().position(|known| *known == key).unwrap_or(keys.len());
             if index == keys.len() {
                 keys.push(key);
-                sources.clients.push(context.clients(purpose)?);
+                sources.clients.push(context.clients(fetch_rules)?);
             }
 
             sources.roots.push((SourceId(index), context.platforms()));
         }
 
         if sources.clients.is_empty() {
-            sources.clients.push(context.clients(purpose)?);
+            sources.clients.push(context.clients(fetch_rules)?);
         }
 
         Ok(sources)

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use provender_foundation::address::{CallKey, PackagePattern};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
 use provender_foundation::hash::CommitId;
-use provender_packages::context::{Purpose, RunContext};
+use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::ModulesDir;
 
 use crate::candidates::ReleaseLists;
@@ -40,7 +40,7 @@ pub async fn tree(
         context.note_configured_mirror();
     }
 
-    let found = SelectedRoots::find(context, SearchMode::Lenient, Purpose::Resolve).await?;
+    let found = SelectedRoots::find(context, SearchMode::Lenient, FetchRules::RESOLVE).await?;
     let roots = found.with_sources(context).await;
 
     let results = resolve_for_display(context, &roots, DependencyScope::All).await;

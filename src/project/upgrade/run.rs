@@ -6,7 +6,7 @@ use std::path::Path;
 use futures_util::FutureExt;
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_packages::context::{Purpose, RunContext};
+use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::provider::ProviderFetcher;
 use provender_packages::report::{Summary, WriteMode};
 
@@ -42,7 +42,7 @@ pub async fn upgrade(
     context.note_configured_mirror();
 
     let mode = SearchMode::strict_if(options.lock.is_check);
-    let found = SelectedRoots::find(context, mode, Purpose::Resolve).await?;
+    let found = SelectedRoots::find(context, mode, FetchRules::RESOLVE).await?;
     let roots = found.with_sources(context).await;
     let request = UpgradeRequest {
         roots: &roots,

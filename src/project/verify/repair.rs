@@ -6,7 +6,7 @@ use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::remove_damaged_packages;
-use provender_packages::context::{Purpose, RunContext};
+use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::ChangedFiles;
 use provender_packages::provider::LockMode;
 use provender_packages::report::{Finding, Fixability, Reporter, VerifyReport};
@@ -100,7 +100,7 @@ impl Reinstaller<'_> {
             }
         }
 
-        let sources = RootSources::new(self.context, dirs, Purpose::Install)?;
+        let sources = RootSources::new(self.context, dirs, FetchRules::INSTALL)?;
         let cache = self.context.writable_cache();
         let fetcher = sources.fetcher(self.reporter, cache.as_ref());
 

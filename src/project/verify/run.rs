@@ -8,7 +8,10 @@ use std::thread;
 use provender_configuration::{ToolChoice, find_backend_host, find_declared_backend_host};
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_packages::context::{MirrorLocation, Purpose, RunContext};
+use provender_packages::context::{
+    FetchRules, IgnoredSettings, MirrorLocation, RunContext, SourceChoice,
+};
+use provender_packages::provider::AcceptedLayouts;
 use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport};
 use provender_protocols::registry::ModuleRegistryClient;
 
@@ -21,6 +24,15 @@ use crate::verify::lock_file_set::VerifyLocksRequest;
 use crate::verify::registry::{PublishedProviders, VerifyPublishedRequest, verify_published};
 use crate::verify::repair::Reinstaller;
 use crate::verify::targets::{PublishedTargets, VerifyRoot, named_roots};
+
+/// The rules for comparing lock files with published packages. A pull request can change the
+/// configured mirror and other settings in the checkout, but not the command line (promise 3).
+const UNTRUSTED_CHECKOUT: FetchRules<'static> = FetchRules {
+    sources: SourceChoice::ExplicitMirrorOrRegistries(AcceptedLayouts::Any),
+    ignored_settings: IgnoredSettings::FromCheckout,
+    works_from_cache: false,
+    ..FetchRules::RESOLVE
+};
 
 /// What the lock files are compared with.
 #[derive(Debug)]
@@ -102,7 +114,9 @@ async fn check_installed(
     platforms: &BTreeSet<Platform>,
     reporter: &dyn Reporter,
 ) -> Result<VerifyReport, Diagnostic> {
-    let sources = root_sources(context, roots, Purpose::VerifyInstalled)?;
+    // Installed files can usually be verified without fetching their packages.
+    let fetch_rules = FetchRules { allows_missing_mirror: true, ..FetchRules::INSTALL };
+    let sources = root_sources(context, roots, fetch_rules)?;
     let request = VerifyInstalledRequest {
         roots: sources.attach(roots.iter().cloned()),
         platforms: platforms.clone(),
@@ -153,7 +167,7 @@ async fn check_published(
     for ((tool, backend_host), locks) in groups {
         let context = context.with_tool(ToolChoice { tool, ..context.tool_choice() });
         let context = context.with_backend_host(backend_host);
-        clients.push((locks, context.clients(Purpose::VerifyRegistry)?));
+        clients.push((locks, context.clients(UNTRUSTED_CHECKOUT)?));
     }
 
     let mut providers = Vec::new();
@@ -167,7 +181,7 @@ async fn check_published(
         });
     }
 
-    let sources = root_sources(context, &roots, Purpose::VerifyRegistry)?;
+    let sources = root_sources(context, &roots, UNTRUSTED_CHECKOUT)?;
     let request = VerifyPublishedRequest {
         providers,
         modules: sources.attach(roots),
@@ -186,7 +200,7 @@ async fn check_published(
     }
 
     let ignores_direct =
-        context.direct_sources(Purpose::VerifyRegistry) != context.policy().rules.direct;
+        context.direct_sources(UNTRUSTED_CHECKOUT) != context.policy().rules.direct;
     if ignores_direct && mirror.is_some() && !report.errors().is_empty() {
         context.note(
             "note: `--registry` ignores `direct` in the checkout; pass `--config FILE` with a copy outside of it",
@@ -207,10 +221,10 @@ async fn check_published(
 fn root_sources(
     context: &RunContext<'_>,
     roots: &[VerifyRoot],
-    purpose: Purpose<'_>,
+    fetch_rules: FetchRules<'_>,
 ) -> Result<RootSources, Diagnostic> {
     let dirs = roots.iter().map(|(_, root)| (root.dir.as_path(), root.tool));
-    RootSources::new(context, dirs, purpose)
+    RootSources::new(context, dirs, fetch_rules)
 }
 
 /// Builds a request that checks each lock file for the platforms of its own project files.

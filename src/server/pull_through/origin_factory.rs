@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_packages::context::{PackageSources, Purpose, RunContext};
+use provender_packages::context::{FetchRules, PackageSources, RunContext, SentCredentials};
 use provender_packages::module::{ModuleFetcher, ModuleResolver};
 use provender_packages::provider::{OriginPolicy, OriginSource};
 use provender_protocols::http::RetryPolicy;
@@ -21,7 +21,7 @@ pub(crate) fn origin_factory(
     context: &RunContext<'_>,
     upstreams: &Upstreams,
 ) -> Result<OriginFactory, Diagnostic> {
-    let sources = context.package_sources(Purpose::PublishOnRequest)?;
+    let sources = context.package_sources(FetchRules::MIRROR_ON_REQUEST)?;
     warn_about_ignored_config(context, &sources, upstreams);
 
     Ok(build_factory(context, sources, upstreams))
@@ -30,7 +30,11 @@ pub(crate) fn origin_factory(
 /// The clients for packages that need no token. Anybody can publish such a package, and let it name
 /// any location. So these clients have no login, and know no private upstream (promise 6).
 pub(crate) fn open_origin_factory(context: &RunContext<'_>) -> Result<OriginFactory, Diagnostic> {
-    let sources = context.package_sources(Purpose::PublishOpenly)?;
+    let rules = FetchRules {
+        credentials: SentCredentials::RegistryTokens,
+        ..FetchRules::MIRROR_ON_REQUEST
+    };
+    let sources = context.package_sources(rules)?;
     Ok(build_factory(context, sources, &Upstreams::new(&[])))
 }
 

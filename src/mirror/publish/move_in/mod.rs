@@ -23,7 +23,9 @@ use provender_foundation::address::{Hostname, PackagePattern};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
 use provender_foundation::fs::TempDir;
 use provender_foundation::secret::sanitize_server_text;
-use provender_packages::context::{Clients, MirrorLocation, Purpose, RunContext};
+use provender_packages::context::{
+    Clients, FetchRules, IgnoredSettings, MirrorLocation, RunContext,
+};
 use provender_packages::report::{WriteMode, deny_hint, is_broken_release, pluralize};
 
 use crate::catalog::ReleaseSource;
@@ -225,7 +227,10 @@ impl<'a> MoveRun<'a> {
         former_host: &Hostname,
     ) -> Result<Self, Diagnostic> {
         // The settings of the new server would lead to itself.
-        let clients = context.clients(Purpose::Repair)?;
+        let clients = context.clients(FetchRules {
+            ignored_settings: IgnoredSettings::FromServers,
+            ..FetchRules::MIRROR
+        })?;
         clients.modules.trust_hosts([former_host]);
 
         let location =

@@ -10,7 +10,7 @@ use provender_foundation::address::PackageDir;
 use provender_foundation::archive::{FileChanges, FileList};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint, with_causes};
 use provender_foundation::fs;
-use provender_packages::context::{Purpose, RunContext};
+use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::{
     CachedModuleFetcher, ChangeFinder, GitModule, ModuleChanges, ModuleInstallError, ModulesDir,
     RefsCache, ScratchDir, check_current_package, relock_command,
@@ -157,7 +157,7 @@ impl Comparison<'_> {
         }
 
         let resolver = match self.mode {
-            CheckMode::Full => &self.context.clients(Purpose::Install)?.modules,
+            CheckMode::Full => &self.context.clients(FetchRules::INSTALL)?.modules,
             CheckMode::SavedPlan => &offline_resolver(self.context, self.unit.tool),
         };
         let cache = self.context.writable_cache();
@@ -211,7 +211,7 @@ impl Comparison<'_> {
             return Ok(Evidence::Missing);
         }
 
-        let clients = self.context.clients(Purpose::Install)?;
+        let clients = self.context.clients(FetchRules::INSTALL)?;
         let root = RootContext::new(&clients, self.unit.clone());
         let Err(error) = self.check_source(&root).await else { return Ok(Evidence::SourceAgrees) };
 
