@@ -1,5 +1,7 @@
 //! Resolves the root modules of a run.
 
+use std::collections::BTreeMap;
+
 use provender_configuration::{ParsedPackages, RootModule};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::RunContext;
@@ -13,15 +15,15 @@ use crate::resolve::pins::Pins;
 use crate::resolve::providers::{ProviderSelection, select_providers};
 use crate::resolve::resolved::{ProviderConstraints, ResolvedRoot, RootLocks};
 use crate::resolve::root_files::ReadFor;
-use crate::resolve::supplier::{CachedSupplier, ModuleSupplier};
-use crate::roots::{DependencyScope, RootContext, installed_requirements};
+use crate::resolve::supplier::CachedSupplier;
+use crate::roots::{DependencyScope, RootContext, SourceId, installed_requirements};
 
 /// Resolves root modules, any number of times. It fetches and parses each module package once,
 /// writes nothing in the checkout, and needs nothing to be installed.
 pub(crate) struct Resolver<'r> {
     options: ResolveOptions<'r>,
-    /// One for each module resolver of the root modules.
-    suppliers: Vec<CachedSupplier<'r>>,
+    /// Root modules with the same sources share a supplier, and so its downloads.
+    suppliers: BTreeMap<SourceId, CachedSupplier<'r>>,
     packages: ParsedPackages,
 }
 
@@ -29,17 +31,15 @@ impl<'r> Resolver<'r> {
     /// A resolver for `roots`, and for other root modules with the same sources.
     pub(crate) fn new(roots: &[RootContext<'r>], options: ResolveOptions<'r>) -> Self {
         let ResolveOptions { cache, temp_dir, jobs, .. } = options;
-        let mut resolver =
-            Self { options, suppliers: Vec::new(), packages: ParsedPackages::default() };
 
+        let mut suppliers = BTreeMap::new();
         for root in roots {
-            if resolver.supplier_for(root).is_none() {
-                let supplier = CachedSupplier::new(root.module_resolver, cache, temp_dir, jobs);
-                resolver.suppliers.push(supplier);
-            }
+            suppliers.entry(root.source_id).or_insert_with(|| {
+                CachedSupplier::new(root.module_resolver, cache, temp_dir, jobs)
+            });
         }
 
-        resolver
+        Self { options, suppliers, packages: ParsedPackages::default() }
     }
 
     /// Resolves each root module with its pins, and returns the results in the same order.
@@ -118,8 +118,7 @@ impl<'r> Resolver<'r> {
         }
 
         let trees = batch.map(|((root, pins), read)| {
-            let supplier =
-                self.supplier_for(root).expect("the resolver was made for these sources");
+            let supplier = &self.suppliers[&root.source_id];
             let reading = ModuleReading { supplier, files, verb, jobs };
             Ok(ModuleTree::new(&root.module, read?, pins, &self.packages, reading))
         });
@@ -128,12 +127,7 @@ impl<'r> Resolver<'r> {
 
     /// The fetcher that holds the module packages which were read for `root`.
     pub(crate) fn module_fetcher(&self, root: &RootContext<'_>) -> &CachedModuleFetcher<'r> {
-        &self.supplier_for(root).expect("the resolver was made for these sources").fetcher
-    }
-
-    fn supplier_for(&self, root: &RootContext<'_>) -> Option<&CachedSupplier<'r>> {
-        let mut suppliers = self.suppliers.iter();
-        suppliers.find(|supplier| std::ptr::eq(supplier.resolver(), root.module_resolver))
+        &self.suppliers[&root.source_id].fetcher
     }
 }
 
