@@ -8,7 +8,7 @@ use axum::http::StatusCode;
 use tokio::sync::watch;
 
 use provender_foundation::address::{Hostname, encode_pairs};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
 use provender_foundation::hash::CommitId;
 use provender_mirror::catalog::{KEPT_TAG_PREFIX, Repository};
 use provender_mirror::git::{refresh_repository, stored_repository};
@@ -22,7 +22,7 @@ use crate::protocol::git::parse_repository;
 use crate::pull_through::health::RequestKind;
 use crate::pull_through::monitor::Monitor;
 use crate::pull_through::tasks::{SharedTasks, Wait, wait_for};
-use crate::pull_through::{PullThrough, upstream_error, upstream_timeout};
+use crate::pull_through::{PullThrough, upstream_error, upstream_not_found, upstream_timeout};
 use crate::state::ServerState;
 
 const MAX_FETCHES: usize = 8;
@@ -153,7 +153,8 @@ pub(super) async fn check_origin(state: &Arc<ServerState>, catalog: &Arc<Catalog
         return false;
     };
 
-    Box::pin(list_refs(&Monitor::new(state, &host, catalog), &source)).await.is_ok()
+    let monitor = Monitor::new(state, &host, catalog);
+    Box::pin(list_refs(&monitor, &source)).await.is_ok_and(|refs| refs.is_some())
 }
 
 /// The host of `HOST/PATH`.
@@ -212,25 +213,27 @@ async fn fetch(
 ) -> Result<(), RequestError> {
     let state = &monitor.state;
     let name = monitor.catalog.name();
-    let report = |error: Diagnostic| upstream_error(&state.metrics, &name, &hide_private(error));
+    let report = |error: Diagnostic| upstream_error(&state.metrics, &name, &error);
     let pull = Pull::begin(state, monitor.catalog.id.clone(), EntryId::Source).await?;
 
     let origin = Box::pin(list_refs(monitor, source)).await.map_err(report)?;
+    let origin = origin.ok_or_else(upstream_not_found)?;
     progress.send_replace(Some(FetchState::Responding));
 
     let git = monitor.pull().origins(&monitor.host).modules.getter.git;
     let result = Box::pin(refresh_repository(&git, &pull.mirror(), source, &origin)).await;
     pull.finish(result.as_ref().err()).await?;
 
-    result.map_err(report)
+    none_if_missing_or_private(result).map_err(report)?.ok_or_else(upstream_not_found)
 }
 
 /// Lists the origin's refs, and records moved tags or a withdrawn repository in the catalog.
-async fn list_refs(monitor: &Monitor, source: &GitSource) -> Result<Arc<Refs>, Diagnostic> {
+/// Returns `None` if the repository is missing or private.
+async fn list_refs(monitor: &Monitor, source: &GitSource) -> Result<Option<Arc<Refs>>, Diagnostic> {
     let git = monitor.pull().origins(&monitor.host).modules.getter.git;
     let request = Box::pin(async {
         match tokio::time::timeout(REFS_TIMEOUT, git.list_refs(source)).await {
-            Ok(result) => result.map_err(|error| hide_private(error.into())),
+            Ok(result) => none_if_missing_or_private(result.map_err(Into::into)),
             Err(_) => Err(ExitCode::Remote.error(format!("`{}` does not respond", monitor.host))),
         }
     });
@@ -238,7 +241,7 @@ async fn list_refs(monitor: &Monitor, source: &GitSource) -> Result<Arc<Refs>, D
 
     let Some(stored) = stored_repository(&monitor.catalog) else { return result };
     match &result {
-        Ok(origin) => {
+        Ok(Some(origin)) => {
             let moved_tags = moved_tags(stored, origin);
             let record = monitor.record_changes(|_, changes| {
                 changes.withdrawn = None;
@@ -246,9 +249,7 @@ async fn list_refs(monitor: &Monitor, source: &GitSource) -> Result<Arc<Refs>, D
             });
             record.await;
         }
-        Err(error) if error.exit_code() == ExitCode::NotFound => {
-            monitor.record_withdrawn(|_| false).await;
-        }
+        Ok(None) => monitor.record_withdrawn(|_| false).await,
         Err(_) => {}
     }
 
@@ -265,11 +266,19 @@ fn moved_tags(stored: &Repository, origin: &Refs) -> BTreeSet<String> {
     lost.filter_map(|(name, _)| name.strip_prefix(TAG_PREFIX)).map(str::to_owned).collect()
 }
 
-/// Turns an authentication error into "not found". Hosts such as GitHub ask for a login if a
-/// repository does not exist.
-fn hide_private(error: Diagnostic) -> Diagnostic {
-    let needs_login = error.exit_code() == ExitCode::Authentication;
-    if needs_login { error.with_exit_code(ExitCode::NotFound) } else { error }
+/// Returns `None` if the origin lacks the repository or asks for a login. Hosts such as GitHub ask
+/// for a login if a repository does not exist, so clients get the same response in both cases.
+fn none_if_missing_or_private<T>(result: Result<T, Diagnostic>) -> Result<Option<T>, Diagnostic> {
+    match result {
+        Ok(value) => Ok(Some(value)),
+        Err(error)
+            if matches!(error.exit_code(), ExitCode::NotFound | ExitCode::Authentication) =>
+        {
+            tracing::debug!("{}", with_causes(&error));
+            Ok(None)
+        }
+        Err(error) => Err(error),
+    }
 }
 
 /// An object or a ref that a request names, and that no stored ref has (`gitprotocol-v2(5)`). A

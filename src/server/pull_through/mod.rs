@@ -147,7 +147,7 @@ fn upstream_error(metrics: &Metrics, subject: &str, error: &Diagnostic) -> Reque
     let kind = error.exit_code();
     if kind == ExitCode::NotFound {
         tracing::debug!("{}", with_causes(error));
-        return RequestError::new(StatusCode::NOT_FOUND, "not in this mirror or its upstream");
+        return upstream_not_found();
     }
 
     // The hints for a refused package name options that `serve` lacks. Its notice has the remedy.
@@ -169,6 +169,10 @@ fn upstream_error(metrics: &Metrics, subject: &str, error: &Diagnostic) -> Reque
         "the request to the upstream failed; see the server's log"
     };
     RequestError::new(StatusCode::BAD_GATEWAY, reason)
+}
+
+fn upstream_not_found() -> RequestError {
+    RequestError::new(StatusCode::NOT_FOUND, "not in this mirror or its upstream")
 }
 
 fn upstream_timeout() -> RequestError {
