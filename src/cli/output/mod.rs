@@ -3,12 +3,11 @@
 //! A command returns a `Report`, which `report` prints in the chosen format.
 //! `Printer` writes to stdout and stderr, and `Lines` escapes untrusted text for it. `text` and
 //! `json` format the results of commands, `error_report`, `reasons` and `snippet` format errors,
-//! and `progress` draws the bars. `abbreviation`, `wrap`, `table` and `column` make text fit the
-//! screen. `dialog` and `prompt` read input during a login. `hints` spells suggested commands.
+//! and `progress` draws the bars. `abbreviation` and `wrap` make text fit the screen, and `table`
+//! aligns columns. `dialog` and `prompt` read input during a login. `hints` spells suggested commands.
 
 mod abbreviation;
 mod changes;
-mod column;
 mod dialog;
 mod error_report;
 mod hints;

@@ -514,7 +514,7 @@ mod tests {
             printer.print_url(text);
             let mut table = Table::new(&["a"]);
             table.add_row(vec![text.to_owned()]);
-            printer.output(table.render_within(None));
+            printer.output(table.render());
         });
 
         for line in out.lines().chain(err.lines()) {

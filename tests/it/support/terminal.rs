@@ -44,6 +44,15 @@ pub fn run_answering(command: Command, question: &str, keys: &str) -> Outcome {
     finish(child, screen, shown)
 }
 
+/// Whether `line` fits into `width` columns, or must stay whole: a word, a command or a table row.
+pub fn is_wrapped(line: &str, width: u16) -> bool {
+    let text = line.trim();
+    let is_command = text.trim_start_matches(['(', '`']).starts_with("provender ");
+    let is_table_row = text.contains("  ");
+
+    line.chars().count() <= usize::from(width) || !text.contains(' ') || is_command || is_table_row
+}
+
 /// What a terminal of this width shows of standard output and standard error.
 pub fn screen(command: Command, width: u16) -> String {
     let (child, screen) = start_with_width(command, width);

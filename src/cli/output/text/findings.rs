@@ -68,10 +68,10 @@ fn finding_lines(findings: &[Finding], width: Option<usize>) -> Lines {
     }
 
     // The first row is the header.
-    let mut rows = table.rows_within(width).into_iter();
-    lines.extend(rows.next().unwrap_or_default());
+    let mut rows = table.render().into_iter();
+    lines.extend(rows.next());
     for (group, row) in groups.iter().zip(rows) {
-        lines.extend(row);
+        lines.push(row);
         lines.extend(group.detail_lines(width));
     }
 

@@ -255,7 +255,7 @@ fn mirror_lines(entries: &[ListedEntry]) -> Lines {
 
 fn own_table(entries: &[&ListedEntry]) -> Lines {
     let headers = ["address", "version", "platforms", "size", "published", "by", "from"];
-    let mut table = Table::new(&headers).with_optional(&["from", "by", "size", "platforms"]);
+    let mut table = Table::new(&headers);
     for entry in entries {
         let Some(Provenance { date, token, source }) = &entry.provenance else { continue };
 
@@ -278,14 +278,7 @@ fn source_cell(source: &ReleaseSource) -> String {
 fn mirrored_table(listed: &[&ListedEntry]) -> Lines {
     let headers =
         ["address", "version", "platforms", "size", "verified as", "signed", DATE_HEADER, "by"];
-    let mut table = Table::new(&headers).with_optional(&[
-        "signed",
-        "by",
-        DATE_HEADER,
-        "verified as",
-        "size",
-        "platforms",
-    ]);
+    let mut table = Table::new(&headers);
     for entry in listed {
         let verdict = entry.verdict.as_ref().map(verdict_cell);
         let signed = entry.signed.map(|time| Offset::UTC.to_datetime(time).date());
@@ -299,7 +292,7 @@ fn mirrored_table(listed: &[&ListedEntry]) -> Lines {
 /// One line for each entry that `prune` removes from the index files, or whose files it deletes.
 fn prune_lines(entries: &[ListedEntry]) -> Lines {
     let headers = ["action", "address", "version", "platforms", "size", DATE_HEADER, "by"];
-    let mut table = Table::new(&headers).with_optional(&["by", "platforms", "size"]);
+    let mut table = Table::new(&headers);
     for entry in entries {
         let action = [if entry.status.is_listed() { "remove" } else { "delete" }.to_owned()];
         table.add_row([&action[..], &content_cells(entry), &request_cells(entry)].concat());

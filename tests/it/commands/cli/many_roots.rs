@@ -93,7 +93,7 @@ fn errors_that_differ_only_in_the_root_module_are_printed_once() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn no_line_is_wider_than_the_terminal() {
+fn sentences_wrap_to_the_width_of_the_terminal() {
     const WIDTH: u16 = 50;
 
     let fixture = five_roots();
@@ -101,7 +101,7 @@ fn no_line_is_wider_than_the_terminal() {
         let process = fixture.cx.command([command, "--recursive", "--no-progress"]);
         let shown = crate::support::terminal::screen(process, WIDTH);
 
-        let fits = |line: &str| line.len() <= usize::from(WIDTH) || !line.trim().contains(' ');
+        let fits = |line: &str| crate::support::terminal::is_wrapped(line, WIDTH);
         assert!(shown.lines().count() > 2 && shown.lines().all(fits), "{command}:\n{shown}");
     }
 }

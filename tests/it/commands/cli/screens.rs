@@ -52,7 +52,7 @@ fn commands_of_serve_can_be_pasted_from_a_narrow_terminal() {
 }
 
 #[test]
-fn git_modules_show_their_tag_or_commit_within_80_columns() {
+fn git_modules_show_their_tag_or_commit_in_a_terminal() {
     let modules = ModuleFixture::new();
     let long = modules.repository("terraform-azurerm-operationalinsights-workspace");
     long.commit([("main.tf", "# long\n")], "v1.2.0");
@@ -64,7 +64,7 @@ fn git_modules_show_their_tag_or_commit_within_80_columns() {
         let shown = screen(&modules.fixture, line, 80);
         assert!(texts.iter().all(|text| shown.contains(text)), "{line}:\n{shown}");
 
-        let fits = |row: &str| row.chars().count() <= 80 || !row.trim().contains(' ');
+        let fits = |row: &str| terminal::is_wrapped(row, 80);
         assert!(shown.lines().all(fits), "{line}:\n{shown}");
     };
 
