@@ -16,7 +16,6 @@ mod credentials_helper;
 mod definition;
 mod embedded;
 mod help;
-mod help_wrapping;
 mod interrupt;
 mod manual;
 mod operands;

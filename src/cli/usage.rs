@@ -14,7 +14,6 @@ use crate::commands::has_hcp_token;
 use crate::compatibility::compat_hint;
 use crate::definition::{Cli, innermost_command};
 use crate::help::command_with_help;
-use crate::help_wrapping::{protect_spaces, restore_spaces};
 use crate::output::{Format, is_safe_line};
 use crate::runtime::{finish, plain_printer};
 
@@ -22,8 +21,8 @@ use crate::runtime::{finish, plain_printer};
 /// unchanged, unless that could break the layout, the format is JSON or there is a better hint.
 pub(super) fn report_usage(args: &[OsString], error: clap::Error) -> process::ExitCode {
     // The help layout is built only here, so that valid command lines do not pay for it.
-    let parsed = protect_spaces(command_with_help()).try_get_matches_from(args);
-    let mut error = parsed.err().map_or(error, restore_spaces);
+    let parsed = command_with_help().try_get_matches_from(args);
+    let mut error = parsed.err().unwrap_or(error);
     if is_help_or_version(&error) {
         return print_clap_message(&error);
     }

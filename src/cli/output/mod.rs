@@ -44,4 +44,3 @@ pub(crate) use text::{
     confirm_delete, confirm_digest, confirm_keys, confirm_prune, print_server_start,
 };
 pub(crate) use tool_json::tool_diagnostic;
-pub(crate) use wrap::command_lines;

@@ -22,7 +22,7 @@ use crate::output::lines::{Lines, sanitize_json, sanitize_line, sanitize_url};
 use crate::output::snippet;
 use crate::output::style::{paint, result_line};
 use crate::output::terminal::{stderr_width, stdout_width};
-use crate::output::wrap::{command_lines, message_lines, wrap};
+use crate::output::wrap::{message_lines, wrap};
 
 /// How long a repeated warning is suppressed. A server runs for months, so it must warn again.
 const WARNING_INTERVAL: Duration = Duration::from_secs(10 * 60);
@@ -226,10 +226,10 @@ impl Printer {
         }
     }
 
-    /// Like [`Self::summary`], for a line that is a shell command.
+    /// Like [`Self::summary`], for a shell command. It stays on one line, so that it can be pasted.
     pub(crate) fn command(&self, line: &str) {
         if self.shows_summary() {
-            self.output(Lines::from_iter(command_lines(&sanitize_line(line), stdout_width())));
+            self.output(line);
         }
     }
 

@@ -14,18 +14,16 @@ fn screen(fixture: &Fixture, line: &str, width: u16) -> String {
 /// The lines as a shell reads them, with single spaces.
 fn pasted(screen: &str) -> Vec<String> {
     let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
-    screen.replace("\\\n", "").lines().map(words).collect()
+    screen.lines().map(words).collect()
 }
 
 #[test]
-fn commands_in_the_help_can_be_pasted_from_a_narrow_terminal() {
+fn examples_in_the_help_can_be_pasted_from_80_columns() {
     let fixture = Fixture::standard();
 
     for line in ["--help", "install -h", "mirror export -h", "mirror verify --help", "publish -h"] {
-        let [narrow, wide] = [40, 300].map(|width| {
+        let [narrow, wide] = [80, 300].map(|width| {
             let mut lines = pasted(&screen(&fixture, line, width));
-            assert!(lines.iter().all(|line| line.matches('`').count() % 2 == 0), "{lines:#?}");
-
             lines.retain(|line| line.starts_with("provender "));
             lines
         });
