@@ -11,9 +11,8 @@ use provender_foundation::diagnostic::Hint;
 use crate::args::GlobalArgs;
 use crate::commands::{MirrorArgs, mirror_address_hint};
 use crate::definition::Cli;
-use crate::operands::{operand_hint, translate_root_paths};
 
-/// Rewrites paths and the arguments of other programs into our options.
+/// Rewrites the arguments of other programs into our options.
 /// Other command lines keep their meaning.
 pub fn translate_args(args: Vec<OsString>) -> Vec<OsString> {
     let args = translate_chdir(args);
@@ -31,7 +30,7 @@ pub fn translate_args(args: Vec<OsString>) -> Vec<OsString> {
         }
         [mirror, ..] if mirror == "mirror" => move_subcommand_first(words),
         [serve, ..] if serve == "serve" && !is_passed("--listen", words) => translate_port(words),
-        _ => translate_root_paths(words),
+        _ => words.to_vec(),
     };
 
     before.iter().cloned().chain(command).collect()
@@ -165,8 +164,7 @@ pub(crate) fn compat_hint(args: &[OsString]) -> Option<Hint> {
         return Some("`--listen` includes the port, so remove `--port`".into());
     }
 
-    let hint = single_hyphen_hint(args).or_else(|| mirror_address_hint(args)).map(Hint::from);
-    hint.or_else(|| operand_hint(&args[command_index(args)?..]))
+    single_hyphen_hint(args).or_else(|| mirror_address_hint(args)).map(Hint::from)
 }
 
 /// The hint for a command that other package managers have.

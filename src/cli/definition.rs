@@ -5,6 +5,8 @@ use std::time::Duration;
 use clap::error::ErrorKind;
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 
+use provender_foundation::diagnostic::Diagnostic;
+
 use crate::args::{GlobalArgs, Group, SharedArgs, no_report, shared_options, third_format};
 use crate::commands::{
     AuthArgs, CacheArgs, CompletionsArgs, ExecArgs, ExplainArgs, InstallArgs, ListArgs, LockArgs,
@@ -175,8 +177,6 @@ pub(crate) enum Command {
     /// in `.terraform/providers`, and the module lock, if there is one, with `.terraform/modules`.
     /// Lists every problem with its kind, and the actual and expected values. Changes nothing
     /// without `--fix`. For a mirror, use `provender mirror verify`.
-    ///
-    /// A path such as `.` or `./envs/prod` is short for `--root`.
     #[command(args = shared_options(Group::INSTALL))]
     #[command(short_help_adds = &["chdir", "tool", "verbose", "json"])]
     #[command(example = "verify --recursive --registry")]
@@ -234,6 +234,8 @@ pub(crate) enum Command {
     /// newest that the constraints allow, the compatible one that `upgrade` selects, and the newest
     /// of all. Says what holds a version back, and counts what cannot be checked. Works on a fresh
     /// clone, and changes nothing in it.
+    ///
+    /// A path such as `.` or `./envs/prod` is short for `--root`.
     #[command(args = shared_options(Group::DOWNLOAD))]
     #[command(short_help_adds = &["mirror", "chdir", "tool", "min-age", "json"])]
     #[command(example = "outdated --recursive")]
@@ -244,6 +246,8 @@ pub(crate) enum Command {
     /// of Terragrunt units, and follows locked branches. Each constraint keeps its style, and nothing
     /// else in a file changes. Takes the versions that `outdated` shows as compatible, unless you pass
     /// `--major` or name a version. An obstacle holds back one dependency, and the others move.
+    ///
+    /// A path such as `.` or `./envs/prod` is short for `--root`.
     #[command(arg = third_format(Format::Markdown), args = shared_options(Group::DOWNLOAD))]
     #[command(short_help_adds = &["check", "chdir", "tool", "min-age"])]
     #[command(example = "upgrade --recursive --dry-run")]
@@ -320,6 +324,33 @@ pub(crate) enum Command {
 }
 
 impl Command {
+    /// Turns positional arguments such as `./envs/prod` into `--root`.
+    ///
+    /// Clap cannot tell paths from addresses, so this step also reports their conflicts with options.
+    pub(super) fn move_paths_to_roots(&mut self) -> Result<(), Diagnostic> {
+        match self {
+            Self::Install(args) => args.move_paths_to_roots(),
+            Self::Lock(args) => args.move_paths_to_roots(),
+            Self::Outdated(args) => args.roots.take_paths(&mut args.addresses),
+            Self::Upgrade(args) => args.roots.take_paths(&mut args.addresses),
+            Self::Verify(args) => args.roots.take_paths(&mut args.paths),
+            Self::Tree(args) => args.roots.take_paths(&mut args.paths),
+            Self::List(args) => args.roots.take_paths(&mut args.paths),
+            Self::Mirror(_)
+            | Self::Exec(_)
+            | Self::Serve(_)
+            | Self::Publish(_)
+            | Self::Login(_)
+            | Self::Logout(_)
+            | Self::Auth(_)
+            | Self::Versions(_)
+            | Self::Explain(_)
+            | Self::Cache(_)
+            | Self::Completions(_)
+            | Self::Man(_) => Ok(()),
+        }
+    }
+
     /// The part of the command that configures the session.
     pub(super) fn options(&self) -> CommandOptions<'_> {
         match self {

@@ -6,8 +6,7 @@
 //! parse. `runtime` sets up the printer and the session. `args` has the shared arguments,
 //! `compatibility` translates command lines of `terraform`, `help` lays out the help, and
 //! `manual` has the prose of the man pages. `shim` is the program under the name `terraform`
-//! or `tofu`. `serve_variables` reads the options of `serve` from the environment, and `operands`
-//! finds the paths among arguments.
+//! or `tofu`. `serve_variables` reads the options of `serve` from the environment.
 
 mod args;
 mod commands;
@@ -18,7 +17,6 @@ mod embedded;
 mod help;
 mod interrupt;
 mod manual;
-mod operands;
 mod output;
 mod panics;
 mod run;

@@ -52,7 +52,7 @@ pub fn run(
         Err(error) => return finish(&plain_printer(format), "serve", Err(error)),
     };
 
-    let cli = match Cli::try_parse_from(&args) {
+    let mut cli = match Cli::try_parse_from(&args) {
         Ok(cli) => cli,
         Err(error) => return report_usage(&args, error),
     };
@@ -62,6 +62,10 @@ pub fn run(
         install_logger(&printer.with_timestamps());
     } else {
         install_logger(&printer);
+    }
+
+    if let Err(error) = cli.command.move_paths_to_roots() {
+        return finish(&printer, &cli.name, Err(error));
     }
 
     // In two steps, so that a panic on another thread replaces the report instead of following it.

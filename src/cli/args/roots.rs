@@ -1,10 +1,12 @@
-//! The options that select root modules.
+//! The options and paths that select root modules.
 
-use std::path::PathBuf;
+use std::path::{Component, Path, PathBuf};
 
 use clap::Args;
 
 use provender_foundation::address::DirPattern;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_project::directory_hint;
 
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct RootArgs {
@@ -36,4 +38,58 @@ pub(crate) struct RootArgs {
         value_parser = DirPattern::parse
     )]
     pub(crate) exclude: Vec<DirPattern>,
+}
+
+impl RootArgs {
+    /// Moves the paths among a command's positional `arguments` to `--root`.
+    ///
+    /// With `--recursive`, `.` is where the search starts anyway. Any other path is an error then,
+    /// because it could either limit the search or add to it.
+    pub(crate) fn take_paths(&mut self, arguments: &mut Vec<String>) -> Result<(), Diagnostic> {
+        for path in arguments.extract_if(.., |argument| is_path(argument.as_str())) {
+            if !self.recursive {
+                self.root.push(path.into());
+            } else if Path::new(&path) != Path::new(".") {
+                return Err(ExitCode::Usage
+                    .error(format!("the path `{path}` cannot be used with `--recursive`"))
+                    .hint(directory_hint(&path, true)));
+            }
+        }
+
+        Ok(())
+    }
+}
+
+/// Whether `word` is `.` or `..`, or starts with `./`, `../` or `/`. On Windows, backslashes and
+/// drive letters count, too. Only spelling decides, so an argument means the same in every directory.
+pub(crate) fn is_path(word: impl AsRef<Path>) -> bool {
+    !matches!(word.as_ref().components().next(), None | Some(Component::Normal(_)))
+}
+
+/// Parses a positional argument of a command that takes paths but no addresses.
+pub(crate) fn parse_root_path(word: &str) -> Result<String, &'static str> {
+    if is_path(word) {
+        Ok(word.to_owned())
+    } else {
+        Err("the path of a root module starts with `./`, `../` or `/`")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_spelling_makes_a_path() {
+        for word in [".", "..", "./", "./a", "../a/b", "/", "/a"] {
+            assert!(is_path(word), "{word}");
+        }
+        for word in ["", "a", "envs/prod", ".hidden", "...", "..a/b", "~/a", "s3://a", "host:1/a/b"]
+        {
+            assert!(!is_path(word), "{word}");
+        }
+        for word in [r".\a", r"..\a", r"C:\a", "C:/a", r"\\host\share"] {
+            assert_eq!(is_path(word), cfg!(windows), "{word}");
+        }
+    }
 }

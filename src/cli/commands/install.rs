@@ -19,23 +19,18 @@ use crate::run_arguments::OwnArguments;
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
-#[command(
-    mut_arg("dry_run", |arg| {
-        arg.help("Show what would be downloaded and installed").conflicts_with("addresses")
-    }),
-    mut_arg("check", |arg| arg.conflicts_with("addresses"))
-)]
+#[command(mut_arg("dry_run", |arg| arg.help("Show what would be downloaded and installed")))]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct InstallArgs {
     /// Providers to install into a filesystem mirror directory,
     /// `[HOST/]NAMESPACE/TYPE[@CONSTRAINT]`, or one module,
     /// `[HOST/]NAMESPACE/NAME/SYSTEM[//SUBDIR][@CONSTRAINT]`
-    #[arg(value_name = "ADDRESS", conflicts_with_all = ["recursive", "root"])]
+    #[arg(value_name = "ADDRESS")]
     pub(crate) addresses: Vec<String>,
 
     /// Target directory; required with addresses
     #[arg(long, value_name = "DIR", requires = "addresses")]
-    // Clap does not require an argument that conflicts with a given one.
+    // Addresses need this option, so these conflicts apply to addresses, too.
     #[arg(conflicts_with_all = ["recursive", "root", "upgrade", "locked", "dry_run", "check"])]
     #[arg(conflicts_with_all = ["providers_only", "modules_only"])]
     pub(crate) dir: Option<PathBuf>,
@@ -50,7 +45,7 @@ pub(crate) struct InstallArgs {
     /// Select the newest versions that the constraints allow, instead of the locked ones
     ///
     /// Updates the lock files as `lock --upgrade` does.
-    #[arg(long, conflicts_with_all = ["locked", "addresses"])]
+    #[arg(long, conflicts_with = "locked")]
     pub(crate) upgrade: bool,
 
     /// Fail if the lock file would change (exit code 11)
@@ -58,7 +53,7 @@ pub(crate) struct InstallArgs {
     /// Fails if a provider or its version would change, or if none of its locked hashes matches.
     /// Also fails if a module call is missing from the module lock, which `lock` writes. Modules
     /// that differ from the module lock are always refused (exit code 10).
-    #[arg(long, conflicts_with = "addresses")]
+    #[arg(long)]
     pub(crate) locked: bool,
 
     #[command(flatten)]
@@ -69,11 +64,11 @@ pub(crate) struct InstallArgs {
     pub(crate) roots: RootArgs,
 
     /// Install only providers, using the modules that are already installed
-    #[arg(long, conflicts_with_all = ["modules_only", "addresses"], hide_short_help = true)]
+    #[arg(long, conflicts_with = "modules_only", hide_short_help = true)]
     pub(crate) providers_only: bool,
 
     /// Install only modules, leaving providers and their lock file alone
-    #[arg(long, conflicts_with = "addresses", hide_short_help = true)]
+    #[arg(long, hide_short_help = true)]
     pub(crate) modules_only: bool,
 
     /// The mirror to read
@@ -90,6 +85,20 @@ pub(crate) struct InstallArgs {
 }
 
 impl InstallArgs {
+    /// Fails if the arguments mix root modules with the installation of addresses.
+    pub(crate) fn move_paths_to_roots(&mut self) -> Result<(), Diagnostic> {
+        self.roots.take_paths(&mut self.addresses)?;
+
+        let installs_addresses = self.dir.is_some() || !self.addresses.is_empty();
+        if installs_addresses && !self.roots.root.is_empty() {
+            return Err(ExitCode::Usage
+                .error("`--root` cannot be used with addresses or `--dir`")
+                .hint("a path means `--root`; to install addresses there, use `--dir DIR`"));
+        }
+
+        Ok(())
+    }
+
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
             own: OwnArguments::new("install", &[], &self.platform)

@@ -5,12 +5,16 @@ use clap::Args;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
 use provender_project::{inventory, list};
 
-use crate::args::{RootArgs, SourceArgs, VariableArgs};
+use crate::args::{RootArgs, SourceArgs, VariableArgs, parse_root_path};
 use crate::output::{AnyReport, Format, SbomReport};
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
 pub(crate) struct ListArgs {
+    /// Root modules, e.g. `.` or `./envs/prod`; short for `--root`
+    #[arg(value_name = "PATH", value_parser = parse_root_path, hide_short_help = true)]
+    pub(crate) paths: Vec<String>,
+
     /// Which root modules to find
     #[command(flatten)]
     pub(crate) roots: RootArgs,

@@ -3,7 +3,7 @@
 use clap::Args;
 
 use provender_foundation::address::{OciNameError, RepositoryTemplate};
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::report::WriteMode;
 use provender_project::{DependencyScope, LockOptions, LockReport, LockRules, LockSelection, lock};
 
@@ -37,7 +37,7 @@ pub(crate) struct LockArgs {
     pub(crate) allow_downgrade: bool,
 
     /// Remove unused providers, even if a backend's state or another workspace may need them
-    #[arg(long, conflicts_with_all = ["addresses", "modules_only"], hide_short_help = true)]
+    #[arg(long, conflicts_with = "modules_only", hide_short_help = true)]
     pub(crate) prune: bool,
 
     /// Set for `providers lock`, which follows the rules of the tools' command
@@ -66,7 +66,7 @@ pub(crate) struct LockArgs {
     pub(crate) providers_only: bool,
 
     /// Lock only modules, leaving the providers' lock file alone
-    #[arg(long, conflicts_with = "addresses", hide_short_help = true)]
+    #[arg(long, hide_short_help = true)]
     pub(crate) modules_only: bool,
 
     /// The mirror to read
@@ -83,6 +83,21 @@ pub(crate) struct LockArgs {
 }
 
 impl LockArgs {
+    /// Fails if an option conflicts with the addresses that remain.
+    pub(crate) fn move_paths_to_roots(&mut self) -> Result<(), Diagnostic> {
+        // The tools' `providers lock` takes only addresses.
+        if !self.like_tool {
+            self.roots.take_paths(&mut self.addresses)?;
+        }
+
+        if !self.addresses.is_empty() && (self.prune || self.modules_only) {
+            let option = if self.prune { "--prune" } else { "--modules-only" };
+            return Err(ExitCode::Usage.error(format!("`{option}` cannot be used with addresses")));
+        }
+
+        Ok(())
+    }
+
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
             own: OwnArguments::new("lock", &self.addresses, &self.platform)

@@ -5,11 +5,15 @@ use clap::Args;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_project::{TreeReport, TreeRequest, tree};
 
-use crate::args::{RootArgs, SourceArgs, VariableArgs};
+use crate::args::{RootArgs, SourceArgs, VariableArgs, parse_root_path};
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
 pub(crate) struct TreeArgs {
+    /// Root modules, e.g. `.` or `./envs/prod`; short for `--root`
+    #[arg(value_name = "PATH", value_parser = parse_root_path, hide_short_help = true)]
+    pub(crate) paths: Vec<String>,
+
     /// Show who requires this provider or module, and what holds it back
     ///
     /// Takes the address of a provider or a registry module, or the source of another module.

@@ -10,12 +10,16 @@ use provender_packages::context::parse_platforms;
 use provender_packages::report::VerifyReport;
 use provender_project::{VerifyTarget, verify};
 
-use crate::args::{KeyArgs, RootArgs, SourceArgs, VariableArgs};
+use crate::args::{KeyArgs, RootArgs, SourceArgs, VariableArgs, parse_root_path};
 use crate::run_arguments::OwnArguments;
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
 pub(crate) struct VerifyArgs {
+    /// Root modules, e.g. `.` or `./envs/prod`; short for `--root`
+    #[arg(value_name = "PATH", value_parser = parse_path, conflicts_with = "lock", hide_short_help = true)]
+    pub(crate) paths: Vec<String>,
+
     /// With `--registry`, verify this lock file instead of a root module's; takes several files
     #[arg(long, value_name = "FILE", num_args = 1.., conflicts_with_all = ["recursive", "root"])]
     pub(crate) lock: Vec<PathBuf>,
@@ -101,4 +105,10 @@ impl VerifyArgs {
 
         Ok(VerifyTarget::Installed { platforms: parse_platforms(&self.platform)?, fix: self.fix })
     }
+}
+
+/// An argument that is not a path is often the location of a mirror, so the error names that command.
+fn parse_path(word: &str) -> Result<String, String> {
+    parse_root_path(word)
+        .map_err(|error| format!("{error}; for a mirror, use `provender mirror verify`"))
 }

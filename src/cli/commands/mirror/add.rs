@@ -12,10 +12,9 @@ use provender_mirror::{AddRequest, LockFileRule, Targets, UpdateReport, destinat
 use provender_packages::context::{Recursion, SourceArg};
 use provender_packages::provider::VersionLimit;
 
-use crate::args::parse_positive;
+use crate::args::{is_path, parse_positive};
 use crate::commands::mirror::address::parse_address;
 use crate::commands::mirror::args::{DestinationArgs, TargetArgs};
-use crate::operands::is_path;
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]

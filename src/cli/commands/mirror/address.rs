@@ -6,8 +6,8 @@ use clap::{Command, CommandFactory, value_parser};
 
 use provender_foundation::address::PackagePattern;
 
+use crate::args::is_path;
 use crate::definition::Cli;
-use crate::operands::is_path;
 
 /// The id of the positional argument.
 const OPERANDS: &str = "operands";

@@ -114,7 +114,7 @@ fn each_command_uses_only_the_named_root_modules() {
     fixture.root_in("other", [("acme/gone", "")]);
 
     for command in ["lock", "install", "verify", "list", "tree", "outdated", "upgrade"] {
-        let mut arguments = vec![command, "--root", ".", "--root", "named", "--json"];
+        let mut arguments = vec![command, ".", "--root", "named", "--json"];
         if !matches!(command, "list" | "tree") {
             arguments.extend(["--platform", LINUX]);
         }

@@ -68,12 +68,23 @@ fn argument_that_names_no_root_module_is_refused() {
     for command in ["install", "lock", "verify"] {
         for (arguments, code, text) in [
             ("-r ./envs", 2, "`--chdir ./envs`"),
-            ("envs/prod", 2, "`--root envs/prod`"),
             ("./other ./missing", 1, "missing` is not a directory"),
             ("./other/main.tf", 1, "main.tf` is not a directory"),
         ] {
             assert_refused(&fixture, &format!("{command} {arguments}"), code, text);
         }
+    }
+
+    for (line, text) in [
+        ("install envs/prod --locked", "`--root envs/prod`"),
+        ("lock envs/prod", "`--root envs/prod`"),
+        ("verify envs/prod", "starts with `./`"),
+        ("tree -r ./envs", "`--chdir ./envs`"),
+        ("lock ./other acme/net --prune", "`--prune` cannot be used with addresses"),
+        ("lock acme/net --modules-only", "`--modules-only` cannot be used with addresses"),
+        ("install acme/net --dir out --check", "cannot be used with"),
+    ] {
+        assert_refused(&fixture, line, 2, text);
     }
 
     assert_refused(&fixture, "verify .", 1, "add `--recursive`");
@@ -131,13 +142,14 @@ fn verify_of_a_mirror_names_the_right_command() {
     let fixture = three_roots();
     fixture.mirror([NET]).expect_code(0);
 
-    for arguments in ["./mirror", "mirror", "-C mirror", "-C other . ../mirror --registry"] {
+    for arguments in ["./mirror", "-C mirror", "-C other . ../mirror --registry"] {
         let line = format!("verify {arguments}");
         assert_refused(&fixture, &line, 2, "`provender mirror verify mirror`");
     }
-    for line in ["verify -C other ../mirror --fix", "verify --fix mirror"] {
+    for line in ["verify -C other ../mirror --fix", "verify --fix ./mirror"] {
         assert_refused(&fixture, line, 2, "`provender mirror verify mirror --fix`");
     }
+    assert_refused(&fixture, "verify mirror", 2, "`provender mirror verify`");
 }
 
 #[test]

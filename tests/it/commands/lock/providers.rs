@@ -242,7 +242,7 @@ fn root_modules_without_a_named_provider_stay_untouched() {
     };
 
     let refused = lock(&fixture, ["--recursive", "./b"]).expect_code(2);
-    assert!(refused.stderr.contains("`./b` is a directory, not an address"), "{refused}");
+    assert!(refused.stderr.contains("`./b` cannot be used with `--recursive`"), "{refused}");
     lock(&fixture, ["--recursive", &format!("{HOST}/acme/other")]).expect_code(12);
     assert_eq!(locked(), [false; 3]);
 
